@@ -10,7 +10,7 @@
     Each line on its standard input asks one computer for one part, and gets one line of JSON on its standard output:
 
         {"ask": 1, "computer": "HV1", "part": "states"}
-        {"ask":1,"rows":{"Summaries":[...],"Migrations":[...]},"failures":{"Jobs":{"id":"...","message":"..."}}}
+        {"ask":1,"rows":{"Summaries":[...],"Migrations":[...]},"failures":{"Jobs":{"id":"...","message":"..."}},"took":{"Jobs":12}}
 
     Questions run side by side, so answers can come in any order. hvgui sets the pace, and doesn't repeat a question
     before it's answered. The script ends when its standard input closes.
@@ -41,13 +41,13 @@ $Parts = @{
         @{ Name = 'Resources'; Namespace = 'root/mscluster'; Class = 'MSCluster_Resource'; IsNeeded = $true
             Columns = 'Name, State, OwnerNode'; Filter = 'Type <> "Virtual Machine" AND Type <> "Virtual Machine Configuration"' },
         @{ Name = 'Volumes'; Namespace = 'root/mscluster'; Class = 'MSCluster_ClusterSharedVolume'
-            Columns = 'Name, VolumeName, FaultState' },
+            Columns = 'Name, VolumeName, FaultState, BackupState' },
         @{ Name = 'Partitions'; Namespace = 'root/mscluster'; Class = 'MSCluster_DiskPartition'
             Columns = 'Path, FreeSpace' }
     )
     states = @(
         @{ Name = 'Summaries'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_SummaryInformation'; IsNeeded = $true
-            Columns = 'Name, ElementName, EnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable' },
+            Columns = 'Name, ElementName, EnabledState, OtherEnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable' },
         @{ Name = 'Migrations'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_MigrationJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime, ErrorDescription, VirtualSystemName, DestinationHost' },
         @{ Name = 'Jobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'
@@ -74,8 +74,13 @@ $Parts = @{
     traffic = @(
         @{ Name = 'Adapters'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_Tcpip_NetworkInterface'
             Columns = 'Name, BytesSentPersec, BytesReceivedPersec, Timestamp_PerfTime, Frequency_PerfTime' },
+        @{ Name = 'Rdma'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_Counters_RDMAActivity'
+            Columns = 'Name, RDMAOutboundBytesPersec, RDMAInboundBytesPersec, Timestamp_PerfTime, Frequency_PerfTime' },
         @{ Name = 'Copies'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_LmPerfProvider_HyperVVMLiveMigration'
             Columns = 'Name, TransferPassNumber, TransferpassDirtyPageCount, TransferPassIsblackout, MemoryWalkerBytesReadPersec, TCPTransportBytesSentPersec, SMBTransportBytesSent' }
+    )
+    domain = @(
+        @{ Name = 'Domains'; Namespace = 'root/cimv2'; Class = 'Win32_ComputerSystem'; Columns = 'Domain' }
     )
     log = @(
         @{ Name = 'Blackouts'; Columns = 'TimeCreated, VmId, Seconds' }
@@ -90,12 +95,21 @@ $Answerer = {
     Import-Module -Name CimCmdlets
 
     function Get-Instances {
-        param($Query)
-        $text = 'SELECT ' + $Query.Columns + ' FROM ' + $Query.Class
+        param($Query, [string] $Columns)
+        $text = 'SELECT ' + $Columns + ' FROM ' + $Query.Class
         if ($Query.Filter) {
             $text = $text + ' WHERE ' + $Query.Filter
         }
-        CimCmdlets\Get-CimInstance -CimSession $Session -Namespace $Query.Namespace -Query $text -OperationTimeoutSec $TimeoutSeconds
+        try {
+            CimCmdlets\Get-CimInstance -CimSession $Session -Namespace $Query.Namespace -Query $text -OperationTimeoutSec $TimeoutSeconds
+        }
+        catch {
+            # Counters differ by release, and one unknown column makes the query invalid.
+            if ($Columns -eq '*' -or $Query.Class -notlike 'Win32_Perf*' -or $_.FullyQualifiedErrorId -notlike '*0x80041017*') {
+                throw
+            }
+            Get-Instances $Query '*'
+        }
     }
 
     # The live migrations that have ended in the last five minutes. Messages are translated, so only properties are read.
@@ -103,8 +117,16 @@ $Answerer = {
         $option = New-PSSessionOption -NoMachineProfile -OpenTimeout (1000 * $TimeoutSeconds) -OperationTimeout (1000 * $TimeoutSeconds)
         Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock {
             $filter = '*[System[(EventID=20415 or EventID=20417) and TimeCreated[timediff(@SystemTime) <= 300000]]]'
-            # An empty result is an error too.
-            $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction SilentlyContinue
+            try {
+                $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction Stop
+            }
+            catch {
+                # An empty result is an error too.
+                if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                    throw
+                }
+                return
+            }
             foreach ($record in $records) {
                 @{ TimeCreated = $record.TimeCreated; VmId = [string] $record.Properties[1].Value; Seconds = [string] $record.Properties[2].Value }
             }
@@ -138,9 +160,11 @@ $Answerer = {
 
     $rows = @{}
     $failures = @{}
+    $took = @{}
     foreach ($query in $Queries) {
+        $began = [datetime]::UtcNow
         try {
-            $instances = if ($query.Class) { Get-Instances $query } else { Get-Blackouts }
+            $instances = if ($query.Class) { Get-Instances $query $query.Columns } else { Get-Blackouts }
             $list = [System.Collections.Generic.List[object]]::new()
             Add-Rows $list $instances ($query.Columns -split ', ')
             $rows[$query.Name] = $list
@@ -151,12 +175,15 @@ $Answerer = {
                 category = [string] $_.CategoryInfo.Category
                 message = [string] $_.Exception.Message
             }
-            if ($query.IsNeeded) {
+            if ($query.IsNeeded -or $failures[$query.Name].category -eq 'ConnectionError') {
                 break
             }
         }
+        finally {
+            $took[$query.Name] = [long] ([datetime]::UtcNow - $began).TotalMilliseconds
+        }
     }
-    $line = ConvertTo-Json -InputObject ([ordered] @{ ask = $Ask; rows = $rows; failures = $failures }) -Depth 5 -Compress
+    $line = ConvertTo-Json -InputObject ([ordered] @{ ask = $Ask; rows = $rows; failures = $failures; took = $took }) -Depth 5 -Compress
     # Only ASCII passes every code page of the console, and half of a surrogate pair isn't text.
     $line = $line -creplace '[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]', '?'
     $line = [regex]::Replace($line, '[^\x20-\x7E]', { param($match) '\u{0:x4}' -f [int] [char] $match.Value })
@@ -167,6 +194,14 @@ Import-Module -Name CimCmdlets
 # Threads are only made when they are needed. This is enough for every part of 64 nodes.
 $pool = [runspacefactory]::CreateRunspacePool(1, 512)
 $pool.Open()
+# Application control may allow this file, but it never trusts the text that a thread is given.
+$worker = [powershell]::Create()
+$worker.RunspacePool = $pool
+[void] $worker.AddScript('$ExecutionContext.SessionState.LanguageMode')
+$mode = $worker.Invoke()
+if ("$mode" -match 'Constrained|Restricted') {
+    exit 7
+}
 $sessions = @{}
 $running = @{}
 while ($null -ne ($text = [Console]::In.ReadLine())) {

@@ -2,7 +2,7 @@
 
 For the VMs of an inventory, the assumptions are based on what is known (size, memory demand, processor use, uptime).
 The demand counts as memory in use, and a small part of it as the hot working set. Busier guests write faster. Memory
-beyond the demand is cold, and the shorter the uptime, the more of it is still zero.
+beyond the demand is cold, and a part of it is still zero.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ _WARM_SHARE_OF_DEMAND = 0.45
 _HOT_REWRITES_PER_SECOND = 0.15
 _WARM_REWRITES_PER_SECOND = 0.003
 """How many times per second the whole region is rewritten in a guest with 10 % processor use."""
-_HOUR, _WEEK = 3_600.0, 604_800.0
 
 
 class KnownGuest(msgspec.Struct, frozen=True):
@@ -57,13 +56,11 @@ def assumed_regions(guest: KnownGuest) -> tuple[MemoryRegion, ...]:
 
 
 def assumed_cold_zero_share(guest: KnownGuest) -> float:
-    """Share of zero pages in the cold memory: most of the unused part in the first hour, little of it after a week."""
-    if guest.uptime_seconds is None:
-        still_zero = 0.5
-    elif guest.uptime_seconds < _HOUR:
-        still_zero = 0.9
-    else:
-        still_zero = 0.6 if guest.uptime_seconds < _WEEK else 0.3
+    """Share of zero pages in the cold memory. A guest that has run for long has few."""
+    still_zero = 0.5
+    if guest.uptime_seconds is not None:
+        # Uptime begins again with each live migration, so a short one doesn't prove a fresh guest.
+        still_zero = 0.3
     used = guest.demand_share * (_HOT_SHARE_OF_DEMAND + _WARM_SHARE_OF_DEMAND)
     unused_share_of_cold = (1 - guest.demand_share) / (1 - used)
     return round(min(0.95, still_zero * unused_share_of_cold), 3)

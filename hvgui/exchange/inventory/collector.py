@@ -30,6 +30,8 @@ _LONGEST_NAME = 255
 _COMPUTER = re.compile(r"[^\W_][\w.-]*|[0-9a-fA-F:]+", re.UNICODE)
 _PROGRESS = re.compile(r"\s*[^\s(][^(]* \((?P<done>\d{1,6}) of (?P<whole>\d{1,6})( [a-z]+)?\)")
 """`HV1 (1 of 3): 12 VMs`, or `Measuring the load (4 of 10 seconds)`."""
+_WINDOWS_WORDS = re.compile(r"Windows reported: [^\r\n\x1b]{1,700}")
+"""How the collector passes on the error that has stopped it."""
 _INSTALL = "Install-WindowsFeature RSAT-Clustering-PowerShell, Hyper-V-PowerShell"
 
 
@@ -47,8 +49,9 @@ class ReadingObstacle(enum.Enum):
 class ScriptError(InventoryError):
     """Raised if a script can't read a cluster. The message has the cause and the remedy."""
 
-    def __init__(self, message: str, obstacle: ReadingObstacle | None = None) -> None:
-        super().__init__(message)
+    def __init__(self, message: str, obstacle: ReadingObstacle | None = None, windows_words: str = "") -> None:
+        super().__init__(f"{message} {windows_words}".rstrip())
+        self.windows_words = windows_words
         self.obstacle = obstacle
 
 
@@ -56,42 +59,43 @@ _REASONS: tuple[tuple[ReadingObstacle, int, str, str], ...] = (
     (
         ReadingObstacle.SCRIPTS_BLOCKED,
         0,
-        r"about_Execution_Policies|PSSecurityException|runningscriptsisdisabled|isnotdigitallysigned",
+        r"about_Execution_Policies|PSSecurityException",
         "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts. Run the "
         "collector on a computer where scripts are allowed, and open its file here.",
     ),
     (
         ReadingObstacle.CONSTRAINED,
         7,
-        r"ConstrainedLanguage|inthislanguagemode|differentlanguagemode",
+        r"ConstrainedLanguage|DotSourceNotSupported",
         "Can't read {cluster} because application control restricts PowerShell on this computer to constrained "
         "language, as Azure Local does by default. Run the collector on a management computer, and open its file here.",
     ),
     (
         ReadingObstacle.NO_TOOLS,
         3,
-        r"module'?FailoverClusters'?was|FailoverClustersmoduleismissing",
+        r"Modules_ModuleNotFound",
         "Can't read {cluster} because the management tools for failover clusters aren't installed on this "
-        f"computer. To install them, run {_INSTALL} on a server, or add RSAT in Settings, Optional features.",
+        f"computer. To install them, run {_INSTALL} on a server. On a desktop, add the optional feature "
+        "Rsat.FailoverCluster.Management.Tools and the Windows feature Microsoft-Hyper-V-Management-PowerShell.",
     ),
     (
         ReadingObstacle.DENIED,
         5,
-        r"accessisdenied|accessdenied|deniesaccess|UnauthorizedAccess|requiredpermission|administrativeprivileges|0x80070005",
+        r"ClusterAccessDenied|PermissionDenied|0x80070005",
         "Can't read {cluster} because access was denied. Start hvgui with an account that is a local "
-        "administrator on all nodes.",
+        "administrator on all nodes. On a node, start it with Run as administrator.",
     ),
     (
         ReadingObstacle.NOT_FOUND,
         4,
-        r"spellingoftheclustername|wasnotfound\.Checkthename|RPCserverisunavailable|0x800706BA|nosuchhost",
+        r"ClusterRpcConnection|0x800706BA",
         "Can't read {cluster} because no cluster with that name is responding. Check the name, or enter the name "
-        "of one of its nodes.",
+        "of one of its nodes. Allow RPC through the firewall: TCP port 135 and the dynamic ports.",
     ),
 )
-"""Each obstacle with the collector's exit code, markers in PowerShell's output, and its message.
+"""Each obstacle with the collector's exit code, error IDs in PowerShell's output, and its message.
 
-Markers are matched without spaces, because PowerShell wraps its lines anywhere.
+IDs are matched without spaces, because PowerShell wraps its lines anywhere.
 """
 
 
@@ -265,10 +269,10 @@ def console_text(data: bytes) -> str:
         return data.decode("oem" if sys.platform == "win32" else "cp1252", "replace")
 
 
-def obstacle_error(cluster: str, obstacle: ReadingObstacle) -> ScriptError:
+def obstacle_error(cluster: str, obstacle: ReadingObstacle, windows_words: str = "") -> ScriptError:
     """Return the error for an obstacle that a running PowerShell has met."""
     sentence = next(sentence for known, _, _, sentence in _REASONS if known is obstacle)
-    return ScriptError(sentence.format(cluster=cluster), obstacle)
+    return ScriptError(sentence.format(cluster=cluster), obstacle, windows_words)
 
 
 def script_error(cluster: str, code: int, said: str, unexplained: str) -> ScriptError:
@@ -278,7 +282,7 @@ def script_error(cluster: str, code: int, said: str, unexplained: str) -> Script
     by_signs = (obstacle for obstacle, _, signs, _ in _REASONS if re.search(signs, squeezed, re.IGNORECASE))
     obstacle = next(by_code, None) or next(by_signs, None)
     if obstacle is not None:
-        return obstacle_error(cluster, obstacle)
+        return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(said)))
     line = next(_meaningful(said), "")
     if not line:
         return ScriptError(f"Can't read {cluster}: PowerShell exited with code {code} {unexplained}")

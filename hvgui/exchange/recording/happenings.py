@@ -48,6 +48,7 @@ class Change(enum.Enum):
     VOLUME_MOVED = "volume moved"
     CONFIGURATION = "configuration"
     """Between two full readings."""
+    QUERY_FAILED = "query failed"
 
 
 MEMBERSHIP_CHANGES = (Change.NODE_DOWN, Change.NODE_UP, Change.NODE_ISOLATED, Change.NODE_PAUSED, Change.NODE_RESUMED)
@@ -64,7 +65,9 @@ class SeenChange(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     node: str = ""
     volume: str = ""
     sentence: str = ""
-    """How the configuration has changed."""
+    """How the configuration has changed, or why a query has failed."""
+    wmi_class: str = ""
+    error_number: int = 0
 
 
 class CopiedPass(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -132,6 +132,17 @@ class LoggedMigration(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     blackout_seconds: float
 
 
+class UnansweredQuery(msgspec.Struct, frozen=True, gc=False):
+    """A query that failed when it was last sent."""
+
+    node: str
+    """Empty: the cluster's name was asked."""
+    wmi_class: str
+    error_number: int
+    sentence: str
+    """What can't be shown, Windows' words, and the remedy."""
+
+
 class DiskLoad(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The traffic of one virtual disk."""
 
@@ -181,3 +192,5 @@ class LightReading(msgspec.Struct, frozen=True, eq=False):
     """Each entry comes once."""
     disks: tuple[DiskLoad, ...] = ()
     """Recordings keep only the sums of each VM."""
+    unanswered: tuple[UnansweredQuery, ...] = ()
+    """Recordings keep each once, as a happening."""

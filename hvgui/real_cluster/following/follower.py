@@ -30,6 +30,7 @@ from hvgui.lab.importing.present_state import with_reading
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock, with_first_day
 from hvgui.real_cluster.following.configuration_changes import ConfigurationWatch
+from hvgui.real_cluster.following.failed_queries import FailedQueryWatch
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
 from hvgui.real_cluster.following.known import KnownCluster, merged
 from hvgui.real_cluster.following.narration import ALERTS, Narrator
@@ -84,6 +85,7 @@ class Follower:
         self.last: Update | None = None
         self._forecaster = forecaster
         self._changes = ChangeWatch()
+        self._failed_queries = FailedQueryWatch()
         self._configuration_watch = ConfigurationWatch()
         self._untold: list[SeenChange] = []
         self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
@@ -144,6 +146,7 @@ class Follower:
         if begun and before is not None and self._forecaster is not None:
             self._forecaster(self, begun)
         seen = self._seen_changes(known_before, reading)
+        seen += self._failed_queries.changes(raw)
         seen_events, _ = self._told([(None, change) for change in seen])
         moves = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
         beginnings = tuple(self.narrator.beginning(job) for job in moves)

@@ -47,7 +47,7 @@ CHANGE_EVENTS = {
     Change.VM_REMOVED: ("vm-gone", _INFO, "{vm} is no longer on any node."),
     Change.VOLUME_OFFLINE: ("volume-state", _ERROR, "{volume} isn't online."),
     Change.VOLUME_REDIRECTED: ("redirected-access", _WARNING, "{volume} is in redirected access."),
-    Change.VOLUME_DIRECT: ("volume-state", _INFO, "{volume} is online, with direct access."),
+    Change.VOLUME_DIRECT: ("volume-state", _INFO, "{volume} is online, and redirected access is off."),
     Change.WITNESS_FAILED: ("witness-offline", _ERROR, "The witness isn't online."),
     Change.WITNESS_ONLINE: ("witness-online", _INFO, "The witness is online again."),
     Change.CONNECTION_LOST: ("connection-lost", _WARNING, "The cluster doesn't answer."),
@@ -55,6 +55,7 @@ CHANGE_EVENTS = {
     Change.QUARANTINE_ENDED: ("quarantine-ended", _INFO, "{node} is no longer quarantined."),
     Change.VOLUME_MOVED: ("coordinator-changed", _INFO, "{node} is the new coordinator of {volume}."),
     Change.CONFIGURATION: ("configuration-changed", _INFO, "The configuration of {subject} has changed."),
+    Change.QUERY_FAILED: ("query-failed", _WARNING, "The query of {query} failed on {subject}."),
 }
 UNKNOWN_END = "end-unknown"
 ALERTS = (Change.NODE_DOWN, Change.NODE_ISOLATED, Change.VM_FAILED, Change.VM_PAUSED_CRITICAL)
@@ -92,6 +93,7 @@ class Narrator:
             code, level, text = CHANGE_EVENTS[happening.change]
             subject = happening.vm_name or happening.node or happening.volume or "the cluster"
             names = {"node": happening.node, "vm": happening.vm_name or "A VM", "volume": happening.volume}
+            names["query"] = f"{happening.wmi_class} (0x{happening.error_number:08X})"
             message = happening.sentence or text.format(subject=subject, **names)
             if happening.volume:
                 details = replace(_OBSERVED, volumes=(self._ids.volume(happening.volume),))

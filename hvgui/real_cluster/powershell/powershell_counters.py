@@ -50,6 +50,8 @@ class NodeCounters:
         """Note an answer about network adapters."""
         before, self._traffic = self._traffic, rows
         rates = [_adapter_rates(old, new) for old, new in _pairs(before.adapters, rows.adapters)]
+        if rates:
+            rates += [_adapter_rates(old, new) for old, new in _pairs(before.rdma, rows.rdma)]
         self.sent_bytes_per_second = sum(sent for sent, _ in rates) if rates else nan
         self.received_bytes_per_second = sum(received for _, received in rates) if rates else nan
 

@@ -22,6 +22,8 @@ _ASK = re.compile(rb'\{"ask":(\d{1,18}),')
 _HRESULT = re.compile(r"0x([0-9a-f]{8})", re.IGNORECASE)
 _DENIED = frozenset((0x80070005, 0x80041003, 0x80338104))
 """Access was denied by Windows, by WMI, and by WMI behind WinRM."""
+_DENIED_IDS = ("AccessDenied,", "System.UnauthorizedAccessException,")
+"""By a remote shell, and by an event log."""
 
 Milliseconds = Annotated[int, msgspec.Meta(ge=-(2**50), le=2**50)]
 Megabytes = Annotated[int, msgspec.Meta(ge=0, le=2**40)]
@@ -38,6 +40,7 @@ class Part(enum.Enum):
     CLOCK = "clock"
     LOADS = "loads"
     TRAFFIC = "traffic"
+    DOMAIN = "domain"
     LOG = "log"
 
 
@@ -94,6 +97,7 @@ class VolumeRow(_WmiRow, frozen=True):
     name: str
     volume_name: str = ""
     fault_state: int | None = None
+    backup_state: int = 0
 
 
 class PartitionRow(_WmiRow, frozen=True):
@@ -115,6 +119,7 @@ class SummaryRow(_WmiRow, frozen=True):
     memory_megabytes: Megabytes | None = field(default=None, name="MemoryUsage")
     memory_available_percent: Percent | None = field(default=None, name="MemoryAvailable")
     number_of_processors: int = 0
+    other_enabled_state: str = ""
 
 
 class JobRow(_WmiRow, frozen=True):
@@ -182,6 +187,19 @@ class AdapterRow(_WmiRow, frozen=True):
     ticks_per_second: float = field(default=0, name="Frequency_PerfTime")
 
 
+class RdmaRow(AdapterRow, frozen=True):
+    """The traffic of an adapter that bypasses TCP/IP, and its counters."""
+
+    sent_bytes: float | None = field(default=None, name="RDMAOutboundBytesPersec")
+    received_bytes: float | None = field(default=None, name="RDMAInboundBytesPersec")
+
+
+class DomainRow(_WmiRow, frozen=True):
+    """Win32_ComputerSystem."""
+
+    domain: str = ""
+
+
 class CopyRow(_WmiRow, frozen=True):
     """The counters of a live migration."""
 
@@ -223,6 +241,8 @@ class Rows(_WmiRow, frozen=True):
     copies: tuple[CopyRow, ...] | None = None
     blackouts: tuple[BlackoutRow, ...] | None = None
     virtual_processors: tuple[ProcessorRow, ...] | None = None
+    rdma: tuple[RdmaRow, ...] | None = None
+    domains: tuple[DomainRow, ...] | None = None
 
 
 class QueryFailure(msgspec.Struct, frozen=True):
@@ -241,7 +261,7 @@ class QueryFailure(msgspec.Struct, frozen=True):
     @property
     def is_denied(self) -> bool:
         """Return whether the account lacks a right."""
-        return self.hresult in _DENIED or self.category == "PermissionDenied"
+        return self.hresult in _DENIED or self.category == "PermissionDenied" or self.id.startswith(_DENIED_IDS)
 
 
 class Answer(msgspec.Struct, frozen=True):
@@ -250,6 +270,7 @@ class Answer(msgspec.Struct, frozen=True):
     ask: int
     rows: Rows = Rows()
     failures: dict[str, QueryFailure] = {}
+    took_ms: dict[str, Milliseconds] = field(default_factory=dict, name="took")
 
 
 class BadLine(msgspec.Struct, frozen=True):

@@ -22,6 +22,7 @@ _INTERVALS_MS = {
     Part.LOADS: 2 * ROUND_MS,
     Part.TRAFFIC: 2 * ROUND_MS,
     Part.CLOCK: 600_000,
+    Part.DOMAIN: 600_000,
 }
 _SLOWDOWN = 5
 """A computer spends at most a fifth of its time on a question, unless that would exceed the longest pause."""
@@ -40,6 +41,8 @@ class Heard(msgspec.Struct, frozen=True, eq=False):
     rows: Rows
     failure: QueryFailure | None
     """Set if nothing in it is usable."""
+    failures: dict[str, QueryFailure] = {}
+    """By the names of their queries."""
 
 
 @dataclass
@@ -99,7 +102,7 @@ class ScriptQuestions:
         if lane.is_outdated or asked_ms is None:
             return None
         failure = None if _is_usable(question.part, answer.rows) else next(iter(answer.failures.values()), _EMPTY)
-        lane.last = Heard(question.computer, question.part, asked_ms, now_ms, answer.rows, failure)
+        lane.last = Heard(question.computer, question.part, asked_ms, now_ms, answer.rows, failure, answer.failures)
         if failure is None:
             lane.took_ms = (lane.took_ms[1], now_ms - asked_ms)
         return lane.last

@@ -22,9 +22,11 @@ from hvgui.exchange.recording.readings import (
     MeasuredLoads,
     NodeReading,
     Silence,
+    UnansweredQuery,
     VmReading,
 )
 from hvgui.real_cluster.powershell.powershell_counters import NodeCounters
+from hvgui.real_cluster.powershell.powershell_failures import unanswered_queries
 from hvgui.real_cluster.powershell.powershell_jobs import NodeJobs
 from hvgui.real_cluster.powershell.powershell_lines import NodeRow, Part, RoleRow, Rows, SummaryRow
 from hvgui.real_cluster.powershell.powershell_names import KnownNames
@@ -70,6 +72,7 @@ class Assembler:
         self._roles_before: dict[str, int | None] = {}
         self._before: dict[str, tuple[str, VmState | None]] = {}
         """The node and the last known state of each VM."""
+        self._failed: dict[tuple[str, Part], Heard] = {}
         self._logged: list[LoggedMigration] = []
 
     @property
@@ -86,6 +89,9 @@ class Assembler:
     def take(self, heard: Heard) -> None:
         """Note an answer."""
         node = heard.computer
+        self._failed.pop((node, heard.part), None)
+        if heard.failures:
+            self._failed[node, heard.part] = heard
         if heard.failure is not None:
             return
         match heard.part:
@@ -143,7 +149,14 @@ class Assembler:
             jobs,
             logged,
             tuple(disk for counters in measured.values() for disk in counters.disks),
+            unanswered=self._unanswered(spelled),
         )
+
+    def _unanswered(self, spelled: Mapping[str, str]) -> tuple[UnansweredQuery, ...]:
+        queries: list[UnansweredQuery] = []
+        for heard in self._failed.values():
+            queries += unanswered_queries(heard, spelled.get(heard.computer.casefold(), ""))
+        return tuple(queries)
 
     def _take_cluster(self, heard: Heard) -> None:
         if self._cluster is not None:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.exchange.recording.readings import LightReading
+from hvgui.real_cluster.powershell.powershell_addresses import NodeAddresses
 from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, QueryFailure, ScriptQuestion
 from hvgui.real_cluster.powershell.powershell_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
 from hvgui.real_cluster.powershell.powershell_readings import Assembler
@@ -27,7 +28,8 @@ class Rounds:
         """The computer that is asked about the cluster as a whole. Every active node can answer."""
         self.cluster_failure: QueryFailure | None = None
         """Why the last question about the cluster has failed."""
-        self._cluster_name, self._send = cluster_name, send
+        self.addresses = NodeAddresses(cluster_name, send)
+        self._cluster_name = cluster_name
         self._awaited: set[int] = set()
         self._tried: list[str] = []
         """The computers that this round has asked about the cluster."""
@@ -60,6 +62,8 @@ class Rounds:
 
     def take(self, answer: Answer, now_ms: int) -> Heard | None:
         """Note an answer, and return it with its question unless it's outdated."""
+        if self.addresses.asks_again(answer):
+            return None
         self._awaited.discard(answer.ask)
         heard = self.questions.take(answer, now_ms)
         if heard is None:
@@ -99,6 +103,8 @@ class Rounds:
             self._ask_next_host(now_ms)
         self._ask(self.host, Part.CLUSTER, now_ms, is_fast=bool(self._moving), at_once=self._is_first)
         self._ask(self.host, Part.STORAGE, now_ms)
+        if self.addresses.needs_domain:
+            self._ask(self.host, Part.DOMAIN, now_ms)
         self._ask_nodes(now_ms)
 
     def _ask_nodes(self, now_ms: int) -> None:
@@ -152,7 +158,7 @@ class Rounds:
         # A node that is known to be silent doesn't hold up the readings of the others.
         if last is None or last.failure is None or part is Part.CLUSTER:
             self._awaited.add(question.ask)
-        self._send(question)
+        self.addresses.send(question)
 
 
 def _moving_nodes(reading: LightReading) -> set[str]:

@@ -10,12 +10,12 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.recording.readings import NodeReading, Silence, VolumeReading
-from hvgui.real_cluster.powershell.powershell_lines import NodeRow, RoleRow, Rows, SummaryRow
+from hvgui.real_cluster.powershell.powershell_lines import NodeRow, RoleRow, Rows, SummaryRow, VolumeRow
 from hvgui.real_cluster.powershell.powershell_names import KnownNames, folder_of
 
 ROLE_ONLINE, ROLE_OFFLINE, ROLE_FAILED, ROLE_PARTLY_ONLINE, ROLE_PENDING = range(5)
-ROLE_IS_QUEUED = 4
-"""A flag of a role's StatusInformation."""
+ROLE_IS_QUEUED, _ROLE_IS_UNMONITORED = 4, 256
+"""Flags of a role's StatusInformation."""
 _ISOLATED, _QUARANTINED = 1, 2
 _NODE_STATES = {0: NodeState.UP, 1: NodeState.DOWN, 2: NodeState.PAUSED, 3: NodeState.JOINING}
 _DRAIN_STATES = {1: DrainState.IN_PROGRESS, 2: DrainState.COMPLETED, 3: DrainState.FAILED}
@@ -38,7 +38,13 @@ _VM_STATES = {
     **dict.fromkeys((32773, 32780), VmState.SAVING),
 }
 """By EnabledState. Resetting, pausing and resuming count as running."""
-_CRITICAL_HEALTH = 25
+_OTHER_STATE = 1
+_OTHER_VM_STATES = {
+    **dict.fromkeys(("quiescing", "resuming", "componentservicing"), VmState.RUNNING),
+    **dict.fromkeys(("saving", "fastsaving"), VmState.SAVING),
+}
+"""By OtherEnabledState, which Windows doesn't translate."""
+_HEALTH_UNREPORTED, _HEALTH_OK = 0, 5
 _CRITICAL_STATES = {VmState.PAUSED: VmState.PAUSED_CRITICAL, VmState.RUNNING: VmState.CRITICAL}
 
 
@@ -71,7 +77,11 @@ def node_reading(row: NodeRow, silence: Silence | None) -> NodeReading:
 def summary_state(summary: SummaryRow) -> VmState | None:
     """Return what Hyper-V says about a VM."""
     state = _VM_STATES.get(summary.enabled_state)
-    return _CRITICAL_STATES.get(state, state) if state and summary.health_state >= _CRITICAL_HEALTH else state
+    if summary.enabled_state == _OTHER_STATE:
+        state = _OTHER_VM_STATES.get(summary.other_enabled_state.casefold())
+    if state is None or summary.health_state in (_HEALTH_UNREPORTED, _HEALTH_OK):
+        return state
+    return _CRITICAL_STATES.get(state, state)
 
 
 def vm_state(vm: VmEvidence) -> VmState | None:
@@ -93,7 +103,8 @@ def vm_state(vm: VmEvidence) -> VmState | None:
 
 def _role_state(vm: VmEvidence, role: RoleRow) -> VmState | None:
     """Return what a role alone tells. It's online for a paused VM too, and offline for a saved one."""
-    if vm.owner_state is NodeState.ISOLATED or role.state not in range(ROLE_PENDING + 1):
+    is_unmonitored = vm.owner_state is NodeState.ISOLATED or role.status_information & _ROLE_IS_UNMONITORED
+    if is_unmonitored or role.state not in range(ROLE_PENDING + 1):
         return None
     if role.state == ROLE_ONLINE:
         return None if vm.before in (VmState.PAUSED, VmState.PAUSED_CRITICAL) else VmState.RUNNING
@@ -120,7 +131,7 @@ def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> 
         resource = resources.get(resource_name)
         volume = volumes.get(folder.casefold()) or volumes.get(resource_name)
         is_online = None if resource is None else _RESOURCE_IS_ONLINE.get(resource.state or 0)
-        state = None if volume is None or volume.fault_state is None else _VOLUME_STATES.get(volume.fault_state)
+        state = _volume_state(volume)
         megabytes = None if volume is None else free.get(volume.volume_name.rstrip("\\").casefold())
         readings.append(
             VolumeReading(
@@ -131,6 +142,16 @@ def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> 
             )
         )
     return tuple(readings)
+
+
+def _volume_state(volume: VolumeRow | None) -> VolumeState | None:
+    """FaultState omits a node that has lost its own path to the disk. Only a full reading tells that."""
+    if volume is None or volume.fault_state is None:
+        return None
+    state = _VOLUME_STATES.get(volume.fault_state)
+    if state is VolumeState.REDIRECTED and volume.backup_state:
+        return None  # A backup gives the same number.
+    return state
 
 
 def witness_is_online(rows: Rows, names: KnownNames) -> bool | None:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError, obstacle_error
-from hvgui.exchange.inventory.format.powershell_json import InventoryError, clean_text
+from msgspec.structs import replace
+
+from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
+from hvgui.real_cluster.powershell.powershell_failures import REMEDIES, FailureCause, cause_of, windows_words
 from hvgui.real_cluster.powershell.powershell_lines import BadLine, QueryFailure
 
 _KINDS = {
@@ -15,49 +18,45 @@ _KINDS = {
     ReadingObstacle.DENIED: TroubleKind.DENIED,
     ReadingObstacle.NOT_FOUND: TroubleKind.NOT_FOUND,
 }
-_NAME_NOT_RESOLVED = (0x803381B9, 0x80070035)
-_NOT_TRUSTED = (0x803380E4, 0x8033810C, 0x803381BB)
-_WINRM_FACILITY = 0x8033
-_INVALID_NAMESPACE, _INVALID_CLASS, _INVALID_QUERY = 0x8004100E, 0x80041010, 0x80041017
+_CONNECTING = {
+    FailureCause.DENIED: (TroubleKind.DENIED, "access was denied"),
+    FailureCause.UNKNOWN_NAME: (TroubleKind.NOT_FOUND, "no computer with that name was found"),
+    FailureCause.NO_CLASS: (TroubleKind.NOT_FOUND, "that computer isn't part of a failover cluster"),
+    FailureCause.NOT_TRUSTED: (
+        TroubleKind.NO_REMOTING,
+        "Windows Remote Management can't sign in there with your account",
+    ),
+    FailureCause.NO_CONNECTION: (TroubleKind.NO_REMOTING, "Windows Remote Management isn't responding there"),
+    FailureCause.TIMEOUT: (TroubleKind.NO_REMOTING, "it didn't answer in time"),
+    FailureCause.TOO_LARGE: (TroubleKind.OTHER, "its answer is over the size limit"),
+    FailureCause.OTHER: (TroubleKind.OTHER, "the query of its nodes failed"),
+}
+_CONNECTING_REMEDIES = REMEDIES | {
+    FailureCause.NO_CLASS: "Enter the name of the cluster or of one of its nodes.",
+    FailureCause.TIMEOUT: REMEDIES[FailureCause.NO_CONNECTION],
+    FailureCause.OTHER: "Check that the Cluster service is running, or enter the name of another node.",
+}
+RPC_REMEDY = "Allow TCP port 135 and the dynamic RPC ports through the firewall of each node, or run hvgui on a node."
 
 
 def trouble_of(error: InventoryError, otherwise: TroubleKind) -> ConnectionTrouble:
     """Return the trouble that an error of PowerShell or of the collector means."""
     obstacle = error.obstacle if isinstance(error, ScriptError) else None
+    if isinstance(error, ScriptError) and obstacle is ReadingObstacle.NOT_FOUND:
+        # The collector only runs after the name has answered over WinRM.
+        cause = "Can't read the cluster's configuration because it answers on port 5985, but not over RPC."
+        return ConnectionTrouble(TroubleKind.NO_REMOTING, f"{cause} {RPC_REMEDY} {error.windows_words}".rstrip())
     return ConnectionTrouble(otherwise if obstacle is None else _KINDS[obstacle], str(error))
 
 
 def connecting_trouble(cluster: str, failure: QueryFailure) -> ConnectionTrouble:
     """Return why the first question about a cluster has failed."""
-    number = failure.hresult
-    if failure.is_denied or number in _NAME_NOT_RESOLVED:
-        obstacle = ReadingObstacle.DENIED if failure.is_denied else ReadingObstacle.NOT_FOUND
-        return trouble_of(obstacle_error(cluster, obstacle), TroubleKind.OTHER)
-    if number in (_INVALID_NAMESPACE, _INVALID_CLASS):
-        return ConnectionTrouble(
-            TroubleKind.NOT_FOUND,
-            f"Can't read {cluster} because that computer isn't part of a failover cluster. Enter the name of the "
-            "cluster or of one of its nodes.",
-        )
-    if number == _INVALID_QUERY:
-        return too_old(cluster)
-    if number in _NOT_TRUSTED or failure.category == "AuthenticationError":
-        return ConnectionTrouble(
-            TroubleKind.NO_REMOTING,
-            f"Can't read {cluster} because Windows Remote Management can't sign in there with your account. Enter a "
-            "name instead of an IP address, and start hvgui on a computer in the cluster's domain.",
-        )
-    if number >> 16 == _WINRM_FACILITY or failure.category in ("ConnectionError", "OperationTimeout"):
-        return ConnectionTrouble(
-            TroubleKind.NO_REMOTING,
-            f"Can't read {cluster} because Windows Remote Management isn't responding there. Check the name, allow "
-            "port 5985 through the firewall, and run Enable-PSRemoting on each node.",
-        )
-    return ConnectionTrouble(
-        TroubleKind.OTHER,
-        f"Can't read {cluster}: {_message(failure)}. Check that the Cluster service is running, or enter the name of "
-        "another node.",
-    )
+    cause = cause_of(failure)
+    if cause is FailureCause.NO_COLUMN:
+        return _with_reason(too_old(cluster), failure)
+    kind, why = _CONNECTING[cause]
+    sentence = f"Can't read {cluster} because {why}. {_CONNECTING_REMEDIES[cause]}"
+    return _with_reason(ConnectionTrouble(kind, sentence), failure)
 
 
 def too_old(cluster: str) -> ConnectionTrouble:
@@ -72,12 +71,15 @@ def too_old(cluster: str) -> ConnectionTrouble:
 def lost(cluster: str, failure: QueryFailure | None) -> ConnectionTrouble:
     """Return the trouble with a cluster that has answered before."""
     if failure is not None and failure.is_denied:
-        return trouble_of(obstacle_error(cluster, ReadingObstacle.DENIED), TroubleKind.DENIED)
-    return ConnectionTrouble(
+        return connecting_trouble(cluster, failure)
+    trouble = ConnectionTrouble(
         TroubleKind.LOST,
         f"No node is answering for {cluster}. Check this computer's network and the Cluster service. "
         "hvgui keeps trying.",
     )
+    if failure is None or cause_of(failure).is_unreached:
+        return trouble  # Those words name each computer that is tried, and would be told again in every round.
+    return _with_reason(trouble, failure)
 
 
 def restarting(cluster: str, what: str) -> ConnectionTrouble:
@@ -92,5 +94,5 @@ def bad_line(line: BadLine) -> ConnectionTrouble:
     return ConnectionTrouble(TroubleKind.BAD_LINE, f"An answer from PowerShell was skipped because it {line.fault}.")
 
 
-def _message(failure: QueryFailure) -> str:
-    return clean_text(failure.message, 300).rstrip(". ") or "Windows gave no reason"
+def _with_reason(trouble: ConnectionTrouble, failure: QueryFailure) -> ConnectionTrouble:
+    return replace(trouble, sentence=f"{trouble.sentence} {windows_words(failure)}".rstrip())

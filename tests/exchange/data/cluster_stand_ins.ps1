@@ -216,7 +216,9 @@ function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {
     if (Test-Fault $ComputerName 'remoting') { throw "Beim Verbinden mit $ComputerName ist ein Fehler aufgetreten." }
     $script:NodeHere = $global:NodeHere = $ComputerName
     $serializer = [System.Management.Automation.PSSerializer]
-    $block, $argument = [scriptblock]::Create($ScriptBlock.ToString()), $serializer::Deserialize($serializer::Serialize($ArgumentList))
+    # The node has the modules, which are functions here.
+    $text = $ScriptBlock.ToString() -replace '(Hyper-V|FailoverClusters|Storage|HgsClient)\\'
+    $block, $argument = [scriptblock]::Create($text), $serializer::Deserialize($serializer::Serialize($ArgumentList))
     & (New-Module {}) $block $argument | ForEach-Object { $serializer::Deserialize($serializer::Serialize($_)) }
 }
 function Write-NoEvents($Cmdlet) {

@@ -82,8 +82,8 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
     [
         (
             (
-                "echo 'File C:\\x.ps1 cannot be loaded because running scr' >&2",
-                "echo 'ipts is disabled on this system.' >&2",
+                "echo 'File C:\\x.ps1 kann nicht geladen werden. PSSecurity' >&2",
+                "echo 'Exception' >&2",
                 "exit 1",
             ),
             "a group policy on this computer blocks PowerShell scripts",
@@ -97,15 +97,17 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
         ),
         (("exit 3",), "the management tools for failover clusters aren't installed on this computer"),
         (
-            ("echo \"The specified module 'FailoverClusters' was not loaded because no valid module\" >&2", "exit 1"),
+            ('echo "FullyQualifiedErrorId : Modules_ModuleNotFound" >&2', "exit 1"),
             "the management tools for failover clusters aren't installed on this computer",
         ),
         (("exit 4",), "no cluster with that name is responding"),
-        (("echo 'Check the spelling of the cluster name.' >&2", "exit 1"), "no cluster with that name is responding"),
+        (("echo 'ClusterRpcConnection' >&2", "exit 1"), "no cluster with that name is responding"),
+        (("echo 'No. Windows reported: Kein RPC.' >&2", "exit 4"), "dynamic ports. Windows reported: Kein RPC."),
+        (("echo 'a.json cannot be written: Access is denied' >&2", "exit 6"), "a.json cannot be written"),
         (("exit 5",), "access was denied"),
-        (("echo 'Get-Cluster : Access is denied' >&2", "exit 1"), "access was denied"),
+        (("echo 'Zugriff verweigert (0x80070005)' >&2", "exit 1"), "access was denied"),
         (
-            ("echo 'You do not have administrative privileges on the cluster.' >&2", "exit 1"),
+            ("echo 'ClusterAccessDenied' >&2", "exit 1"),
             "access was denied",
         ),
         (("echo 'The moon is full' >&2", "exit 1"), "The moon is full."),

@@ -284,10 +284,10 @@ def test_module_and_wmi_states_are_read(state: Any, meant: VmState, tmp_path: Pa
 @pytest.mark.parametrize(
     "uptime", ["00:20:00", "00:20:00.5000000", {"Ticks": 12_000_000_000}, {"TotalSeconds": 1200.5, "Ticks": 1}, 1200]
 )
-def test_a_guest_that_has_just_started_has_more_zero_pages(uptime: Any, tmp_path: Path) -> None:
+def test_short_uptime_does_not_make_a_guest_fresh(uptime: Any, tmp_path: Path) -> None:
     fresh = read(cluster_of(vm_on("N1", Uptime=uptime)), tmp_path).record.vms[0]
     old = read(cluster_of(vm_on("N1", Uptime="40.00:00:00")), tmp_path).record.vms[0]
-    assert fresh.memory.cold_zero_share > old.memory.cold_zero_share
+    assert fresh.memory.cold_zero_share == old.memory.cold_zero_share
 
 
 def test_busier_guests_write_faster_and_needier_ones_have_larger_working_sets(tmp_path: Path) -> None:

@@ -130,9 +130,9 @@ def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
             ]
             continue
         failures[query.name] = table
-        if query.is_needed:
+        if query.is_needed or table.get("category") == "ConnectionError":
             break
-    return {"ask": question.ask, "rows": rows, "failures": failures}
+    return {"ask": question.ask, "rows": rows, "failures": failures, "took": dict.fromkeys((*rows, *failures), 20)}
 
 
 def stand_in_powershell(folder: Path) -> list[str]:

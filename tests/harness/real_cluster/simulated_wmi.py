@@ -7,6 +7,7 @@ that are about to wrap, and begin again on a VM's new node. Each node's clock is
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Callable
 from math import isnan
 from typing import Any
 
@@ -25,6 +26,7 @@ Table = list[Row] | dict[str, str]
 
 UNREACHABLE = {"id": "HRESULT 0x80338126,GetCimInstanceCommand", "category": "ConnectionError", "message": "Zeitlimit."}
 DENIED = {"id": "HRESULT 0x80041003,GetCimInstanceCommand", "category": "NotSpecified", "message": "Accès refusé"}
+UNKNOWN_NAME = {"id": "HRESULT 0x80070035,GetCimInstanceCommand", "category": "NotSpecified", "message": "Unbekannt."}
 RAW = "Win32_PerfRawData_"
 _TICKS_PER_MS = 10_000
 _NO_DYNAMIC_MEMORY = 2**31 - 1
@@ -41,7 +43,7 @@ _ENABLED_STATES = {
     VmState.PAUSED_CRITICAL: 9,
     VmState.STARTING: 10,
     VmState.RESTORING: 10,
-    VmState.SAVING: 32773,
+    VmState.SAVING: 1,
 }
 _JOB_TYPES = {TaskKind.START: 12, TaskKind.SAVE: 14, TaskKind.SHUT_DOWN: 16, TaskKind.MERGE: 50, TaskKind.SNAPSHOT: 70}
 _JOB_STATES = {TaskState.RUNNING: 4, TaskState.SUCCEEDED: 7, TaskState.CANCELLED: 8, TaskState.FAILED: 10}
@@ -58,6 +60,8 @@ class SimulatedWmi:
         """The node that the cluster's name leads to."""
         self.failures: dict[tuple[str, str], dict[str, str]] = {}
         """Error records by node and the beginning of a class's name."""
+        self.resolves: Callable[[str], bool] = lambda _name: True
+        """Whether DNS knows a name."""
         self._witness: Any = inventory_of(simulated.world.cluster.record())["quorum"]
         self._totals: defaultdict[tuple[str, str], float] = defaultdict(float)
         self._disks: dict[tuple[str, str], tuple[float, float]] = {}
@@ -99,7 +103,9 @@ class SimulatedWmi:
     def table(self, computer: str, wmi_class: str) -> Table:
         """Return what a computer answers about a class. `Log` stands for Hyper-V's event log."""
         nodes = {node.name: node for node in self.truth.nodes}
-        node = nodes[computer if computer in nodes else self.name_owner]
+        if not self.resolves(computer):
+            return UNKNOWN_NAME
+        node = nodes.get(computer.partition(".")[0], nodes[self.name_owner])
         for (name, beginning), failure in self.failures.items():
             if name == node.name and wmi_class.startswith(beginning):
                 return failure
@@ -179,6 +185,7 @@ class SimulatedWmi:
         if wmi_class == "Msvm_ConcreteJob":
             return [self._job(job, _JOB_TYPES[job.kind]) for job in jobs if job.kind in _JOB_TYPES]
         return {
+            "Win32_ComputerSystem": [{"Domain": "practice.example"}],
             "Log": self._log[node],
             "Win32_OperatingSystem": [{"LocalDateTime": self.truth.time_ms + self._ahead_ms(node)}],
         }[wmi_class]
@@ -189,6 +196,7 @@ class SimulatedWmi:
             "Name": vm.id.upper(),
             "ElementName": vm.name,
             "EnabledState": _ENABLED_STATES[vm.state or VmState.OFF],
+            "OtherEnabledState": "Saving" if vm.state is VmState.SAVING else None,
             "HealthState": 25 if vm.state is VmState.PAUSED_CRITICAL else 5,
             "AsynchronousTasks": " ".join(job.key for job in jobs if job.vm == vm.id and not job.state.has_ended)
             or None,
@@ -239,9 +247,12 @@ class SimulatedWmi:
         if wmi_class.endswith("Balancer"):
             free_bytes = float(truth.loads.node_free_bytes[[each.name for each in truth.nodes].index(node)])
             return [{"Name": "System Balancer", "AvailableMemory": round(free_bytes / MIB)}]
-        if wmi_class.endswith("NetworkInterface"):
-            sent, received = (round(self._totals[node, f"{way}_bytes_per_second"] / 2) for way in ("sent", "received"))
-            return [clock | {"Name": name, "BytesSentPersec": sent, "BytesReceivedPersec": received} for name in "AB"]
+        if wmi_class.endswith(("NetworkInterface", "RDMAActivity")):
+            # Each of them counts half of the traffic, on two adapters.
+            sent, received = (round(self._totals[node, f"{way}_bytes_per_second"] / 4) for way in ("sent", "received"))
+            totals = {"BytesSentPersec": sent, "BytesReceivedPersec": received}
+            totals |= {"RDMAOutboundBytesPersec": sent, "RDMAInboundBytesPersec": received}
+            return [clock | totals | {"Name": name} for name in "AB"]
         if wmi_class.endswith("StorageDevice"):
             return [clock | _disk(path, *totals) for (host, path), totals in self._disks.items() if host == node]
         names = {vm.id: vm.name for vm in truth.vms}

@@ -367,19 +367,21 @@ def final_trouble(cluster: ScriptedCluster) -> ConnectionTrouble:
 @pytest.mark.parametrize(
     ("number", "kind", "remedy"),
     [
-        ("80070005", TroubleKind.DENIED, "local administrator"),
+        ("80070005", TroubleKind.DENIED, "Run as administrator"),
         ("803381b9", TroubleKind.NOT_FOUND, "Check the name"),
         ("8004100e", TroubleKind.NOT_FOUND, "Enter the name"),
         ("80338126", TroubleKind.NO_REMOTING, "Enable-PSRemoting"),
         ("803381bb", TroubleKind.NO_REMOTING, "instead of an IP address"),
         ("80041017", TroubleKind.TOO_OLD, "Import the cluster"),
-        ("800706d9", TroubleKind.OTHER, "Ошибка. Check that the Cluster service"),
+        ("800706d9", TroubleKind.OTHER, "Check that the Cluster service"),
+        ("80338111", TroubleKind.OTHER, "MaxEnvelopeSizekb"),
     ],
 )
 def test_refused_first_question_names_cause_and_remedy(cluster: ScriptedCluster, number, kind, remedy) -> None:
     cluster.wmi.failures["HV01", ""] = {"id": f"HRESULT 0x{number},GetCimInstanceCommand", "message": "Ошибка.\r\n"}
     trouble = final_trouble(cluster)
     assert (trouble.kind, remedy in trouble.sentence) == (kind, True)
+    assert trouble.sentence.endswith(f"Windows reported: Ошибка (0x{number.upper()}).")
 
 
 def test_old_release_missing_tools_and_no_answer_end_connecting(monkeypatch) -> None:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.real_cluster.powershell.powershell_lines import RoleRow, SummaryRow
-from hvgui.real_cluster.powershell.powershell_states import VmEvidence, vm_state
+from hvgui.real_cluster.powershell.powershell_lines import RoleRow, Rows, SummaryRow, VolumeRow
+from hvgui.real_cluster.powershell.powershell_names import KnownNames
+from hvgui.real_cluster.powershell.powershell_states import VmEvidence, vm_state, volume_readings
 
 ONLINE, OFFLINE, FAILED, PENDING = (RoleRow("A", "HV1", state, 0, persistent_state=True) for state in (0, 1, 2, 4))
 STOPPED = RoleRow("A", "HV1", 1)
@@ -28,6 +31,10 @@ CASES = {
     "was paused": (USUAL._replace(before=VmState.PAUSED), None),
     "was saved": (USUAL._replace(role=STOPPED, before=VmState.SAVED), VmState.SAVED),
     "volume is full": (USUAL._replace(summary=SummaryRow("id", "A", 9, 25)), VmState.PAUSED_CRITICAL),
+    "major failure": (USUAL._replace(summary=SummaryRow("id", "A", 9, 20)), VmState.PAUSED_CRITICAL),
+    "saving": (USUAL._replace(summary=replace(IS_ODD, other_enabled_state="fastSaving")), VmState.SAVING),
+    "pausing": (USUAL._replace(role=None, summary=replace(IS_ODD, other_enabled_state="Quiescing")), VmState.RUNNING),
+    "unmonitored": (USUAL._replace(role=replace(ONLINE, status_information=256)), None),
     "unknown number": (USUAL._replace(role=None, summary=IS_ODD), None),
 }
 
@@ -36,3 +43,10 @@ CASES = {
 def test_state_of_a_vm(case: str) -> None:
     evidence, expected = CASES[case]
     assert vm_state(evidence) is expected
+
+
+@pytest.mark.parametrize(("backup_state", "expected"), [(0, VolumeState.REDIRECTED), (1, None)])
+def test_backup_is_not_taken_for_redirected_access(backup_state: int, expected: VolumeState | None) -> None:
+    rows = Rows(volumes=(VolumeRow("Volume1", "", 1, backup_state),))
+    (volume,) = volume_readings(rows, KnownNames(resource_of_volume={"Volume1": "disk"}), {})
+    assert volume.state is expected

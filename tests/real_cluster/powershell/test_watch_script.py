@@ -15,6 +15,7 @@ import tree_sitter_powershell
 
 from hvgui.real_cluster.powershell.powershell_jobs import JOB_KINDS
 from hvgui.real_cluster.powershell.powershell_lines import Part, Rows
+from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
 from powershell_checker import code
 from scripted_cluster import QUERIES, SCRIPT
 
@@ -33,8 +34,10 @@ METHODS = {
     *("[Console]::In.ReadLine", "[Console]::Out.WriteLine", "[Environment]::Exit", "[regex]::Replace"),
     *("[System.Collections.Generic.List[object]]::new", "$List.Add", "$value.ToUniversalTime"),
     *("[runspacefactory]::CreateRunspacePool", "$pool.Open", "[powershell]::Create", "$worker.AddParameters"),
+    "$worker.Invoke",
     *("$worker.BeginInvoke", "$running[$ask].Worker.Dispose", "$running.Remove", "$sessions.ContainsKey"),
 }
+WHOLE_CALLS = ("$worker.AddScript($Answerer)", "$worker.AddScript('$ExecutionContext.SessionState.LanguageMode')")
 TYPES = {
     *(
         "Console",
@@ -59,15 +62,19 @@ TYPES = {
         "void",
     ),
 }
-ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|sessions|running)\[[$\w.]+\]|\$worker\.RunspacePool")
+ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|took|sessions|running)\[[$\w.]+\]|\$worker\.RunspacePool")
 """Its own variables and tables. `${C:\\file}` or a property of a WMI object would be something else."""
 OUTSIDE_THE_EXTRACT = {
     "Win32_OperatingSystem": "LocalDateTime",
     "Win32_PerfRawData_Tcpip_NetworkInterface": (
         "Name BytesSentPersec BytesReceivedPersec Timestamp_PerfTime Frequency_PerfTime"
     ),
+    "Win32_PerfRawData_Counters_RDMAActivity": (
+        "Name RDMAInboundBytesPersec RDMAOutboundBytesPersec Timestamp_PerfTime Frequency_PerfTime"
+    ),
+    "Win32_ComputerSystem": "Domain",
 }
-"""From Microsoft's reference of the first class, and the definition of the second for 2019 in microsoft/wmi."""
+"""From Microsoft's reference, and the definitions of the counters for 2019 in microsoft/wmi."""
 
 
 def nodes_of(node: tree_sitter.Node) -> Iterator[tree_sitter.Node]:
@@ -88,7 +95,7 @@ def forbidden_in(script: str) -> list[str]:
                 is_allowed = is_known or text.split()[0] in COMMANDS
             case "invokation_expression":
                 method = b"".join(child.text or b"" for child in node.children[:3]).decode()
-                is_allowed = method in METHODS or text == "$worker.AddScript($Answerer)"
+                is_allowed = method in METHODS or text in WHOLE_CALLS
             case "type_spec":
                 is_allowed = text in TYPES
             case "assignment_expression":
@@ -160,3 +167,9 @@ def test_script_and_decoder_agree_on_parts_and_columns() -> None:
     assert {query.name: set(query.columns) for query in ALL_QUERIES} == decoded
     (jobs,) = (query for query in ALL_QUERIES if query.name == "Jobs")
     assert set(map(int, re.findall(r"\d+", jobs.where))) == {number for number in JOB_KINDS if number < 300}
+
+
+def test_each_query_says_what_it_shows() -> None:
+    in_script = {query.name: (part, query.wmi_class) for part, queries in QUERIES.items() for query in queries}
+    in_script["Blackouts"] = ("log", "Hyper-V-VMMS-Admin")
+    assert {name: (query.part.value, query.wmi_class) for name, query in WATCH_QUERIES.items()} == in_script

@@ -15,7 +15,15 @@ from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from scripted_cluster import SCRIPT, ImitatedScript, RealScript, needs_stand_ins, small_record, stand_in_powershell
+from scripted_cluster import (
+    QUERIES,
+    SCRIPT,
+    ImitatedScript,
+    RealScript,
+    needs_stand_ins,
+    small_record,
+    stand_in_powershell,
+)
 from simulated_wmi import DENIED, SimulatedWmi
 
 pytestmark = needs_stand_ins
@@ -31,6 +39,25 @@ def summaries(count: int, name: str = "VM"):
     return lambda _computer, _class: [
         {"Name": str(row), "ElementName": name, "EnabledState": 2} for row in range(count)
     ]
+
+
+def without_times(line: bytes) -> dict:
+    answer = json.loads(line)
+    return answer | {"took": set(answer["took"])}
+
+
+def test_counter_that_a_release_lacks_does_not_cost_the_others(script: RealScript) -> None:
+    row = {"Name": "SQL01", "TransferPassNumber": 2}
+    table = [row | {"Lacks": "SMBTransportBytesSent"}]
+    (line,) = script.answers([ScriptQuestion(1, "OLD", Part.TRAFFIC)], lambda _computer, _class: table)
+    assert json.loads(line)["rows"]["Copies"] == [row]
+
+
+def test_empty_log_is_told_from_one_that_refuses(script: RealScript) -> None:
+    errors = {"EMPTY": DENIED | {"id": "NoMatchingEventsFound"}, "CLOSED": DENIED}
+    questions = [ScriptQuestion(number, node, Part.LOG) for number, node in enumerate(errors)]
+    empty, closed = map(json.loads, script.answers(questions, lambda computer, _class: errors[computer]))
+    assert (empty["rows"], closed["failures"]) == ({"Blackouts": []}, {"Blackouts": DENIED})
 
 
 def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
@@ -50,8 +77,8 @@ def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
     wmi.failures = {("HV02", "Msvm_Summary"): DENIED, ("HV03", "Msvm_MigrationJob"): DENIED}
     asked = [("HV01", part) for part in Part] + [("HV02", Part.STATES), ("HV03", Part.STATES)]
     questions = [ScriptQuestion(number, *pair) for number, pair in enumerate(asked)]
-    answers = [json.loads(line) for line in script.answers(questions, wmi.table)]
-    assert answers == [json.loads(line) for line in ImitatedScript().answers(questions, wmi.table)]
+    answers = [without_times(line) for line in script.answers(questions, wmi.table)]
+    assert answers == [without_times(line) for line in ImitatedScript().answers(questions, wmi.table)]
     assert all(rows for answer in answers[: len(Part)] for rows in answer["rows"].values()), "Each query has rows."
     assert [list(answer["failures"]) for answer in answers[len(Part) :]] == [["Summaries"], ["Migrations"]]
 
@@ -67,7 +94,9 @@ def test_number_of_queries_does_not_depend_on_the_number_of_vms(script: RealScri
     parts = (Part.CLUSTER, Part.STATES, Part.JOB_OWNERS, Part.LOADS, Part.TRAFFIC)
     for node, count in (("SMALL", 1), ("LARGE", 40)):
         script.answers([ScriptQuestion(number, node, part) for number, part in enumerate(parts)], summaries(count))
-        assert sum(path.stat().st_size for path in script.folder.glob(f"{node} *.asked")) == 11
+        assert sum(path.stat().st_size for path in script.folder.glob(f"{node} *.asked")) == sum(
+            len(QUERIES[part.value]) for part in parts
+        )
 
 
 def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
@@ -78,7 +107,7 @@ def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
     (line,) = script.answers([ScriptQuestion(1_001, "HV01", Part.STATES)], summaries(1))
     assert json.loads(line)["ask"] == 1_001
     hangs.unlink()
-    assert json.loads(script.next_line()) == {"ask": 1_000, "rows": {"JobOwners": [{"Name": "late"}]}, "failures": {}}
+    assert json.loads(script.next_line())["rows"] == {"JobOwners": [{"Name": "late"}]}
 
 
 def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:

@@ -1,6 +1,6 @@
 # Stands in for every cmdlet with which Watch-HvguiCluster.ps1 could reach another computer.
 # The rows of a class on a computer are in the file "<computer> <class>.json" that scripted_cluster.py has written.
-# A query hangs for as long as the file "<computer>.hangs" exists.
+# A query hangs for as long as the file "<computer>.hangs" exists. A row's "Lacks" names a column that its class lacks.
 
 function Read-Rows([string] $Computer, [string] $Class) {
     $path = "$env:HVGUI_STAND_INS/$Computer $Class.json"
@@ -26,12 +26,16 @@ function New-CimSession {
 
 function Get-CimInstance {
     param([Parameter(Mandatory)] $CimSession, [string] $Namespace, [string] $Query, [Parameter(Mandatory)] [uint32] $OperationTimeoutSec)
-    if ($Query -notmatch '^SELECT (\w+(?:, \w+)*) FROM (\w+)( WHERE .+)?$') {
+    if ($Query -notmatch '^SELECT (\*|\w+(?:, \w+)*) FROM (\w+)( WHERE .+)?$') {
         throw "Invalid query: $Query"
     }
     $columns = $Matches[1] -split ', '
     foreach ($row in (Read-Rows $CimSession.ComputerName $Matches[2])) {
+        if ($columns -contains $row.Lacks) {
+            throw [Management.Automation.ErrorRecord]::new([Exception]::new('Ungueltige Abfrage'), 'HRESULT 0x80041017', 'InvalidArgument', $null)
+        }
         $instance = @{}
+        if ($columns -contains '*') { $instance = $row.Clone() }
         foreach ($column in $columns) {
             $instance[$column] = $row[$column]
         }

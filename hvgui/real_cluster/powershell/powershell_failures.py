@@ -1,0 +1,128 @@
+"""Tells from its number and category why a query has failed, and what to do. Its text is translated."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator
+
+from hvgui.exchange.inventory.format.powershell_json import clean_text
+from hvgui.exchange.recording.readings import UnansweredQuery
+from hvgui.real_cluster.powershell.powershell_lines import Part, QueryFailure
+from hvgui.real_cluster.powershell.powershell_queries import COUNTERS, WATCH_QUERIES, WatchQuery
+from hvgui.real_cluster.powershell.powershell_questions import Heard
+
+_LONGEST_MESSAGE = 600
+
+
+class FailureCause(enum.Enum):
+    """Why a query has failed."""
+
+    DENIED = enum.auto()
+    UNKNOWN_NAME = enum.auto()
+    NOT_TRUSTED = enum.auto()
+    NO_CONNECTION = enum.auto()
+    TIMEOUT = enum.auto()
+    TOO_LARGE = enum.auto()
+    NO_CLASS = enum.auto()
+    NO_COLUMN = enum.auto()
+    OTHER = enum.auto()
+
+    @property
+    def is_unreached(self) -> bool:
+        """Return whether the query never got to the computer, so that no other one will."""
+        return self in (FailureCause.UNKNOWN_NAME, FailureCause.NOT_TRUSTED, FailureCause.NO_CONNECTION)
+
+
+_BY_NUMBER = {
+    **dict.fromkeys((0x803381B9, 0x80070035), FailureCause.UNKNOWN_NAME),
+    **dict.fromkeys((0x803380E4, 0x8033810C, 0x803381BB), FailureCause.NOT_TRUSTED),
+    **dict.fromkeys((0x80338012, 0x80338126), FailureCause.NO_CONNECTION),
+    **dict.fromkeys((0x8004100E, 0x80041010), FailureCause.NO_CLASS),
+    0x80338029: FailureCause.TIMEOUT,
+    0x80338111: FailureCause.TOO_LARGE,
+    0x80041017: FailureCause.NO_COLUMN,
+}
+_BY_CATEGORY = {
+    "AuthenticationError": FailureCause.NOT_TRUSTED,
+    "ConnectionError": FailureCause.NO_CONNECTION,
+    "OpenError": FailureCause.NO_CONNECTION,
+    "OperationTimeout": FailureCause.TIMEOUT,
+}
+REMEDIES = {
+    FailureCause.DENIED: (
+        "Use an account that is a local administrator on all nodes. On a node, start hvgui with Run as administrator."
+    ),
+    FailureCause.UNKNOWN_NAME: "Check the name, and try it with and without its domain.",
+    FailureCause.NOT_TRUSTED: (
+        "Enter a name instead of an IP address, and start hvgui on a computer in the cluster's domain."
+    ),
+    FailureCause.NO_CONNECTION: (
+        "Check that the computer is running, allow port 5985 through its firewall, and run Enable-PSRemoting there."
+    ),
+    FailureCause.TIMEOUT: "Check the node's load, and that its WMI service responds.",
+    FailureCause.TOO_LARGE: "Raise MaxEnvelopeSizekb of Windows Remote Management on this computer and on the nodes.",
+}
+_REMEDIES_BY_CLASS = {
+    COUNTERS: "Rebuild the node's performance counters: run lodctr /R, then winmgmt /resyncperf.",
+    "MSCluster_": "Check that this is a node of a cluster, and that its Cluster service is running.",
+    "Msvm_": "Check that the service Hyper-V Virtual Machine Management is running on the node.",
+    "Hyper-V-VMMS": "Check that your account can open the node's log Hyper-V-VMMS/Admin in Event Viewer.",
+}
+
+
+def cause_of(failure: QueryFailure) -> FailureCause:
+    """Return why a query has failed."""
+    if failure.is_denied:
+        return FailureCause.DENIED
+    return _BY_NUMBER.get(failure.hresult) or _BY_CATEGORY.get(failure.category, FailureCause.OTHER)
+
+
+def is_harmless(query: WatchQuery, failure: QueryFailure) -> bool:
+    """Return whether a sound node fails in this way too."""
+    return query.is_optional and cause_of(failure) is FailureCause.NO_CLASS
+
+
+def remedy_for(query: WatchQuery, failure: QueryFailure) -> str:
+    """Return what to do about a failed query."""
+    cause = cause_of(failure)
+    if cause in REMEDIES:
+        return REMEDIES[cause]
+    if cause is FailureCause.NO_COLUMN and not query.wmi_class.startswith(COUNTERS):
+        return "Check that the node runs Windows Server 2016 or later."
+    for beginning, remedy in _REMEDIES_BY_CLASS.items():
+        if query.wmi_class.startswith(beginning):
+            return remedy
+    return "Check the node's WMI with winmgmt /verifyrepository."
+
+
+def error_id(failure: QueryFailure) -> str:
+    """Return the number of a failure, or else its ID."""
+    if failure.hresult:
+        return f"0x{failure.hresult:08X}"
+    return clean_text(failure.id.partition(",")[0])
+
+
+def windows_words(failure: QueryFailure) -> str:
+    """Return a sentence with Windows' own reason, or nothing if it gave none."""
+    words = clean_text(failure.message, _LONGEST_MESSAGE).rstrip(". ")
+    if identifier := error_id(failure):
+        words = f"{words} ({identifier})".lstrip()
+    if not words:
+        return ""
+    return f"Windows reported: {words}."
+
+
+def unanswered_queries(heard: Heard, node: str) -> Iterator[UnansweredQuery]:
+    """Yield the failures in an answer. `node` is empty if the cluster's name was asked."""
+    for name, failure in heard.failures.items():
+        query = WATCH_QUERIES.get(name)
+        if query is None or is_harmless(query, failure):
+            continue
+        if not cause_of(failure).is_unreached:
+            what = f"The query of {query.wmi_class} failed on {heard.computer}, so hvgui can't show {query.shows}."
+        elif heard.part in (Part.STATES, Part.LOG):
+            what = f"Can't reach {heard.computer} to read {query.shows}."
+        else:
+            continue  # The question about its states tells that once.
+        sentences = filter(None, (what, windows_words(failure), remedy_for(query, failure)))
+        yield UnansweredQuery(node, query.wmi_class, failure.hresult, " ".join(sentences))

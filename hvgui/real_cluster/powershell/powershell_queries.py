@@ -1,0 +1,73 @@
+"""The queries of Watch-HvguiCluster.ps1, and what hvgui can't show without each."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hvgui.real_cluster.powershell.powershell_lines import Part
+
+COUNTERS = "Win32_PerfRawData_"
+CLUSTER_PARTS = (Part.CLUSTER, Part.DOMAIN, Part.STORAGE)
+"""Any node answers these for the whole cluster."""
+
+
+class WatchQuery(NamedTuple):
+    """One query of the script."""
+
+    part: Part
+    wmi_class: str
+    title: str
+    shows: str
+    """Completes "hvgui can't show"."""
+    is_optional: bool = False
+    """Whether a sound node may lack its class."""
+
+
+WATCH_QUERIES = {
+    "Nodes": WatchQuery(Part.CLUSTER, "MSCluster_Node", "States of nodes", "the cluster"),
+    "Roles": WatchQuery(Part.CLUSTER, "MSCluster_ResourceGroup", "Roles", "the states and owners of roles"),
+    "Domains": WatchQuery(Part.DOMAIN, "Win32_ComputerSystem", "Domain", "nodes that only answer to their full names"),
+    "Resources": WatchQuery(Part.STORAGE, "MSCluster_Resource", "Resources", "the states of volumes and the witness"),
+    "Volumes": WatchQuery(Part.STORAGE, "MSCluster_ClusterSharedVolume", "Volumes", "the states and space of volumes"),
+    "Partitions": WatchQuery(Part.STORAGE, "MSCluster_DiskPartition", "Partitions", "the free space of volumes"),
+    "Summaries": WatchQuery(Part.STATES, "Msvm_SummaryInformation", "States of VMs", "the states and loads of its VMs"),
+    "Migrations": WatchQuery(Part.STATES, "Msvm_MigrationJob", "Migrations", "migrations from this node"),
+    "Jobs": WatchQuery(Part.STATES, "Msvm_ConcreteJob", "Jobs", "starts, checkpoints and merges in progress"),
+    "JobOwners": WatchQuery(Part.JOB_OWNERS, "Msvm_SummaryInformation", "VMs of jobs", "which VM a job belongs to"),
+    "Clocks": WatchQuery(Part.CLOCK, "Win32_OperatingSystem", "Clock", "exactly when a job began"),
+    "Processors": WatchQuery(
+        Part.LOADS,
+        f"{COUNTERS}HvStats_HyperVHypervisorLogicalProcessor",
+        "Processor counters",
+        "the node's processor use",
+    ),
+    "VirtualProcessors": WatchQuery(
+        Part.LOADS,
+        f"{COUNTERS}HvStats_HyperVHypervisorVirtualProcessor",
+        "VM processor counters",
+        "the exact processor use of its VMs",
+    ),
+    "Balancers": WatchQuery(
+        Part.LOADS,
+        f"{COUNTERS}BalancerStats_HyperVDynamicMemoryBalancer",
+        "Memory counters",
+        "the node's available memory",
+    ),
+    "Disks": WatchQuery(
+        Part.LOADS, f"{COUNTERS}Counters_HyperVVirtualStorageDevice", "Disk counters", "the disk traffic of its VMs"
+    ),
+    "Adapters": WatchQuery(
+        Part.TRAFFIC, f"{COUNTERS}Tcpip_NetworkInterface", "Network counters", "the node's network traffic"
+    ),
+    "Rdma": WatchQuery(
+        Part.TRAFFIC, f"{COUNTERS}Counters_RDMAActivity", "RDMA counters", "traffic over RDMA", is_optional=True
+    ),
+    "Copies": WatchQuery(
+        Part.TRAFFIC,
+        f"{COUNTERS}LmPerfProvider_HyperVVMLiveMigration",
+        "Migration counters",
+        "the passes of live migrations",
+    ),
+    "Blackouts": WatchQuery(Part.LOG, "Hyper-V-VMMS-Admin", "Event log", "the blackouts of live migrations"),
+}
+"""By their names in the script."""
