@@ -49,6 +49,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
             examples:
               hvgui follow --practice --seconds 90
               hvgui follow OFFICE --record office.hvrec
+              hvgui follow OFFICE --check
             It reconnects by itself, and reports trouble on standard error. Ctrl+C and SIGTERM keep the recording.
 
             JSON keys, with one line for each reading:
@@ -60,6 +61,10 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
               events: list of time, level, code, message; since the reading before
             A state that nobody has answered for is "unknown".
 
+            JSON keys with --check:
+              version, cluster, simulated, ok
+              checks: list of node, name, ok, message, seconds, query, error, missing, remedy
+
             """
         )
         + EXIT_CODES
@@ -70,6 +75,8 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     add("--record", type=Path, metavar="FILE.hvrec", help="record to this file; an existing recording is continued")
     add("--seconds", type=float, metavar="N", help="stop so long after the first reading (default: at Ctrl+C)")
     add("--json", action="store_true", help="print each reading as a line of JSON, instead of events as text")
+    add("--check", action="store_true", help="only check the connection: send each query once, and list the results")
+    add("--anonymize", action="store_true", help="with --check, leave out all names, so that the result can be shared")
     parser.set_defaults(run=run_follow)
 
 
@@ -77,6 +84,10 @@ def run_follow(options: argparse.Namespace) -> int:
     """Follow until the time is over or a signal comes. Raises BadInputError if the cluster can't be read at all."""
     if (options.cluster is not None) == options.practice:
         raise BadInputError("enter either the name of a cluster or --practice.")
+    if options.check:
+        return _check_connection(options)
+    if options.anonymize:
+        raise BadInputError("--anonymize only applies to the result of --check. Add --check, or leave it out.")
     if options.seconds is not None and not 0 <= options.seconds < math.inf:
         raise BadInputError(f"--seconds {options.seconds:g} isn't a length of time. Enter 0 or more.")
     if options.record is not None:
@@ -85,6 +96,14 @@ def run_follow(options: argparse.Namespace) -> int:
         with closing(_Following(_source(options.cluster), options.record, as_json=options.json)) as following:
             following.run(math.inf if options.seconds is None else options.seconds, signals)
         return INTERRUPTED if signal.SIGINT in signals else following.exit_code()
+
+
+def _check_connection(options: argparse.Namespace) -> int:
+    if options.record is not None or options.seconds is not None:
+        raise BadInputError("--check sends each query once and records nothing. Leave out --record and --seconds.")
+    from hvgui.cli.commands.follow_check import run_check
+
+    return run_check(options.cluster, as_json=options.json, is_anonymized=options.anonymize)
 
 
 def _check_recording(path: Path) -> None:

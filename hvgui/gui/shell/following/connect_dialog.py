@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.exchange.inventory.collector import checked_name, find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
 from hvgui.gui.shell.opening import WhatToOpen, recent_clusters
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
 from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
 
-_WIDTH = 560
+_WIDTH = 640
 
 
 class ConnectPage(Page):
@@ -29,7 +32,9 @@ class ConnectPage(Page):
             "hvgui follows the cluster with Windows PowerShell and your Windows account. It changes nothing unless "
             "you allow changes, and records what it reads on this computer."
         )
-        preview = tr("This hasn't run on real servers yet. If it fails, please send an anonymized recording.")
+        preview = tr(
+            "This hasn't run on real servers yet. If it fails, please send the anonymized result of the check."
+        )
         self.name = with_name(QComboBox(self), "cluster", tr("Cluster"))
         self.name.setEditable(True)
         self.name.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
@@ -46,8 +51,11 @@ class ConnectPage(Page):
         self.failure.setVisible(bool(failure))
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
+        self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
+        self.changed.connect(self._update_check)
+        self._update_check()
         self.column.addWidget(WrappedLabel(about, self))
-        add_layout(self.column, hbox(caption, (self.name, 1), spacing=12))
+        add_layout(self.column, hbox(caption, (self.name, 1), self.check, spacing=12))
         self.column.addWidget(self.failure)
         note = WrappedLabel(preview, self, role="muted")
         add_layout(self.column, hbox(Label(tr("Preview"), self, role="new"), (note, 1), spacing=8))
@@ -70,9 +78,27 @@ class ConnectPage(Page):
         self._begin(WhatToOpen(cluster=checked_name(self.name.currentText())))
         return True
 
+    def _update_check(self) -> None:
+        reason = self.why_not()
+        self.check.setEnabled(not reason)
+        self.check.setToolTip(reason or tr("Sends each query once, and lists what each node answers."))
+
+    def _open_check(self) -> None:
+        ConnectionCheckWindow(self, partial(_check, self.name.currentText())).open()
+
+    def rest(self) -> None:
+        for window in self.findChildren(ConnectionCheckWindow):
+            window.reject()
+
     def _practice(self) -> None:
         self.window().close()
         self._begin(WhatToOpen(is_practice=True))
+
+
+def _check(cluster: str, on_progress: OnProgress) -> ConnectionReport:
+    from hvgui.real_cluster.checking.real_check import check_connection  # noqa: PLC0415  on the worker thread
+
+    return check_connection(cluster, on_progress)
 
 
 def ask_for_cluster(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:

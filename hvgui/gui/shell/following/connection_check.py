@@ -1,0 +1,159 @@
+"""The window that checks the connection to a cluster, and lists the result of each query by node."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPlainTextEdit, QProgressBar, QTreeWidgetItem, QWidget
+
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.gui.widgets.forms.lists import tree_listing
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
+from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
+
+_WIDTH, _HEIGHT = 920, 640
+_COLUMN_WIDTHS = (320, 80)
+_EXPLANATION_LINES = 7
+_EXPLANATION = Qt.ItemDataRole.UserRole
+
+
+class ConnectionCheckWindow(SecondaryWindow):
+    """Begins at once. Closing it cancels the check."""
+
+    is_about_cluster = False
+
+    def __init__(self, parent: QWidget | None, check: Callable[[OnProgress], ConnectionReport]) -> None:
+        super().__init__(parent, "connection check", can_maximize=True)
+        self.setWindowTitle(tr("Check the connection"))
+        self.report: ConnectionReport | None = None
+        self._check = check
+        self.verdict = MessageBanner(self, "object band", "connection verdict")
+        self._progress = with_name(QProgressBar(self), "check progress", tr("Progress"))
+        self._progress.setTextVisible(False)
+        titles = (tr("Check"), tr("Time"), tr("Result"))
+        widths = [round(width * text_scale(self)) for width in _COLUMN_WIDTHS]
+        self.list = tree_listing("connection checks", tr("Checks"), titles, self, widths=widths)
+        self.list.currentItemChanged.connect(self._explain)
+        self.explanation = with_name(QPlainTextEdit(self), "check explanation", tr("Selected check"))
+        self.explanation.setReadOnly(True)
+        self.explanation.setTabChangesFocus(True)
+        self.explanation.setPlaceholderText(tr("Select a check to see its whole result."))
+        self.explanation.setFixedHeight(_EXPLANATION_LINES * self.fontMetrics().lineSpacing())
+        self.buttons = BottomRow(self, only_close=True)
+        self.buttons.setProperty("role", "bottom row")
+        self.again_button = self.buttons.add(tr("Check &again"), "check again", self._begin, left=True)
+        self.save_button = self.buttons.add(tr("&Save anonymized..."), "save check", self._ask_for_file, left=True)
+        parts = vbox(
+            self.verdict, self._progress, (self.list, 1), self.explanation, margins=(20, 16, 20, 12), spacing=10
+        )
+        self.setLayout(vbox((parts, 1), self.buttons, margins=0, spacing=0))
+        self.resize(round(_WIDTH * text_scale(self)), round(_HEIGHT * text_scale(self)))
+        fit_on_screen(self)
+        self._work = BackgroundWork(self, "connection-check", max_news=1)
+        self._work.heard.connect(self._show_progress)
+        self._work.succeeded.connect(self._show_report)
+        self._work.raised.connect(self._show_error)
+        self._begin()
+
+    def done(self, result: int) -> None:
+        """End the scripts of a check that is still running."""
+        self._work.close()
+        super().done(result)
+
+    def save(self, path: Path | str) -> None:
+        """Write the anonymized result as JSON."""
+        if self.report is None:
+            return
+        content = json.dumps(self.report.anonymized().for_programs(), indent=2).encode()
+        save_at(path, lambda place: write_files_atomically({place: content}), lambda text, _: self.buttons.hint(text))
+
+    def _ask_for_file(self) -> None:
+        kinds = (tr("JSON (*.json)"),)
+        ask_new_file(self, tr("Save the anonymized result"), kinds, self.save, proposed="connection-check.json")
+
+    def _begin(self) -> None:
+        check = self._check
+
+        def work(channel: Channel) -> ConnectionReport:
+            return check(lambda text, done_share: channel.report((text, done_share)))
+
+        self.report = None
+        self.list.clear()
+        self.list.setFocus()
+        self._show_progress((tr("Starting"), 0.0))
+        self.buttons.hint(tr("The check only reads. It changes nothing."))
+        self._work.begin_work(work)
+        self._update_buttons()
+
+    def _update_buttons(self) -> None:
+        is_busy = self._work.is_busy
+        self._progress.setVisible(is_busy)
+        self.buttons.cancel.setText(tr("Cancel" if is_busy else "Close"))
+        self.again_button.setEnabled(not is_busy)
+        self.again_button.setToolTip(tr("The check is still running." if is_busy else "Sends each query once more."))
+        self.save_button.setEnabled(self.report is not None)
+        if self.report is None:
+            self.save_button.setToolTip(tr("There is no result yet."))
+        else:
+            self.save_button.setToolTip(
+                tr("Saves the result without names, and with numbers instead of Windows' words.")
+            )
+
+    def _show_progress(self, news: tuple[str, float]) -> None:
+        text, done_share = news
+        self.verdict.show_message(f"{text}...")
+        self._progress.setValue(round(100 * done_share))
+
+    def _show_error(self, error: BaseException) -> None:
+        self.verdict.show_message(error_sentence(error), "bad")
+        self._update_buttons()
+
+    def _show_report(self, report: ConnectionReport) -> None:
+        self.report = report
+        self.verdict.show_message(report.sentence, "bad" if report.failed else "good")
+        for node, checks in report.by_node().items():
+            self._add_node(node, checks)
+        if not report.failed:
+            self.list.expandAll()
+        self._update_buttons()
+
+    def _add_node(self, node: str, checks: list[ConnectionCheck]) -> None:
+        failed = [check for check in checks if not check.is_ok]
+        passed = [check for check in checks if check.is_ok]
+        summary = tr("{passed} of {count} passed", passed=len(passed), count=len(checks))
+        group = QTreeWidgetItem(self.list, [node, "", summary])
+        _mark(group, is_ok=not failed)
+        for check in (*failed, *passed):
+            item = QTreeWidgetItem(group, [check.name, check.time_text, check.result])
+            _mark(item, is_ok=check.is_ok)
+            lines = check.sentences
+            if check.query:
+                lines.append(tr("Query: {query}", query=check.query))
+            item.setData(0, _EXPLANATION, "\n".join(lines))
+            if not check.is_ok and not self.list.selectedItems():
+                self.list.setCurrentItem(item)
+        group.setExpanded(bool(failed))
+
+    def _explain(self, item: QTreeWidgetItem | None) -> None:
+        self.explanation.clear()
+        if item is not None:
+            self.explanation.setPlainText(item.data(0, _EXPLANATION) or "")
+
+
+def _mark(item: QTreeWidgetItem, *, is_ok: bool) -> None:
+    if is_ok:
+        item.setIcon(0, icon("circle-check", "good"))
+    else:
+        item.setIcon(0, icon("circle-x", "bad"))
+        item.setData(0, Qt.ItemDataRole.AccessibleDescriptionRole, tr("Failed"))

@@ -1,0 +1,39 @@
+"""Checks the practice cluster. It has no WMI, so its two kinds of readings stand for the queries."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+
+from hvgui.real_cluster.checking.collector_checks import collector_checks, inventory_root
+from hvgui.real_cluster.checking.comparisons import reading_comparisons
+from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
+from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
+from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.practice_setup import PRACTICE_NAME, PRACTICE_SEED, practice_record
+
+
+def check_practice_cluster(on_progress: OnProgress) -> ConnectionReport:
+    """Read a new practice cluster once in each way, and compare the two."""
+    on_progress("Starting the practice cluster", 0.0)
+    simulated = SimulatedCluster(practice_record(), PRACTICE_SEED)
+    simulated.advance(1)
+    began_seconds = time.monotonic()
+    reading = simulated.light_reading()
+    light_seconds = round(time.monotonic() - began_seconds, 3)
+    root = inventory_root(simulated.full_reading().inventory)
+    full_seconds = round(time.monotonic() - began_seconds, 3)
+
+    def answered(node: str, query: str, rows: int) -> ConnectionCheck:
+        result = f"The simulation answered. Rows: {rows:,}."
+        return ConnectionCheck(node, WATCH_QUERIES[query].title, True, result, light_seconds)
+
+    vm_counts = Counter(vm.node for vm in reading.vms)
+    checks = (
+        answered(PRACTICE_NAME, "Nodes", len(reading.nodes)),
+        answered(PRACTICE_NAME, "Volumes", len(reading.volumes)),
+        *(answered(node.name, "Summaries", vm_counts[node.name]) for node in reading.nodes),
+        *collector_checks(PRACTICE_NAME, root, full_seconds),
+        *reading_comparisons(PRACTICE_NAME, reading, root),
+    )
+    return ConnectionReport(PRACTICE_NAME, checks, is_simulated=True)

@@ -1,0 +1,70 @@
+"""Turns the answers of the watching script into one check for each query."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.real_cluster.checking.report import ConnectionCheck
+from hvgui.real_cluster.powershell.powershell_failures import (
+    FailureCause,
+    cause_of,
+    error_id,
+    is_harmless,
+    remedy_for,
+    windows_words,
+)
+from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, Rows
+from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
+
+_FIELDS = {field.encode_name: field.name for field in msgspec.structs.fields(Rows)}
+_RESULTS = {
+    FailureCause.DENIED: "Access was denied.",
+    FailureCause.UNKNOWN_NAME: "The name wasn't found.",
+    FailureCause.NOT_TRUSTED: "Can't sign in with your account.",
+    FailureCause.NO_CONNECTION: "Windows Remote Management isn't responding.",
+    FailureCause.TIMEOUT: "No answer came in time.",
+    FailureCause.TOO_LARGE: "The answer is over the size limit.",
+    FailureCause.NO_CLASS: "This computer lacks the class.",
+    FailureCause.NO_COLUMN: "The class lacks a property.",
+    FailureCause.OTHER: "The query failed.",
+}
+
+
+def query_checks(computer: str, answers: Mapping[Part, Answer]) -> list[ConnectionCheck]:
+    """Return a check for each query, or a single one if the computer wasn't reached at all."""
+    checks = [
+        _check(computer, name, answers[query.part]) for name, query in WATCH_QUERIES.items() if query.part in answers
+    ]
+    causes = {cause_of(failure) for answer in answers.values() for failure in answer.failures.values()}
+    is_shut_out = all(cause.is_unreached or cause is FailureCause.DENIED for cause in causes)
+    if is_shut_out and not any(check.is_ok for check in checks):
+        return [replace(checks[0], name="Connection")]
+    return checks
+
+
+def _check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
+    query = WATCH_QUERIES[name]
+    check = ConnectionCheck(computer, query.title, True, "", query=query.wmi_class)
+    if name in answer.took_ms:
+        check = replace(check, seconds=answer.took_ms[name] / 1000)
+    rows = getattr(answer.rows, _FIELDS[name])
+    if rows is not None:
+        return replace(check, result=f"Answered. Rows: {len(rows):,}.")
+    failure = answer.failures.get(name)
+    if failure is None:
+        result = "Not sent, because the query before it failed."
+        return replace(check, is_ok=False, result=result, missing=query.shows, remedy="Fix that query first.")
+    if is_harmless(query, failure):
+        return replace(check, result="This node has none.")
+    return replace(
+        check,
+        is_ok=False,
+        result=_RESULTS[cause_of(failure)],
+        details=windows_words(failure),
+        error_id=error_id(failure),
+        missing=query.shows,
+        remedy=remedy_for(query, failure),
+    )

@@ -1,0 +1,116 @@
+"""Checks the connection to a real cluster with the two scripts that following uses. Both only read."""
+
+from __future__ import annotations
+
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import closing
+from functools import partial
+from itertools import product
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from hvgui.exchange.inventory.collector import (
+    CollectorOptions,
+    CollectorStep,
+    ReadingObstacle,
+    ScriptError,
+    Told,
+    checked_name,
+    collect,
+    powershell_command,
+)
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.real_cluster.checking.collector_checks import (
+    CONFIGURATION,
+    collected_nodes,
+    collector_checks,
+    inventory_root,
+    script_failure,
+)
+from hvgui.real_cluster.checking.comparisons import counter_comparisons, reading_comparisons
+from hvgui.real_cluster.checking.query_checks import query_checks
+from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
+from hvgui.real_cluster.checking.single_round import SingleRound, StartScript
+from hvgui.real_cluster.powershell.powershell_lines import Part
+from hvgui.real_cluster.powershell.powershell_names import known_names
+from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
+from hvgui.real_cluster.powershell.powershell_queries import CLUSTER_PARTS
+from hvgui.real_cluster.powershell.powershell_troubles import RPC_REMEDY
+
+_NODE_PARTS = tuple(part for part in Part if part not in CLUSTER_PARTS)
+_OPTIONS = CollectorOptions(sample_seconds=2)
+_MAJOR_VERSION_OF_2016 = 10
+
+
+def _whole_inventory(cluster: str, told: Told) -> bytes:
+    try:
+        with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
+            path = Path(folder) / "inventory.json"
+            collect(cluster, path, told, _OPTIONS)
+            return path.read_bytes()
+    except OSError as error:
+        raise InventoryError(f"Can't write temporary files: {error.strerror or error}.") from None
+
+
+def check_connection(
+    cluster: str,
+    on_progress: OnProgress,
+    *,
+    start_script: StartScript | None = None,
+    collector: Callable[[str, Told], bytes] = _whole_inventory,
+    clock_seconds: Callable[[], float] = time.monotonic,
+) -> ConnectionReport:
+    """Send each query once. Raises InventoryError for an invalid name. Tests replace the scripts and the clock."""
+    cluster = checked_name(cluster)
+    try:
+        start_script = start_script or partial(ScriptProcess, powershell_command(cluster))
+        with closing(SingleRound(cluster, start_script, clock_seconds)) as asked:
+            asked.ask(product([cluster], CLUSTER_PARTS), on_progress)
+            asked.ask(product(asked.nodes, _NODE_PARTS), on_progress)
+    except ScriptError as error:
+        return ConnectionReport(cluster, (script_failure(cluster, "PowerShell", error, "the cluster"),))
+    checks = list(_watch_checks(cluster, asked))
+    began_seconds = clock_seconds()
+    try:
+        inventory = collector(cluster, partial(_tell, on_progress))
+        checks += _inventory_checks(cluster, asked, inventory, round(clock_seconds() - began_seconds, 3))
+    except InventoryError as error:
+        checks.append(_collector_failure(cluster, error, has_answered=bool(asked.nodes)))
+    return ConnectionReport(cluster, tuple(checks))
+
+
+def _tell(on_progress: OnProgress, step: CollectorStep) -> None:
+    on_progress(step.text or "Reading the configuration", step.done / max(1, step.whole))
+
+
+def _watch_checks(cluster: str, asked: SingleRound) -> Iterator[ConnectionCheck]:
+    yield from query_checks(cluster, {part: asked.answers[cluster, part] for part in CLUSTER_PARTS})
+    for node in asked.answers[cluster, Part.CLUSTER].rows.nodes or ():
+        if 0 < node.major_version < _MAJOR_VERSION_OF_2016:
+            result, remedy = (
+                "Following requires Windows Server 2016 or later.",
+                "Import the cluster into a lab instead.",
+            )
+            yield ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
+        yield from query_checks(node.name, {part: asked.answers[node.name, part] for part in _NODE_PARTS})
+
+
+def _inventory_checks(cluster: str, asked: SingleRound, inventory: bytes, seconds: float) -> Iterator[ConnectionCheck]:
+    names = known_names(inventory)
+    root = inventory_root(inventory)
+    yield from collector_checks(cluster, root, seconds)
+    yield from reading_comparisons(cluster, asked.reading(names), root)
+    for node in collected_nodes(root):
+        if node.name in asked.nodes:
+            states, loads = asked.answers[node.name, Part.STATES], asked.answers[node.name, Part.LOADS]
+            yield from counter_comparisons(node, states.rows, loads.rows, names)
+
+
+def _collector_failure(cluster: str, error: InventoryError, *, has_answered: bool) -> ConnectionCheck:
+    check = script_failure(cluster, CONFIGURATION, error, "hardware, settings and forecasts")
+    if has_answered and isinstance(error, ScriptError) and error.obstacle is ReadingObstacle.NOT_FOUND:
+        return replace(check, result="The cluster answers on port 5985, but not over RPC.", remedy=RPC_REMEDY)
+    return check

@@ -1,0 +1,124 @@
+"""The result of checking a connection, for people and for programs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui import __version__
+
+OnProgress = Callable[[str, float], object]
+"""Gets the present part and its share that is done, several times a second. An error that it raises cancels."""
+_PLAIN_ID = re.compile(r"0x[0-9A-F]{8}|(System\.)?([A-Z][a-z]+){2,}")
+"""PowerShell makes the text of some errors their ID, and that can contain names."""
+
+
+class ConnectionCheck(msgspec.Struct, frozen=True):
+    """One query or comparison. Only `node`, `details` and `error_id` may contain names."""
+
+    node: str
+    """Or the cluster, by the name that was entered."""
+    name: str
+    is_ok: bool
+    result: str
+    seconds: float | None = None
+    query: str = ""
+    details: str = ""
+    """Windows' words, or the objects that are concerned."""
+    error_id: str = ""
+    missing: str = ""
+    """Completes "hvgui can't show"."""
+    remedy: str = ""
+
+    @property
+    def sentences(self) -> list[str]:
+        """Return what has happened, what follows from it, and what to do."""
+        sentences = [self.result, self.details]
+        if self.error_id not in self.details:
+            sentences.append(f"The error is {self.error_id}.")
+        if self.missing:
+            sentences.append(f"hvgui can't show {self.missing}.")
+        return [sentence for sentence in (*sentences, self.remedy) if sentence]
+
+    @property
+    def message(self) -> str:
+        """Return all sentences in one line."""
+        return " ".join(self.sentences)
+
+    @property
+    def time_text(self) -> str:
+        """Return how long the query took, or nothing for a comparison."""
+        if self.seconds is None:
+            return ""
+        return f"{self.seconds:.2f} s"
+
+
+class ConnectionReport(msgspec.Struct, frozen=True):
+    """All checks of one connection."""
+
+    cluster: str
+    checks: tuple[ConnectionCheck, ...]
+    is_simulated: bool = False
+
+    @property
+    def failed(self) -> list[ConnectionCheck]:
+        """Return the checks that have failed."""
+        return [check for check in self.checks if not check.is_ok]
+
+    @property
+    def sentence(self) -> str:
+        """Return the verdict."""
+        cluster = self.cluster
+        if self.is_simulated:
+            cluster += " (simulated)"
+        if not self.failed:
+            return f"All {len(self.checks):,} checks of {cluster} passed."
+        if len(self.failed) == len(self.checks):
+            return f"Can't read {cluster}."
+        return f"{len(self.failed):,} of {len(self.checks):,} checks of {cluster} failed."
+
+    def by_node(self) -> dict[str, list[ConnectionCheck]]:
+        """Return the checks of the cluster, and then those of each node."""
+        grouped: dict[str, list[ConnectionCheck]] = {}
+        for check in self.checks:
+            grouped.setdefault(check.node, []).append(check)
+        return grouped
+
+    def anonymized(self) -> ConnectionReport:
+        """Return the report without names. Windows' words can contain any, so only the ID of an error stays."""
+        nodes = [node for node in self.by_node() if node != self.cluster]
+        new_names = {node: f"node{number:03}" for number, node in enumerate(nodes, 1)}
+        checks = []
+        for check in self.checks:
+            error_id = check.error_id
+            if not _PLAIN_ID.fullmatch(error_id):
+                error_id = ""
+            checks.append(replace(check, node=new_names.get(check.node, "cluster"), details="", error_id=error_id))
+        return replace(self, cluster="cluster", checks=tuple(checks))
+
+    def for_programs(self) -> dict[str, object]:
+        """Return the keys that `hvgui follow --help` lists."""
+        return {
+            "version": __version__,
+            "cluster": self.cluster,
+            "simulated": self.is_simulated,
+            "ok": not self.failed,
+            "checks": [_for_programs(check) for checks in self.by_node().values() for check in checks],
+        }
+
+
+def _for_programs(check: ConnectionCheck) -> dict[str, object]:
+    return {
+        "node": check.node,
+        "name": check.name,
+        "ok": check.is_ok,
+        "message": check.message,
+        "seconds": check.seconds,
+        "query": check.query or None,
+        "error": check.error_id or None,
+        "missing": check.missing or None,
+        "remedy": check.remedy or None,
+    }

@@ -1,0 +1,95 @@
+"""Asks the watching script each of its questions once, and keeps the answers."""
+
+from __future__ import annotations
+
+import queue
+from collections.abc import Callable, Iterable
+
+from hvgui.exchange.inventory.collector import console_text, script_error
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.real_cluster.checking.report import OnProgress
+from hvgui.real_cluster.powershell.powershell_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, decoded
+from hvgui.real_cluster.powershell.powershell_names import KnownNames
+from hvgui.real_cluster.powershell.powershell_process import OnOutput, RunningScript
+from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.powershell_questions import ScriptQuestions
+from hvgui.real_cluster.powershell.powershell_readings import Assembler
+from hvgui.real_cluster.powershell.powershell_source import HANG_MS
+
+StartScript = Callable[[OnOutput], RunningScript]
+_POLL_SECONDS = 0.1
+_KEPT_OUTPUT_BYTES = 8_000
+_MOMENT_MS = 0
+"""All answers count as simultaneous, so that a slow node doesn't outdate the others."""
+
+
+class SingleRound:
+    """Starts the script. Raises ScriptError if that can't start, or ends."""
+
+    def __init__(self, cluster: str, start_script: StartScript, clock_seconds: Callable[[], float]) -> None:
+        self.answers: dict[tuple[str, Part], Answer] = {}
+        self._cluster, self._clock_seconds = cluster, clock_seconds
+        self._output: queue.SimpleQueue[bytes | int] = queue.SimpleQueue()
+        self._other_output = b""
+        self._open: dict[int, tuple[str, Part]] = {}
+        self._questions = ScriptQuestions()
+        self._assembler = Assembler(self._questions)
+        self._script = start_script(self._output.put)
+        self._addresses = NodeAddresses(cluster, self._script.send)
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """Return the nodes that the cluster has named."""
+        return tuple(row.name for row in self.answers[self._cluster, Part.CLUSTER].rows.nodes or ())
+
+    def close(self) -> None:
+        """End the script."""
+        self._script.close()
+
+    def reading(self, names: KnownNames) -> LightReading:
+        """Return what following would make of the answers."""
+        self._assembler.names = names
+        return self._assembler.reading(_MOMENT_MS)
+
+    def ask(self, questions: Iterable[tuple[str, Part]], on_progress: OnProgress) -> None:
+        """Ask computers for parts, side by side, and wait for the answers."""
+        for computer, part in questions:
+            if question := self._questions.ask(computer, part, _MOMENT_MS, at_once=True):
+                self._open[question.ask] = (computer, part)
+                self._addresses.send(question)
+        heard_seconds = self._clock_seconds()
+        while self._open:
+            computer, _ = next(iter(self._open.values()))
+            on_progress(f"Waiting for {computer}", len(self.answers) / (len(self.answers) + len(self._open)))
+            try:
+                self._take_output(self._output.get(timeout=_POLL_SECONDS))
+                heard_seconds = self._clock_seconds()
+            except queue.Empty:
+                if self._clock_seconds() - heard_seconds > HANG_MS / 1000:
+                    break
+        for ask in list(self._open):
+            self._fail(ask, QueryFailure(category="OperationTimeout"))
+
+    def _take_output(self, output: bytes | int) -> None:
+        if isinstance(output, int):
+            raise script_error(self._cluster, output, console_text(self._other_output), "without an answer.")
+        line = decoded(output)
+        if not isinstance(line, BadLine):
+            self._take_answer(line)
+        elif line.ask is not None and line.ask in self._open:
+            self._fail(line.ask, QueryFailure(message=f"PowerShell's answer {line.fault}"))
+        else:
+            self._other_output = (self._other_output + output)[:_KEPT_OUTPUT_BYTES]
+
+    def _fail(self, ask: int, failure: QueryFailure) -> None:
+        _, part = self._open[ask]
+        names = (name for name, query in WATCH_QUERIES.items() if query.part is part)
+        self._take_answer(Answer(ask, failures=dict.fromkeys(names, failure)))
+
+    def _take_answer(self, answer: Answer) -> None:
+        if answer.ask not in self._open or self._addresses.asks_again(answer):
+            return
+        self.answers[self._open.pop(answer.ask)] = answer
+        if heard := self._questions.take(answer, _MOMENT_MS):
+            self._assembler.take(heard)
