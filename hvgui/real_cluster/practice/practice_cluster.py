@@ -75,7 +75,7 @@ class SimulatedCluster:
 
     def set_clock(self, now_ms: int) -> None:
         """Give the present another time of day. No time passes in the simulation."""
-        self._jobs.start_ms += now_ms - self.now_ms
+        self._jobs.move_clock(now_ms - self.now_ms)
 
     def apply(self, request: Request) -> run.Outcome:
         """Make a request, as another administrator would. Its IDs are those of `world`."""

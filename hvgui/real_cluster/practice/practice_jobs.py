@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Container
 from itertools import count
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import MigrationProgress
@@ -56,6 +58,11 @@ class SimulatedJobs(Silent):
         self.task_ended(
             Task(task, kind, vm.id, vm.owner, vm.owner, TaskState.SUCCEEDED, Phase.ENDED, now_ns, now_ns, now_ns)
         )
+
+    def move_clock(self, later_ms: int) -> None:
+        """Give every moment a later time, so that finished jobs stay as old as they are."""
+        self.start_ms += later_ms
+        self._finished = [(task, replace(job, started_ms=job.started_ms + later_ms)) for task, job in self._finished]
 
     def forget_old(self) -> None:
         """Remove the jobs that have lingered long enough, and those of nodes that have lost their power."""

@@ -104,6 +104,16 @@ def test_drain_and_its_migrations_take_as_long_as_without_a_jump(tmp_path):
     assert durations_ms(HOUR_MS, is_steady=True) == true_ms
 
 
+def test_job_that_ends_just_before_a_jump_is_not_dated_by_the_old_clock(path):
+    with closing(Run(path)) as run:
+        run.simulated.apply(DrainNode(0))
+        run.simulated.advance(120)
+        run.jump(400 * DAY_MS)
+        run.read()
+        jobs = run.session.follower.last.reading.jobs
+        assert jobs and all(abs(job.started_ms - START_MS) <= 120_000 for job in jobs)
+
+
 def test_reading_on_its_way_and_a_later_silence_are_timed_rightly_when_the_clock_goes_back(path):
     with closing(Run(path)) as run:
         run.source.read(0.5)
