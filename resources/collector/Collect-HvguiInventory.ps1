@@ -110,12 +110,15 @@ function New-Table {
 }
 
 function Add-Problem {
-    param([string] $Place, [string] $Message, [string] $Remedy)
+    param([string] $Place, [string] $Message, [string] $Remedy, $Failure)
     $entry = New-Table
     $entry['where'] = $Place
     $entry['message'] = $Message
     if ($Remedy) {
         $entry['remedy'] = $Remedy
+    }
+    if ($Failure -is [System.Management.Automation.ErrorRecord]) {
+        $entry['errorId'] = Get-ErrorId $Failure
     }
     [void] $Problems.Add($entry)
 }
@@ -147,6 +150,18 @@ function Get-ErrorCodes {
         }
         $exception = $exception.InnerException
     }
+}
+
+# Windows' number for a failure, or else its ID. Numbers from 80130000 on only name a type of .NET.
+function Get-ErrorId {
+    param($Failure)
+    $codes = @(Get-ErrorCodes $Failure)
+    foreach ($code in $codes) {
+        if ($code -match '^8(?!013)[0-9A-F]{7}\z') {
+            return '0x' + $code.ToUpperInvariant()
+        }
+    }
+    return $codes[0]
 }
 
 function Test-ErrorCode {
@@ -198,7 +213,7 @@ function Get-Remedy {
 
 function Add-Failure {
     param([string] $Place, $Failure)
-    Add-Problem $Place (Get-ExceptionOf $Failure).Message (Get-Remedy $Place $Failure)
+    Add-Problem $Place (Get-ExceptionOf $Failure).Message (Get-Remedy $Place $Failure) $Failure
 }
 
 # Runs a query and always returns a list. A failure is recorded as a problem, and the list is then empty.
@@ -2268,7 +2283,7 @@ function Add-PartFailure {
     if ($known) {
         $Remedy = $known
     }
-    Add-Problem $Place (Get-ExceptionOf $Failure).Message $Remedy
+    Add-Problem $Place (Get-ExceptionOf $Failure).Message $Remedy $Failure
 }
 
 # The answers of the nodes that have given any, in the order of the tasks.

@@ -1,0 +1,60 @@
+"""The collector at its first contact: beside PowerCLI, from another DNS domain, and with errors in any language."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
+
+pytestmark = [needs_powershell, pytest.mark.thorough]
+ONLY_FULL_NAMES = """
+$inner = @{ Wmi = ${function:Get-WmiObject}; Vms = ${function:Get-VM}; Nodes = ${function:Get-ClusterNode} }
+function Resolve-Name($Name) {
+    if ($Name -notlike 'HV?.office.example') { throw (New-Failure 'Kein RPC.' ClusterRpcConnection ConnectionError) }
+    $Name.Split('.')[0]
+}
+function Get-WmiObject($ComputerName) { & $inner.Wmi -ComputerName (Resolve-Name $ComputerName) @args }
+function Get-VM($ComputerName) { & $inner.Vms -ComputerName (Resolve-Name $ComputerName) }
+function Get-ClusterNode($Cluster) { if ($Cluster -eq 'HV1') { & $inner.Nodes } else { throw 'The name is offline.' } }
+"""
+UNREADABLE = """
+function Get-VHD($Path, $ComputerName) {
+    if ($Path -like 'C:\\parent*') { throw (New-Failure 'Wird verwendet.' ObjectInUse ResourceBusy) }
+    foreach ($file in $Path) { New-Answer @{ Path = $file; VhdType = 'Differencing'; ParentPath = 'C:\\parent.vhdx' } }
+}
+function Get-VMHost { New-Object psobject | Add-Member ScriptProperty MemoryCapacity { throw 'Kaputt.' } -PassThru }
+"""
+
+
+def collect(folder: Path, before: str, **environment: str) -> Any:
+    options = f"-Cluster HV1 -OutFile '{folder}/office.json' -SampleSeconds 0 -WithoutHistory"
+    ended = run(f"{before}; & '{COLLECTOR}' {options}", **environment)
+    assert (ended.returncode, ended.stderr) == (0, "")
+    return json.loads((folder / "office.json").read_bytes())
+
+
+def test_commands_of_another_vendor_are_not_used(tmp_path: Path) -> None:
+    module(tmp_path / "FailoverClusters", "Get-Cluster*")
+    module(tmp_path / "Hyper-V", "Get-V*")
+    # An alias wins over every module, whichever is loaded last.
+    other = "function Deny { throw 'Connect first.' }; 'Get-Cluster', 'Get-VM' | ForEach-Object { Set-Alias $_ Deny }"
+    inventory = collect(tmp_path, f". '{STAND_INS}'; {other}", PSModulePath=str(tmp_path))
+    assert [vm["Name"] for vm in inventory["vms"]] == ["WEB01", "OLD01"]
+
+
+def test_entered_name_stays_the_address_and_nodes_get_their_domain(tmp_path: Path) -> None:
+    inventory = collect(tmp_path, f". '{STAND_INS}'; {ONLY_FULL_NAMES}")
+    assert [(vm["ComputerName"], vm["Name"]) for vm in inventory["vms"]] == [("HV1", "WEB01"), ("HV2", "OLD01")]
+
+
+def test_parent_in_use_and_failing_property_keep_windows_reason(tmp_path: Path) -> None:
+    inventory = collect(tmp_path, f". '{STAND_INS}'; {UNREADABLE}")
+    problems = {problem["where"]: problem for problem in inventory["problems"]}
+    assert "MissingParent" not in json.dumps(inventory)
+    parent = problems["HV1: WEB01: parent disks"]
+    assert (parent["message"], parent["errorId"]) == ("Wird verwendet.", "ObjectInUse")
+    assert "Kaputt." in problems["property MemoryCapacity"]["message"]
