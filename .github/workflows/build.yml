@@ -30,6 +30,11 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
+      # The tests run the scripts in this PowerShell, and would skip PSScriptAnalyzer if the image lost it.
+      - name: Require Windows PowerShell 5.1 and PSScriptAnalyzer
+        if: runner.os == 'Windows'
+        shell: powershell
+        run: Import-Module PSScriptAnalyzer -MinimumVersion 1.18
       - name: Run all tests, mypy, ruff and the import contracts
         run: python packaging/bootstrap.py test -m "thorough or not thorough"
 

@@ -108,3 +108,8 @@ def test_appimage_gets_the_runtime_that_was_checked(workflow: dict[str, Any], mo
     monkeypatch.setenv(variable, file)
     assert appimage.runtime_options() == ["--runtime-file", file]
     assert re.search(rf"[0-9a-f]{{64}}  {file}", runs)
+
+
+def test_windows_cannot_skip_the_script_analyzer(workflow: dict[str, Any]) -> None:
+    (step,) = (step for step in workflow["jobs"]["test"]["steps"] if "PSScriptAnalyzer" in step.get("run", ""))
+    assert (step["if"], step["shell"]) == ("runner.os == 'Windows'", "powershell")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -292,4 +293,5 @@ def test_old_node_is_not_asked_for_what_it_never_had(tmp_path: Path) -> None:
     failing.write_text(f". '{STAND_INS}'\nfunction Test-Fault($Node) {{ $Node -eq 'HV2' }}\n")
     _, found = collect(tmp_path, "-SampleSeconds 1", failing)
     assert [one["where"] for one in found["problems"] if "HV2" in one["where"]] == ["HV2: host counters"]
-    assert found["utcOffsetMinutes"] in (-300, -240)
+    if sys.platform != "win32":  # Windows ignores TZ.
+        assert found["utcOffsetMinutes"] in (-300, -240)

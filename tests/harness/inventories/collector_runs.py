@@ -1,22 +1,21 @@
-"""Runs the collector in PowerShell 7 on stand-ins for Windows, without contacting another computer."""
+"""Runs the collector in PowerShell on stand-ins for Windows, without contacting another computer."""
 
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from hvgui.shipped import shipped_file
+from powershell_program import COMMAND, POWERSHELL, isolated
 
 COLLECTOR = shipped_file("collector/Collect-HvguiInventory.ps1")
 STAND_INS = Path(__file__).parents[2] / "exchange" / "data" / "cluster_stand_ins.ps1"
 """OFFICE, where much is old or broken."""
 MEASURED_STAND_INS = STAND_INS.with_name("measured_stand_ins.ps1")
 """PLANT, which is healthy and whose load is known."""
-POWERSHELL = shutil.which("pwsh") or shutil.which("pwsh", path=Path.home() / ".cache" / "hvgui-powershell" / "bin")
 QUIET = {
     "NO_COLOR": "1",
     "POWERSHELL_TELEMETRY_OPTOUT": "1",
@@ -25,7 +24,7 @@ QUIET = {
     "DOTNET_TieredPGO": "0",
     "DOTNET_TC_CallCountingDelayMs": "100000",
 }
-needs_powershell = pytest.mark.skipif(POWERSHELL is None, reason="there is no PowerShell here")
+needs_powershell = pytest.mark.skipif(not POWERSHELL, reason="there is no PowerShell here")
 
 
 def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:
@@ -35,9 +34,9 @@ def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:
 
 def run_with(options: list[str], **environment: str) -> subprocess.CompletedProcess[str]:
     """Run PowerShell with these options."""
-    arguments = [str(POWERSHELL), "-NoProfile", "-NonInteractive", *options]
-    variables = {**os.environ, **QUIET, **environment}
-    return subprocess.run(arguments, capture_output=True, text=True, timeout=300, check=False, env=variables)
+    arguments = [*COMMAND, *options]
+    variables = os.environ | isolated(QUIET | environment)
+    return subprocess.run(arguments, capture_output=True, errors="replace", timeout=300, check=False, env=variables)
 
 
 def module(folder: Path, functions: str, version: str = "", more: str = "", stand_ins: Path = STAND_INS) -> None:

@@ -15,6 +15,7 @@ import tree_sitter
 import tree_sitter_powershell
 
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.requests.core.cmdlet_modules import qualified
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, ParameterSet, sets_of
 
 _LANGUAGE = tree_sitter.Language(tree_sitter_powershell.language())
@@ -38,6 +39,10 @@ _MADE_OF = {
 """The output types of the Hyper-V cmdlets, by noun."""
 _COMMON = {"confirm", "whatif", "erroraction", "warningaction"}
 """Parameters that every command has."""
+_BUILT_IN_NOUNS = """
+    Alias ChildItem Command Computer Connection Content Date Host Item Json Location Module Null Object Path PSSession
+    PSSessionOption Service Sleep Warning WinEvent WmiObject
+"""
 
 
 class InvalidScriptError(AssertionError):
@@ -70,11 +75,12 @@ def code(text: str) -> str:
     return b" ".join([*found, raw[place:]]).decode()
 
 
-def called_commands(text: str) -> set[str]:
-    """Return the names of the commands that a text calls, as they are written, without its own functions."""
+def unqualified_cmdlets(text: str) -> set[str]:
+    """Return the commands that a text calls without a module, except for its own and those of PowerShell itself."""
     nodes = list(_walk(_parsed(text)))
     own = {_text(node.children[1]).strip() for node in nodes if node.type == "function_statement"}
-    return {_text(node.children[0]) for node in nodes if node.type == "command"} - own - {"&", "."}
+    called = {_text(node.children[0]) for node in nodes if node.type == "command"} - own - {"&", "."}
+    return {name for name in called if "\\" not in name and name.partition("-")[2] not in _BUILT_IN_NOUNS.split()}
 
 
 def check_powershell(text: str, profile: str) -> None:
@@ -84,6 +90,8 @@ def check_powershell(text: str, profile: str) -> None:
     for node in nodes:
         if node.type == "command" and _text(node.children[0]) not in {"&", *own}:
             _bind(_given(node, profile), profile, text)
+    if missed := unqualified_cmdlets(qualified(text)):
+        raise InvalidScriptError(f"Add the module of {sorted(missed)} to hvgui/requests/core/cmdlet_modules.py.")
 
 
 @functools.lru_cache(maxsize=4096)

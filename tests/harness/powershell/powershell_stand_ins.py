@@ -1,4 +1,4 @@
-"""A real PowerShell 7 with stand-ins for the Hyper-V and FailoverClusters modules, which have the real parameters.
+"""A real PowerShell with stand-ins for the Hyper-V and FailoverClusters modules, which have the real parameters.
 
 They never touch this machine: everything that could change it (Remove-Item, Restart-Computer, ...) is a stand-in as
 well. One PowerShell runs many scripts, because it takes a second to start.
@@ -9,18 +9,17 @@ from __future__ import annotations
 import json
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.core.cmdlet_modules import qualified_name
+from powershell_program import COMMAND, POWERSHELL, isolated
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
-_INSTALLED = Path.home() / ".cache" / "hvgui-powershell" / "bin" / "pwsh"
-PWSH = shutil.which("pwsh") or (str(_INSTALLED) if _INSTALLED.exists() else "")
-WHY_NOT = "There is no PowerShell 7 (pwsh) on this machine: generated commands are judged by their text alone."
+PWSH = POWERSHELL
+WHY_NOT = "There is no PowerShell on this machine: generated commands are judged by their text alone."
 _CLUSTER = Path(__file__).with_name("stand_in_cluster.ps1")
 _SERVER = _CLUSTER.with_name("stand_in_server.ps1")
 _QUIET = {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off", "NO_COLOR": "1"}
@@ -69,9 +68,9 @@ class StandInCluster:
         self._script = folder / "night.ps1"
         self._profile, self._defined = "", set[str]()
         self._libraries: dict[str, str] = {}
-        command = [PWSH, "-NoProfile", "-NonInteractive", "-Command", f". '{_SERVER}'"]
+        command = [*COMMAND, "-InputFormat", "None", "-Command", f". '{_SERVER}'"]
         self._process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=os.environ | _QUIET
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=os.environ | isolated(_QUIET)
         )
 
     def close(self) -> None:
@@ -148,10 +147,12 @@ def run_with_file(
     folder: Path, state: dict[str, Any], script: str, profile: str, *arguments: str
 ) -> subprocess.CompletedProcess[str]:
     """Start a script with `-File` in a new process."""
-    variables = os.environ | stand_in_module(folder, state, script, profile)
+    variables = os.environ | isolated(stand_in_module(folder, state, script, profile))
     (folder / "night.ps1").write_text(as_if_windows_powershell(script), "utf-8-sig")
-    command = [PWSH, "-NoProfile", "-NonInteractive", "-File", "night.ps1", *arguments]
-    return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, timeout=300, check=False)
+    command = [*COMMAND, "-File", "night.ps1", *arguments]
+    return subprocess.run(
+        command, cwd=folder, env=variables, capture_output=True, errors="replace", timeout=300, check=False
+    )
 
 
 def as_if_windows_powershell(script: str) -> str:
@@ -165,7 +166,8 @@ def stand_in_module(folder: Path, state: dict[str, Any], script: str, profile: s
     given.write_text(json.dumps(state), encoding="utf-8")
     lines = (
         f". '{_CLUSTER}'",
-        f"$global:Real = ConvertFrom-Json ([IO.File]::ReadAllText('{given}')) -AsHashtable",
+        f". '{_CLUSTER.with_name('stand_in_json.ps1')}'",
+        f"$global:Real = Read-Json ([IO.File]::ReadAllText('{given}'))",
         "$global:Log, $global:RunsOn = [Collections.Generic.List[string]]::new(), $Real.runsOn",
         *_stand_ins(script, profile, {"Write-Host"}).values(),
         "Export-ModuleMember",

@@ -360,7 +360,7 @@ $Commands = @{
         $global:Pauses++
         if ($Real.quirks.meanwhile) { $null = & ([scriptblock]::Create($Real.quirks.meanwhile)) }
         if ($Real.moves) { Step-Moves; $global:Pauses = 1 }
-        $Real.seconds += if ($Real.quirks.ignores) { 7200 } else { $b.Seconds * [math]::Pow(8, [math]::Clamp($global:Pauses - 3, 0, 4)) }
+        $Real.seconds += if ($Real.quirks.ignores) { 7200 } else { $b.Seconds * [math]::Pow(8, [math]::Min([math]::Max($global:Pauses - 3, 0), 4)) }
         if ($global:Pauses -gt 40) { throw 'This never ends.' }
         foreach ($drive in $Real.pool.drives.Where({ $Real.quirks.retiresDrives -and (Test-DriveLost $_) })) { $drive.Usage, $Real.repairing = 'Retired', $Real.quirks.repairs }
         if ($Real.pool.joining) { $Real.pool.drives += $Real.pool.joining; $Real.pool.joining = @() }  # the pool claims them later
@@ -628,7 +628,7 @@ $Commands = @{
         $found = $Real.vms.Where({ $_.Id -eq "$($b.VMId)" -or $_.Name -eq $b.VMName })
         if ($found.Count -ne 1) { throw "$($found.Count) VMs were found." }
         if ("$($found[0].ConfigurationLocation)\" -notmatch '^(C:\\ClusterStorage|\\)\\') { $Real.harm += 'A clustered VM has its configuration on a local disk.' }
-        if (@(Get-Groups).Name -contains ($b.Name ?? $found[0].Name)) { throw 'A role with this name exists.' }
+        if (@(Get-Groups).Name -contains $(if ($b.Name) { $b.Name } else { $found[0].Name })) { throw 'A role with this name exists.' }
         $found[0].role = ConvertTo-Table $Real.newRole
         $found[0].role.Name, $found[0].role.Id = $(if ($b.Name) { $b.Name } else { $found[0].Name }), "role of $($found[0].Id)"
     }

@@ -1,6 +1,7 @@
 # Serves the tests: a question and its answer are each one line of JSON. The stand-ins are a module, as Windows' commands
 # are, so they see neither the variables nor the preferences of a script, unless those are global.
 $ErrorActionPreference = 'Stop'
+. "$PSScriptRoot/stand_in_json.ps1"
 $StandIns = New-Module -Name StandIns -ArgumentList "$PSScriptRoot/stand_in_cluster.ps1" -ScriptBlock { . $args[0]; Export-ModuleMember }
 
 function Reset-Run {
@@ -15,7 +16,8 @@ $null = $Reader.AddScript(". '$PSScriptRoot/stand_in_readings.ps1'").AddStatemen
 function Invoke-Collector([string] $Collector, [string] $OutFile) {
     $Reader.Runspace.SessionStateProxy.SetVariable('Real', $Real)
     # The collector asks for commands that only some releases have. Searching folders for them takes most of its time.
-    $folders, $env:PATH, $env:PSModulePath = ($env:PATH, $env:PSModulePath), '', ''
+    $folders = $env:PATH, $env:PSModulePath
+    if ($PSEdition -ne 'Desktop') { $env:PATH, $env:PSModulePath = '', '' }
     try { $null = $Reader.AddScript("& '$Collector' -OutFile '$OutFile' -Force -SampleSeconds 0 -WithoutHistory").Invoke() }
     finally { $env:PATH, $env:PSModulePath = $folders }
     $Reader.Commands.Clear()
@@ -24,7 +26,7 @@ function Invoke-Collector([string] $Collector, [string] $OutFile) {
 function Get-Globals { Microsoft.PowerShell.Management\Get-Item Variable:*, Function:* | ForEach-Object { $_.PSPath } }
 
 while ($received = [Console]::In.ReadLine()) {
-    $question = ConvertFrom-Json $received -AsHashtable
+    $question = Read-Json $received
     try {
         if (-not $question.script) { $response = @{ value = . $StandIns ([scriptblock]::Create($question.text)) } }
         else {
@@ -46,5 +48,5 @@ while ($received = [Console]::In.ReadLine()) {
         }
     }
     catch { $response = @{ error = "$_`n$($_.ScriptStackTrace)" } }
-    [Console]::Out.WriteLine((ConvertTo-Json $response -Depth 20 -Compress -EscapeHandling EscapeNonAscii))
+    [Console]::Out.WriteLine((Format-Json $response))
 }

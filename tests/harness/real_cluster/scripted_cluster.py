@@ -6,7 +6,7 @@
         cluster.simulated.apply(LiveMigrate(vm, node))   # DrainNode, CrashNode; `cluster.simulated.silence("HV02")`
         reading = cluster.read()              # lets time pass until the next light reading
 
-`RealScript` runs the script in PowerShell 7 on the stand-ins in stand_in_modules. `ImitatedScript` writes the same
+`RealScript` runs the script in PowerShell on the stand-ins in stand_in_modules. `ImitatedScript` writes the same
 lines without a process, for tests that take hundreds of readings. Neither contacts another computer.
 """
 
@@ -15,14 +15,11 @@ from __future__ import annotations
 import json
 import queue
 import re
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
-import pytest
-
-from collector_runs import POWERSHELL, QUIET
+from collector_runs import QUIET
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.building.samples import (
@@ -42,12 +39,10 @@ from hvgui.real_cluster.powershell.powershell_process import SCRIPT_NAME, OnOutp
 from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.shipped import shipped_file
+from powershell_program import command_with
 from simulated_wmi import SimulatedWmi, Table
 
 SCRIPT = shipped_file(f"collector/{SCRIPT_NAME}")
-needs_stand_ins = pytest.mark.skipif(
-    POWERSHELL is None or sys.platform == "win32", reason="it needs a PowerShell 7 without the real CIM cmdlets"
-)
 Tables = Callable[[str, str], Table]
 """Returns what a computer answers about a class."""
 
@@ -139,17 +134,11 @@ def stand_in_powershell(folder: Path) -> list[str]:
     """Return the command of a PowerShell whose CIM cmdlets answer from the files in a folder."""
     modules = Path(__file__).with_name("stand_in_modules")
     variables = QUIET | {"PSModulePath": str(modules), "HVGUI_STAND_INS": str(folder), "TZ": "Asia/Kolkata"}
-    return [
-        "env",
-        *(f"{name}={value}" for name, value in variables.items()),
-        str(POWERSHELL),
-        "-NoProfile",
-        "-NonInteractive",
-    ]
+    return command_with(variables)
 
 
 class RealScript:
-    """The real script in PowerShell 7. Several tests can share one."""
+    """The real script in PowerShell. Several tests can share one."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder

@@ -1,4 +1,4 @@
-"""Watch-HvguiCluster.ps1 in PowerShell 7, on stand-ins that a simulation answers."""
+"""Watch-HvguiCluster.ps1 in PowerShell, on stand-ins that a simulation answers."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from collector_runs import needs_powershell
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -20,13 +21,12 @@ from scripted_cluster import (
     SCRIPT,
     ImitatedScript,
     RealScript,
-    needs_stand_ins,
     small_record,
     stand_in_powershell,
 )
 from simulated_wmi import DENIED, SimulatedWmi
 
-pytestmark = needs_stand_ins
+pytestmark = needs_powershell
 
 
 @pytest.fixture(scope="module")
@@ -112,7 +112,7 @@ def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
 
 def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:
     (tmp_path / "STUCK.hangs").touch()
-    command = [*stand_in_powershell(tmp_path), "-File", str(SCRIPT)]
+    command = [*stand_in_powershell(tmp_path), "-InputFormat", "None", "-File", str(SCRIPT)]
     line = ScriptQuestion(1, "STUCK", Part.STATES).line()
     ended = subprocess.run(command, input=line, capture_output=True, timeout=120, check=False)
     assert (ended.returncode, ended.stdout, ended.stderr) == (0, b"", b"")

@@ -2,7 +2,6 @@
 
 import contextlib
 import queue
-import sys
 import tempfile
 
 import pytest
@@ -24,6 +23,7 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from pool_labs import pool_record
+from powershell_program import command_with
 from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster, as_if_windows_powershell, stand_in_module
 from scripted_steps import RealStepScript, ScriptedSender
 from stand_in_state import state_of
@@ -145,14 +145,13 @@ def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
     assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="the real modules could be installed")
 def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monkeypatch):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
     state = state_of(cluster)
     state["quirks"]["ignores"] = "Start-VM"
     variables = stand_in_module(tmp_path, state, proposal.script, cluster.profile.name)
-    command = ["env", *(f"{name}={value}" for name, value in variables.items()), PWSH, "-NoProfile", "-NonInteractive"]
+    command = command_with(variables)
     results = queue.SimpleQueue()
     with contextlib.closing(PowerShellSender(cluster.name, StepProcesses(lambda: command))) as sender:
         sender.send(replace(proposal, script=as_if_windows_powershell(proposal.script)), cluster.record(), results.put)

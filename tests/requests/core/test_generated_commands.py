@@ -41,7 +41,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.settings import SetDvdDrive
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from powershell_checker import check_powershell, code, literals
+from powershell_checker import check_powershell, code, literals, unqualified_cmdlets
 from small_cluster import MIGRATION, small_record
 
 NAMES = {
@@ -153,6 +153,7 @@ def test_a_runbook_of_every_request_binds(profile: str) -> None:
     runbook = Runbook(name, name, profile, has, has and old, name, "2026-12-24", "", steps, (name,), (), ())
     text = runbook_script(runbook)
     check_powershell(text, profile)
+    assert unqualified_cmdlets(text) == set()
     assert part not in code(text)
     assert all(name in one for one in literals(text) if part in one and "?" not in one)
 

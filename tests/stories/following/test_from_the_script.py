@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from pytestqt.qtbot import QtBot
 
+from collector_runs import needs_powershell
 from followed_window import FollowedWindow
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
@@ -21,9 +22,9 @@ from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from scripted_cluster import RealScript, ScriptedCluster, needs_stand_ins, small_record
+from scripted_cluster import RealScript, ScriptedCluster, small_record
 
-pytestmark = needs_stand_ins
+pytestmark = needs_powershell
 HV01, HV02, HV03 = map(NodeId, range(3))
 _MAX_STRIDES = 40
 

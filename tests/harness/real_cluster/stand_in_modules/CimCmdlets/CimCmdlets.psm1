@@ -2,13 +2,15 @@
 # The rows of a class on a computer are in the file "<computer> <class>.json" that scripted_cluster.py has written.
 # A query hangs for as long as the file "<computer>.hangs" exists. A row's "Lacks" names a column that its class lacks.
 
+. "$PSScriptRoot/../../../powershell/stand_in_json.ps1"
+
 function Read-Rows([string] $Computer, [string] $Class) {
     $path = "$env:HVGUI_STAND_INS/$Computer $Class.json"
     [IO.File]::AppendAllText("$path.asked", '.')
     while ([IO.File]::Exists("$env:HVGUI_STAND_INS/$Computer.hangs")) {
         [Threading.Thread]::Sleep(20)
     }
-    $table = ConvertFrom-Json ([IO.File]::ReadAllText($path)) -AsHashtable -NoEnumerate
+    $table = Read-Json ([IO.File]::ReadAllText($path))
     if ($table -is [Collections.IDictionary]) {
         throw [Management.Automation.ErrorRecord]::new([Exception]::new($table.message), $table.id, $table.category, $null)
     }

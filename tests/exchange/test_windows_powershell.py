@@ -1,0 +1,63 @@
+"""What Windows judges where it can: the scripts run in its own PowerShell, and PSScriptAnalyzer reads them."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from collector_runs import QUIET, needs_powershell, run
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.shipped import shipped_folder
+from powershell_program import COMMAND, program_for_tests
+from runbook_labs import record_of, rehearsed
+
+TESTS = Path(__file__).parents[1]
+NOT_INSTALLED = 77
+
+
+def test_windows_powershell_is_used_where_it_exists(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SYSTEMROOT", str(tmp_path))
+    program = tmp_path / "System32" / "WindowsPowerShell" / "v1.0" / "powershell.exe"
+    program.parent.mkdir(parents=True)
+    program.touch()
+    assert program_for_tests("win32") == "", "That is Wine's."
+    program.with_name("Modules").mkdir()
+    assert program_for_tests("win32") == str(program)
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_no_script_or_stand_in_has_operators_of_powershell_7() -> None:
+    ended = run(
+        f"foreach ($file in Get-ChildItem '{TESTS}', '{shipped_folder()}' -Recurse -Include *.ps1, *.psm1) {{"
+        " $tokens = $errors = $null;"
+        " $null = [Management.Automation.Language.Parser]::ParseFile($file.FullName, [ref] $tokens, [ref] $errors);"
+        " if ($tokens.Kind -match '^(Question.*|AndAnd|OrOr)$') { $file.Name } }"
+    )
+    assert (ended.stdout, ended.stderr) == ("", "")
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_script_analyzer_finds_nothing(tmp_path: Path) -> None:
+    for script in shipped_folder().rglob("*.ps1"):
+        shutil.copy(script, tmp_path)
+    (tmp_path / "night.ps1").write_text(rehearsed(record_of(), PatchNodes()).script, encoding="utf-8-sig")
+    (tmp_path / "faulty.ps1").write_text("Invoke-Expression $args[0]", encoding="ascii")
+    command = (
+        f"if (-not (Get-Module -ListAvailable PSScriptAnalyzer)) {{ exit {NOT_INSTALLED} }};"
+        f" Invoke-ScriptAnalyzer -Path '{tmp_path}' -Settings '{TESTS / 'data' / 'script_analyzer.psd1'}' |"
+        " ForEach-Object { '{0}:{1} {2}' -f $_.ScriptName, $_.Line, $_.RuleName }"
+    )
+    # No script is run here, so PowerShell searches its usual folders for modules.
+    variables = {name: value for name, value in os.environ.items() if name.upper() != "PSMODULEPATH"}
+    ended = subprocess.run(
+        [*COMMAND, "-Command", command], env=variables | QUIET, capture_output=True, timeout=600, check=False
+    )
+    if ended.returncode == NOT_INSTALLED:
+        pytest.skip("PSScriptAnalyzer isn't installed")
+    assert ended.stdout.splitlines() == [b"faulty.ps1:1 PSAvoidUsingInvokeExpression"], ended
