@@ -31,6 +31,7 @@ def test_failure_is_explained_saved_and_gone_after_its_remedy(
     assert not window.save_button.isEnabled()
     qtbot.waitUntil(window.save_button.isEnabled)
     assert window.list.currentItem().parent().text(0) == "HV02"
+    assert window.list.itemBelow(window.list.currentItem()).text(0) == "Passed checks"
     assert "<b>Accès refusé (0x80041003).\nhvgui can't show migrations" in window.explanation.toPlainText()
 
     window.save(tmp_path / "check.json")

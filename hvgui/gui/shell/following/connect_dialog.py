@@ -32,9 +32,7 @@ class ConnectPage(Page):
             "hvgui follows the cluster with Windows PowerShell and your Windows account. It changes nothing unless "
             "you allow changes, and records what it reads on this computer."
         )
-        preview = tr(
-            "This hasn't run on real servers yet. If it fails, please send the anonymized result of the check."
-        )
+        preview = tr("This hasn't run on real servers yet. If it fails, please send the anonymized check.")
         self.name = with_name(QComboBox(self), "cluster", tr("Cluster"))
         self.name.setEditable(True)
         self.name.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)

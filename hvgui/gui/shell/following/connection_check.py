@@ -134,21 +134,32 @@ class ConnectionCheckWindow(SecondaryWindow):
         summary = tr("{passed} of {count} passed", passed=len(passed), count=len(checks))
         group = QTreeWidgetItem(self.list, [node, "", summary])
         _mark(group, is_ok=not failed)
-        for check in (*failed, *passed):
-            item = QTreeWidgetItem(group, [check.name, check.time_text, check.result])
-            _mark(item, is_ok=check.is_ok)
-            lines = check.sentences
-            if check.query:
-                lines.append(tr("Query: {query}", query=check.query))
-            item.setData(0, _EXPLANATION, "\n".join(lines))
-            if not check.is_ok and not self.list.selectedItems():
-                self.list.setCurrentItem(item)
         group.setExpanded(bool(failed))
+        for check in failed:
+            item = _add_check(group, check)
+            if not self.list.selectedItems():
+                self.list.setCurrentItem(item)
+        if failed and passed:
+            # Folded, so that they don't push the failures of the next node out of sight.
+            group = QTreeWidgetItem(group, [tr("Passed checks")])
+            _mark(group, is_ok=True)
+        for check in passed:
+            _add_check(group, check)
 
     def _explain(self, item: QTreeWidgetItem | None) -> None:
         self.explanation.clear()
         if item is not None:
             self.explanation.setPlainText(item.data(0, _EXPLANATION) or "")
+
+
+def _add_check(group: QTreeWidgetItem, check: ConnectionCheck) -> QTreeWidgetItem:
+    item = QTreeWidgetItem(group, [check.name, check.time_text, check.result])
+    _mark(item, is_ok=check.is_ok)
+    lines = check.sentences
+    if check.query:
+        lines.append(tr("Query: {query}", query=check.query))
+    item.setData(0, _EXPLANATION, "\n".join(lines))
+    return item
 
 
 def _mark(item: QTreeWidgetItem, *, is_ok: bool) -> None:
