@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from sys import intern
+
 import numpy as np
 from numpy.typing import NDArray
 
@@ -23,7 +25,8 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
     assigned = loads.vm_assigned_bytes
     if silent:
         assigned = np.where([vm.node in silent for vm in reading.vms], np.float32(np.nan), assigned)
-    rates = {disk_key(disk.path): disk for disk in reading.disks}
+    # The graphs keep hundreds of samples, which would each have their own copies of the keys.
+    rates = {intern(disk_key(disk.path)): disk for disk in reading.disks}
     volume_count = max((volume.id for volume in record.volumes), default=-1) + 1
     free, volume_rates, volume_iops = (np.full(volume_count, np.nan) for _ in range(3))
     measured = {volume.name.casefold() for volume in reading.volumes if volume.free_bytes is not None}

@@ -5,7 +5,7 @@ from followed_failures import FailingCluster
 from hvgui import Lab
 from hvgui.gui.details.properties import properties
 from hvgui.gui.model.labels.vms import uptime
-from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.following.rehearsing import RehearsalPage
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
@@ -29,6 +29,10 @@ def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follo
     assert "Settings last read 3 min ago." in shown
     assert "keeps running" not in shown
     assert "waits up to 3 min" in shown
+
+    select_object(followed.app, Ref(Kind.CLUSTER))
+    run_command(followed.app, "cluster.health")
+    qtbot.waitUntil(lambda: "Partly old" in drawn_text(followed.window))
 
     run_command(followed.app, "time.go-on")
     page = visible_widget(followed.app, RehearsalPage)

@@ -78,7 +78,8 @@ def _of_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[LastKnown]:
             by_name.setdefault(name.casefold(), []).append(vm.id)
     objects: dict[tuple[Topic, str], tuple[set[NodeId], set[VmId]]] = {}
     for problem in problems:
-        query = next(failed_queries(problem.text("where", longest=LONGEST_NOTE)), None)
+        queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
+        query = next((query for query in queries if not query.is_only_names), None)
         if query is None:
             continue
         names = dict(query.names)

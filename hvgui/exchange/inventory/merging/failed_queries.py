@@ -42,7 +42,8 @@ _NAMED_BY = {"vms": "vm", "groups": "role", "resources": "resource", "disks": "n
 
 def queries_of(problem: JsonObject) -> list[FailedQuery]:
     """Return the queries that a problem may stand for, the most exact first."""
-    return list(failed_queries(clean_text(problem.get("where"), LONGEST_NOTE)))
+    queries = failed_queries(clean_text(problem.get("where"), LONGEST_NOTE))
+    return sorted(queries, key=lambda query: query.is_only_names)
 
 
 def keep_values_of_failed_queries(known: JsonObject, read: JsonObject) -> None:

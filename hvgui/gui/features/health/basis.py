@@ -46,10 +46,12 @@ def import_lines(reading: Reading | None) -> Iterator[BasisLine]:
         yield BasisLine(tr("Import"), counted(levels[max(levels)], one, many), tone, explanation, "import notes")
 
 
-def input_lines(marks: Sequence[SourceMark], gaps: Sequence[str] = ()) -> Iterator[BasisLine]:
+def input_lines(
+    marks: Sequence[SourceMark], gaps: Sequence[str] = (), last_known: Sequence[str] = ()
+) -> Iterator[BasisLine]:
     """Yield a line for each topic. It names the most doubtful source, and leads to where that is corrected.
 
-    `gaps`: a clause for each part of the configuration that wasn't read.
+    `gaps`: a clause for each part of the configuration that wasn't read. `last_known`: a sentence for each old one.
     """
     for title, inputs in _TOPICS.items():
         found = [mark for mark in marks if mark.what in inputs]
@@ -64,6 +66,10 @@ def input_lines(marks: Sequence[SourceMark], gaps: Sequence[str] = ()) -> Iterat
         explanation = "\n".join(f"{tr(what.title)}: {text}" for what, text in counts.items() if text)
         opens = worst.opens and (len(found) == 1 or worst.source.is_guess) and title != "Configuration"
         tone = "warning" if worst.source.is_guess else "good"
+        if title == "Configuration" and last_known:
+            explanation = "\n".join((*last_known, explanation))
+            if tone == "good":
+                source, tone = tr("Partly old"), "warning"
         if title == "Configuration" and gaps:
             source, tone = tr("Partly assumed") if tone == "good" else source, "warning"
             explanation = "\n".join((*(f"{capitalized(clause)}." for clause in gaps), explanation))

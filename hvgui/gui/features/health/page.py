@@ -14,6 +14,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.rules.gaps import doubts, gap_clause
+from hvgui.cluster.rules.last_known import last_known_sentence
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.commands.context import CommandContext
@@ -174,7 +175,8 @@ class HealthPage(QWidget):
             marks += found
             yield
         gaps = [gap_clause(cluster, gap) for gap in doubts(cluster, *Question)]
-        self._inputs = (*import_lines(cluster.readings.own), *input_lines(marks, gaps))
+        last_known = [last_known_sentence(cluster, part) for part in cluster.gaps.last_known]
+        self._inputs = (*import_lines(cluster.readings.own), *input_lines(marks, gaps, last_known))
         self._refresh_soon()
 
     def _order_tab_stops(self) -> None:
