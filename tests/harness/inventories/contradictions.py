@@ -58,7 +58,10 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "a rule with another role": (Topic.AFFINITY_RULES, _rules({"Groups": ["Rolle 1", "Shares"]})),
     "a set that waits for itself": (Topic.GROUP_SETS, setting("", groupSets=[{"Name": "A", "ProviderNames": ["A"]}])),
     "a network twice": (Topic.NETWORKS, _twice("networks")),
-    "a second interface that is down": (Topic.NETWORKS, _twice("networkInterfaces", State="Failed")),
+    "a second interface that is down": (
+        Topic.NETWORKS,
+        both(setting("networkInterfaces.0", State="Up"), _twice("networkInterfaces", State="Failed")),
+    ),
     "an interface of no network": (Topic.NETWORKS, _twice("networkInterfaces", Network="Gone")),
     "a node without switches": (Topic.SWITCHES, setting("hosts.1", Switches=[])),
     "a switch without a name": (Topic.SWITCHES, setting("hosts.1.Switches.0", Name="")),
@@ -81,7 +84,10 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "an owner without its disk": (Topic.VOLUME_ACCESS, setting("volumeStates.1", BlockRedirectedIOReason=1)),
     "a path on two disks": (
         Topic.CLUSTER_DISKS,
-        setting("", disks=[_disk("Raw", Paths=["X:"]), _disk("More", Paths=["X:"])]),
+        both(
+            setting("", disks=[_disk("Raw", Paths=["X:"]), _disk("More", Paths=["X:"])]),
+            setting("vms.0.HardDrives.0", Path="X:\\Kessel.vhdx"),
+        ),
     ),
     "a volume of no node": (Topic.NODES, setting("sharedVolumes.0", OwnerNode="HV9")),
     "a volume twice": (Topic.VOLUME_STATES, _twice("sharedVolumes", State="Failed")),
@@ -90,7 +96,10 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
         setting("sharedVolumes.0.SharedVolumeInfo.0.Partition", UsedSpace=None, FreeSpace=2**55),
     ),
     "two VMs with one ID": (Topic.VMS, _twice("vms", Name="Other")),
-    "off here and online there": (Topic.VM_STATES, setting("vms.0", ComputerName="HV2", State="Off", MemoryAssigned=0)),
+    "off here and online there": (
+        Topic.VM_STATES,
+        both(setting("vms.0", ComputerName="HV2", State="Off", MemoryAssigned=0), setting("groups.0", State="Online")),
+    ),
     "a VM of no node": (Topic.NODES, setting("vms.0", ComputerName="HV9")),
     "a VM without a host": (Topic.VMS, both(setting("vms.0", ComputerName=""), setting("groups.0", OwnerNode=""))),
     "only unknown owners": (Topic.POSSIBLE_OWNERS, setting("resources.0", PossibleOwners=["HV9"])),

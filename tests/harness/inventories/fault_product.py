@@ -44,6 +44,7 @@ def _disk_at_address(inventory: Json) -> None:
 OBSTACLES: dict[str, Change] = {
     "a switch without links": NO_ADAPTER,
     "Hyper-V stopped": VMMS_STOPPED,
+    "iSCSI stopped": setting("hosts.1.Services.1", Started=False),
     "one node with the volume": both(*(setting(f"volumeStates.{row}", BlockRedirectedIOReason=1) for row in (0, 2))),
     "another system drive": setting("hosts.1.OperatingSystem", SystemDrive="D:"),
     "a missing ISO": setting("vms.0", DvdDrives=[{"Path": f"{_FOLDER}a.iso", "Exists": False}]),

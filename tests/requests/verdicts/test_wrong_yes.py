@@ -25,6 +25,8 @@ def test_obstacle_gets_no_yes(name: str) -> None:
     ("bad_value", "query"),
     [
         ("one node with the volume", "Get-ClusterSharedVolumeState"),
+        ("iSCSI stopped", ": iSCSI sessions"),
+        ("a path on two disks", "disk: partitions"),
         ("Hyper-V stopped", ": services"),
         ("a switch without links", ": state of adapters"),
         ("a switch without links", ": names of adapters"),

@@ -33,7 +33,7 @@ _MIGRATION_PORT = 6600
 def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """Yield the bad states of the nodes that answered, and of the cluster's names."""
     hosts = [(cluster.nodes[NodeId(number)], host) for number, host in parts.quiet_hosts.items()]
-    uses_iscsi = any(host.raw("IscsiSessions") for _, host in hosts)
+    uses_iscsi = any(_may_use_iscsi(host) for _, host in hosts)
     vms = parts.vms.listed.values() if any(host.has("NetAdapters") for _, host in hosts) else ()
     used_switches = {
         adapter.text("SwitchName").lower() for vm in vms for adapter in vm.quiet_objects("NetworkAdapters")
@@ -51,6 +51,14 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
     yield from _migration_options(hosts)
     yield from _mac_ranges(hosts)
     yield from _network_names(parts.root)
+
+
+def _may_use_iscsi(host: PsObject) -> bool:
+    """If its sessions weren't read, a running initiator is the only sign."""
+    if host.has("IscsiSessions"):
+        return bool(host.raw("IscsiSessions"))
+    services = host.quiet_objects("Services")
+    return any(service.text("Name").lower() == "msiscsi" and service.flag("Started") for service in services)
 
 
 def _restarts(node: Node, host: PsObject) -> Iterator[ReportedFault]:
