@@ -44,7 +44,8 @@ def vm_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
         if fault.vm is not None:
             vms_by_kind.setdefault(fault.kind.finding_kind, set()).add(fault.vm)
     for vm in cluster.vms.values() if cluster.gaps.is_recorded else ():
-        if vm.dvd is not None or vm.snapshots or vm.protection.chains or vm.protection.is_fragile:
+        has_failed_checkpoint = vm.protection.failed_checkpoint_age_seconds is not None
+        if vm.dvd is not None or vm.snapshots or vm.protection.chains or has_failed_checkpoint:
             for kind in _faults_of_files(vm):
                 vms_by_kind.setdefault(kind, set()).add(vm.id)
     for kind, vms in vms_by_kind.items():

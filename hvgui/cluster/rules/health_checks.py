@@ -583,15 +583,19 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
     ),
     "What Validate finds": (
         HealthCheck(
-            "Nodes can't communicate, or only over one network",
+            "Nodes have too few networks in common",
             (
                 "validate:network.configuration",
                 "validate:network.communication",
-                "validate:network.firewall",
                 "validate:storage.csv-networks",
                 "validate:storage.pool-networks",
-                "validate:cluster.vm-networks",
             ),
+            (Topic.NETWORKS,),
+            _NOTHING,
+        ),
+        HealthCheck(
+            "A node blocks cluster traffic, or lacks a network of VMs",
+            ("validate:network.firewall", "validate:cluster.vm-networks"),
             (Topic.NETWORKS,),
             _MOVES,
         ),

@@ -116,7 +116,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
         if not self.questions:
             return "It changes none of Health's answers."
         clauses = [question.clause for question in self.questions]
-        return f"It affects {list_names(clauses, len(clauses))}."
+        return f"It can affect {list_names(clauses, len(clauses))}."
 
     @property
     def kind(self) -> str:

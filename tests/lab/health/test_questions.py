@@ -67,7 +67,7 @@ def test_doubt_of_a_missing_iso_ends_with_its_fix(tmp_path: Path) -> None:
     health = lab.health()
     (finding,) = (finding for finding in health.findings if finding.key == "missing-iso:a.iso")
     assert (finding.questions, health.cards[0].detail) == (("failover", "drain"), "An ISO file of Kessel is gone")
-    assert "It affects whether a node can fail and whether a node can be drained." in health.report()
+    assert "It can affect whether a node can fail and whether a node can be drained." in health.report()
     assert lab.assess().node_failure.value == "unknown"
     lab.fix(finding)
     assert lab.assess().node_failure.value == "yes"
