@@ -85,6 +85,9 @@ def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
 
 def _with_other_system_drive(cluster: Cluster) -> set[NodeId]:
     letters = {node.id: node.system_drive.upper() for node in cluster.nodes.values() if node.is_member}
+    for gap in cluster.gaps.gaps:
+        if gap.topic in (Topic.SYSTEM_DRIVES, Topic.NODE):  # Their letters are only assumed.
+            letters = {node: letter for node, letter in letters.items() if node not in gap.nodes}
     usual = max(letters.values(), key=list(letters.values()).count, default="")
     return {node for node, letter in letters.items() if letter != usual}
 

@@ -46,7 +46,9 @@ OBSTACLES: dict[str, Change] = {
     "Hyper-V stopped": VMMS_STOPPED,
     "iSCSI stopped": setting("hosts.1.Services.1", Started=False),
     "one node with the volume": both(*(setting(f"volumeStates.{row}", BlockRedirectedIOReason=1) for row in (0, 2))),
-    "another system drive": setting("hosts.1.OperatingSystem", SystemDrive="D:"),
+    "another system drive": both(
+        setting("hosts.*.OperatingSystem", SystemDrive="C:"), setting("hosts.1.OperatingSystem", SystemDrive="D:")
+    ),
     "a missing ISO": setting("vms.0", DvdDrives=[{"Path": f"{_FOLDER}a.iso", "Exists": False}]),
     "a local ISO": setting("vms.0", DvdDrives=[{"Path": "D:\\a.iso"}]),
     "an ISO on a node's share": setting("vms.0", DvdDrives=[{"Path": "\\\\hv1.werk.example\\iso\\a.iso"}]),
