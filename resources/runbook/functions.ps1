@@ -531,11 +531,11 @@ function Assert-Node([string[]] $Name, [string[]] $State) {
     }
 }
 
-function Assert-Role([string] $Name, [string] $State, [string] $On, [string] $VMId) {
+function Assert-Role([string] $Name, [string[]] $State, [string] $On, [string] $VMId) {
     $role = Get-VMRole $Name $VMId
     if (-not $role -and $VMId) { throw "No role in this cluster has the VM that was in $Name, with the ID $VMId." }
     if (-not $role) { throw "There is no role $Name in this cluster." }
-    if ("$($role.State)" -ne $State) { throw "$Name is $($role.State), not $State." }
+    if ($State -notcontains "$($role.State)") { throw "$Name is $($role.State), not $($State -join ' or ')." }
     if ($On -and (Get-NameOf $role.OwnerNode) -ne $On) { throw "$Name is on $($role.OwnerNode), not on $On." }
 }
 

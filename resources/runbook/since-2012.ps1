@@ -31,6 +31,15 @@ function Assert-NoBackup($VM) {
     if ($status -match 'BackingUp|32776') { throw "$($VM.Name) is being backed up. Try again when the backup has ended." }
 }
 
+function Wait-Backup([string[]] $Node) {
+    # A VM can't move during its backup, so a drain would fail and leave its node paused.
+    Wait-For -Minutes 60 -Check {
+        foreach ($vm in @(Get-NodeVM $Node | Where-Object { $_.IsClustered -and -not (Test-Ignored $_.Name) })) {
+            if ("$($vm.OperationalStatus)" -match 'BackingUp|32776') { Assert-NoBackup $vm }
+        }
+    }
+}
+
 function Wait-Merge($VM, [string[]] $On, [switch] $JustAsked) {
     # A checkpoint is gone before its merge has ended, and perhaps before that shows.
     if ($JustAsked -and -not (Get-Merge $VM $On)) { Start-Sleep -Seconds 10 }

@@ -18,6 +18,47 @@ function Stop-Step([string] $Stage, [string] $Reason) {
     exit [int] ($Stage -ne 'finished')
 }
 
+function Get-RoleOn([string[]] $Node) {
+    Get-Role | Where-Object { $Node -contains (Get-NameOf $_.OwnerNode) }
+}
+
+function Assert-StillOnline([string[]] $Except) {
+    # Only the roles that the step has moved from or to its node count. Others may be stopped meanwhile for any reason.
+    $moved = @($wereOnNodes) + @(Get-RoleOn $Nodes | ForEach-Object { "$($_.Id)" })
+    foreach ($role in @(Get-Role | Where-Object { $moved -contains "$($_.Id)" })) {
+        if (-not "$($role.State)" -or -not "$($role.Id)") { throw "Can't determine the state of $($role.Name)." }
+        if ("$($role.State)" -eq 'Online' -or -not $wasOnline["$($role.Id)"] -or $Except -contains $role.Name) { continue }
+        if ("$($role.State)" -eq 'Pending') { throw "$($role.Name) is Pending." }
+        # A role that isn't on its way doesn't get the step's whole hour.
+        Wait-For -Minutes 2 -Check {
+            $state = "$((Get-Role | Where-Object { "$($_.Id)" -eq "$($role.Id)" }).State)"
+            if ($state -ne 'Online') { throw "$($role.Name) should be online but is $state. Start it." }
+        }
+    }
+}
+
+function Assert-NotResumed([string] $Node) {
+    # This kind of exception ends the wait for the result.
+    if (Get-ClusterNode | Where-Object { $_.Name -eq $Node -and "$($_.State)" -eq 'Up' }) {
+        throw (New-Object TimeoutException "$Node isn't paused. It may have been resumed during its drain.")
+    }
+}
+
+function Assert-NoneSaved([string[]] $Except, [int] $UsualThreshold, [string] $On, [string[]] $Among) {
+    # The roles that move are those $On a node, or $Among these names. The confirmation has warned of those in $Except.
+    $threshold = (Get-ClusterResourceType -Name 'Virtual Machine' | Get-ClusterParameter -Name MoveTypeThreshold).Value
+    if ($null -eq $threshold -or $threshold -gt 10000) { $threshold = $UsualThreshold }
+    $moving = if ($On) { Get-RoleOn $On } else { Get-Role | Where-Object { $Among -contains $_.Name } }
+    foreach ($role in @($moving | Where-Object { "$($_.State)" -eq 'Online' -and $Except -notcontains $_.Name })) {
+        foreach ($resource in @($role | Get-ClusterResource | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })) {
+            $isQuick = ($resource | Get-ClusterParameter -Name DefaultMoveType).Value -eq 1
+            if ($isQuick -or $role.Priority -lt $threshold) {
+                throw "$($role.Name) would be saved because of its priority or move type, which the confirmation didn't say. Try again when the configuration has been read."
+            }
+        }
+    }
+}
+
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
@@ -28,6 +69,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
         $isPreview = $true
         Assert-Hosts $Hosts $Outside
         Add-OnlineRoles 'Online'
+        $wereOnNodes = @(if ($Nodes) { Get-RoleOn $Nodes | ForEach-Object { "$($_.Id)" } })
         if ($Before) { & $Before | Out-Null }
         $isPreview = $false
         # A file that is left over, or a process that wakes up late, must not change anything.

@@ -69,7 +69,7 @@ SUBJECTS = {
         ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(
-        ("real_cluster/steps/gate.py", "real_cluster/steps/allowed.py"),
+        tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating")),
         ("tests/real_cluster/steps/test_gate.py", "tests/real_cluster/steps/test_allowed.py"),
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,
@@ -77,6 +77,17 @@ SUBJECTS = {
     "proposal": Subject(
         ("real_cluster/steps/proposal.py",),
         ("tests/real_cluster/steps/test_proposal.py", "tests/real_cluster/steps/test_gate.py"),
+        max_calls=10 * MAX_CALLS,
+    ),
+    "kinds": Subject(
+        tuple(
+            f"real_cluster/steps/kinds/{name}.py"
+            for name in ("kind", "migration", "power", "nodes", "settings", "importing")
+        ),
+        tuple(
+            f"tests/real_cluster/steps/test_{name}.py"
+            for name in ("evidence", "allowed", "settling", "proposal", "gate")
+        ),
         max_calls=10 * MAX_CALLS,
     ),
     "settling": Subject(

@@ -20,8 +20,7 @@ from pathlib import Path
 
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
-from carried_cluster import KINDS
-from faulty_steps import HVGUI, drawn, every_point, outcome_of
+from faulty_steps import FAULTY_KINDS, HVGUI, drawn, every_point, outcome_of
 from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster
 from scripted_steps import ImitatedStepScript, RealStepScript, StepScript
 
@@ -30,7 +29,9 @@ def main(arguments: Sequence[str]) -> int:
     """Print each case that goes wrong, and how the steps have ended."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--drawn", type=int, default=300, help="cases with several faults (default: 300)")
-    parser.add_argument("--kinds", nargs="*", default=KINDS, choices=KINDS, help="try every point only of these")
+    parser.add_argument(
+        "--kinds", nargs="*", default=FAULTY_KINDS, choices=FAULTY_KINDS, help="try every point only of these"
+    )
     parser.add_argument("--powershell", action="store_true", help="run the scripts in PowerShell 7")
     options = parser.parse_args(arguments)
     if options.powershell and not PWSH:

@@ -40,6 +40,12 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     """Before and after."""
     settings: str = ""
     """What the later commands of an import give its VM. The text is only compared."""
+    ends_storage_maintenance: bool = False
+
+    @property
+    def is_of_node(self) -> bool:
+        """Return whether it's about a whole node, and not about one VM."""
+        return not self.vm and not self.name
 
     @property
     def nodes(self) -> frozenset[str]:
@@ -57,6 +63,31 @@ class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
     goal: StepGoal
     commands: str
     forecast_seconds: float = 0.0
+    pasted: str = ""
+    """The commands for a PowerShell that lacks hvgui's own functions."""
+
+
+class ScriptEnd(enum.Enum):
+    """How far the script of a step has got."""
+
+    REFUSED = "refused"
+    """It has sent nothing."""
+    ERROR = "error"
+    UNVERIFIED = "unverified"
+    """Its commands have run, and a check after them has failed."""
+    FINISHED = "finished"
+    LOST = "lost"
+    """It has ended without saying so, and may have sent anything."""
+
+
+class StepAnswer(msgspec.Struct, frozen=True, omit_defaults=True, tag="answer"):
+    """What the script of a step has said at its end. That alone settles nothing."""
+
+    time_ms: int
+    id: str
+    end: ScriptEnd
+    error: str = ""
+    output: str = ""
 
 
 class RealStepState(enum.Enum):
@@ -85,11 +116,18 @@ class StepCause(enum.Enum):
     POWERSHELL_ENDED = "powershell ended"
     HVGUI_ENDED = "hvgui ended"
     NO_ANSWER = "no answer"
+    STOPPED_WAITING = "stopped waiting"
+    READ_TOO_LATE = "read too late"
+
+    @property
+    def is_final(self) -> bool:
+        """Return whether no later reading changes it."""
+        return self not in (StepCause.POWERSHELL_ENDED, StepCause.HVGUI_ENDED, StepCause.NO_ANSWER)
 
     @property
     def state(self) -> RealStepState:
         """Return the state that it stands for."""
-        if self in (StepCause.POWERSHELL_ENDED, StepCause.HVGUI_ENDED, StepCause.NO_ANSWER):
+        if not self.is_final or self in (StepCause.STOPPED_WAITING, StepCause.READ_TOO_LATE):
             return RealStepState.UNKNOWN
         return RealStepState.DONE if self is StepCause.CONFIRMED else RealStepState.FAILED
 
@@ -105,4 +143,4 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     output: str = ""
 
 
-StepRecord = SentStep | StepEnd
+StepRecord = SentStep | StepAnswer | StepEnd

@@ -71,6 +71,8 @@ def has_no_unclustered_vms(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
 
 def vm_is(cluster: Cluster, vm: VmId, state: str = "", on: NodeId | None = None) -> str:
     """Check that a VM's role is `Online` or `Offline` (default: its current state) and, if given, on the node `on`."""
+    if not state and cluster.vms[vm].state is VmState.CRITICAL:
+        state = "'Offline', 'Failed'"
     check = f"Assert-Role {quoted(role_name(cluster, vm))} {state or state_of(cluster.vms[vm])}"
     return check if on is None else f"{check} -On {quoted(node_name(cluster, on))}"
 

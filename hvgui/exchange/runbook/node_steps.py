@@ -103,7 +103,6 @@ def batch_drain_step(
         *_drain_commands(cluster, nodes, only_running=bool(stops)),
         *(f"Start-StorageMaintenance {node_list(cluster, (node,))}" for node in with_drives),
     )
-    repaired = f"Wait-PoolToDrain {node_list(cluster, nodes)}{checks.offline_disks(cluster)}"
     in_maintenance = (checks.storage_maintenance_is(cluster, node, "On") for node in with_drives)
     bound = (vm for node in nodes for vm in bound_vms(cluster, node))
     still_online = checks.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
@@ -114,7 +113,7 @@ def batch_drain_step(
         unattended_commands(run),
         (
             *checks.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
-            *((repaired, f"Wait-Merge -On {node_list(cluster, nodes)}") if is_2012(cluster) else ()),
+            *_waits_before_drain(cluster, nodes),
             "Wait-Moves",
             *checks.is_healthy(cluster, (*stopped, *stops)),
         ),
@@ -128,6 +127,14 @@ def batch_drain_step(
         warnings=warnings,
     )
     return with_hosts(step, cluster)
+
+
+def _waits_before_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
+    if is_2012(cluster):
+        names = node_list(cluster, nodes)
+        yield f"Wait-PoolToDrain {names}{checks.offline_disks(cluster)}"
+        yield f"Wait-Backup {names}"
+        yield f"Wait-Merge -On {names}"
 
 
 def _undo_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:

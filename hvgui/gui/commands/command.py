@@ -49,7 +49,7 @@ An empty string means that this way is possible.
 _MAX_AHEAD = 500
 
 ONLY_IN_A_LAB = "This is only possible in a lab. Select Rehearse from here to open a lab of this moment."
-READ_ONLY_CLUSTER = "The cluster is read only. Select Allow changes, or Rehearse from here to try it in a lab."
+
 
 FILE_MENU = "&File"
 EDIT_MENU = "&Edit"
@@ -151,7 +151,7 @@ class Command(msgspec.Struct, frozen=True):
     None means that it does unless it changes the lab.
     """
     is_real_step: bool = False
-    """Whether it changes a followed cluster, which only offers it while changes are allowed. See `with_real_step`."""
+    """Whether it leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
 
     def as_offered(self, context: CommandContext) -> Command:
         """Return the command itself, or what takes its place on the followed cluster that is shown."""
@@ -166,8 +166,8 @@ class Command(msgspec.Struct, frozen=True):
         """Return why a followed cluster doesn't offer it now, or an empty string."""
         if bridge is None or bridge.following is None:
             return ""
-        if self.is_real_step and not bridge.takes_changes:
-            return tr(ONLY_IN_A_LAB if bridge.gate is None else READ_ONLY_CLUSTER)
+        if self.is_real_step and bridge.gate is None:
+            return tr(ONLY_IN_A_LAB)
         return tr(ONLY_IN_A_LAB) if self.is_only_for_labs else ""
 
     @property

@@ -13,11 +13,9 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 
-ONE_AT_A_TIME = "hvgui carries out one step at a time."
-
 
 def with_real_step(command: Command, request: RequestOf | None = None, *, title: str = "") -> Command:
-    """Return a command that is also offered while changes are allowed. `request`: if the lab's opens a dialog."""
+    """Return a command that is also offered on a followed cluster. `request`: if the lab's opens a dialog."""
     request = request or command.request
     if request is None:
         raise ValueError(f"{command.id} has no request")
@@ -40,7 +38,7 @@ def with_real_step(command: Command, request: RequestOf | None = None, *, title:
 
 def _why_not_one(command: Command, context: CommandContext) -> str:
     if len(context.chosen(command.on)) > 1:
-        return f"{tr(ONE_AT_A_TIME)} {tr('Select one object.')}"
+        return tr("hvgui carries this out one step at a time. Select one object.")
     return "" if command.reason is None else command.reason(context)
 
 

@@ -46,7 +46,7 @@ from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _CLUSTER = Ref(Kind.CLUSTER)
 _REAL_STEPS = ("vm.start", "node.resume", "node.fail-back", "task.cancel")
-"""The ways out that a followed cluster offers while changes are allowed."""
+"""The ways out that a followed cluster offers. Each leads to a confirmation."""
 _REPAIRS = ("restore-", "heal-", "power-on-", "start-cluster", "clear-quarantine", "force-quorum")
 """How the names of requests begin that belong to the story of an outage."""
 
@@ -57,7 +57,7 @@ def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) ->
     status = _status(cluster_view, ref, ended)
     if status is None or cluster_view.bridge.following is None:
         return status
-    offered = (*ONLY_SHOW, *(_REAL_STEPS if cluster_view.bridge.takes_changes else ()))
+    offered = (*ONLY_SHOW, *(_REAL_STEPS if cluster_view.bridge.gate is not None else ()))
     return replace(status, ways=tuple(way for way in status.ways if way.command in offered))
 
 

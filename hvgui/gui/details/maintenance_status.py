@@ -205,9 +205,7 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
     if measured is not None and measured.forecast is not None:
         so_far_ns, whole_ns = view.time_ns - measured.operation.asked_ns, nanoseconds(measured.forecast.seconds)
         aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(whole_ns))
-    # A node takes one real step at a time, so a drain that hvgui has sent can't be canceled from here.
-    is_own = any(step.is_open and step.sent.goal.node in {node.name for node in nodes} for step in view.bridge.steps)
-    ways = (skip_way(), *(() if is_own else (way,)), *_drain_graphs(view, nodes))
+    ways = (skip_way(), way, *_drain_graphs(view, nodes))
     return Status(title, "", tone, icon, aside, steps, ways, progress.end_ns, findings=findings)
 
 

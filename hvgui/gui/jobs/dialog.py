@@ -136,7 +136,7 @@ class JobDialog(GraphDialog, Generic[J]):
     def _describe_draft(self, draft: Draft) -> None:
         self._shown_draft = draft
         self._fixes.clear()
-        self.buttons.powershell.show_commands(draft.commands(self.job.cluster))
+        self.buttons.powershell.show_commands(draft.commands(self.job.cluster), self.job.venue.for_pasting())
         if not draft.is_checking:  # Or the link would flicker with each key.
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 

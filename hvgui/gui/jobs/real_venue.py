@@ -1,18 +1,19 @@
-"""A job on a followed cluster: it's rehearsed in a new lab, or confirmed as one real step and then measured.
+"""A job on a followed cluster: it's rehearsed in a new lab, or confirmed as real steps and then measured.
 
 Nothing here changes the cluster. Only the confirmation that it asks for can do that.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.tasks import Task
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Remark, brief_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState
-from hvgui.gui.commands.real_steps import ONE_AT_A_TIME
+from hvgui.exchange.runbook.pasting import PastedCommands
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.venue import Offer, Venue
@@ -20,7 +21,7 @@ from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.allowed import objections
+from hvgui.real_cluster.steps.allowed import why_not_together
 from hvgui.real_cluster.steps.step_list import CarriedStep
 from hvgui.requests.core.request import Request
 
@@ -37,7 +38,7 @@ _ENDS_OF_STEPS = {
 
 
 class RealVenue(Venue):
-    """A real job has one part, because hvgui carries out one step at a time."""
+    """Each part of a real job is a step of its own. Only a migration can have several."""
 
     is_simulated = False
 
@@ -46,8 +47,8 @@ class RealVenue(Venue):
         self._wanted: WantedStep | None = None
         self._wanted_draft = job.draft
         self._wanted_cancellation: WantedStep | None = None
-        self._step_id = ""
-        self._cancellation_id = ""
+        self._step_ids: tuple[str, ...] = ()
+        self._cancellation_ids: tuple[str, ...] = ()
         self._bridge.step_sent.connect(self._take_confirmation)
         self._bridge.steps_changed.connect(job.update)
 
@@ -65,42 +66,39 @@ class RealVenue(Venue):
             return
         draft = self._job.draft
         self._wanted_draft = draft
-        self._wanted = self._bridge.want_step(draft.requests[0], draft.confirmation_text)
+        self._wanted = self._bridge.want_step(draft.requests[0], draft.confirmation_text, companions=draft.requests[1:])
 
     def wait_until(self, time_ns: int) -> None:
         """hvgui never schedules a real step, so a lab shows how it would go then."""
         self._bridge.hand_to_lab(WantedRehearsal(self._job.draft.requests, time_ns, asks_first=True))
 
     def cancel(self, cancellations: Sequence[Request]) -> None:
-        self._wanted_cancellation = self._bridge.want_step(cancellations[0])
+        self._wanted_cancellation = self._bridge.want_step(cancellations[0], companions=tuple(cancellations[1:]))
 
-    def _take_confirmation(self, wanted: WantedStep, step_id: str) -> None:
+    def _take_confirmation(self, wanted: WantedStep, step_ids: tuple[str, ...]) -> None:
         if wanted is self._wanted:
-            self._step_id = step_id
+            self._step_ids = step_ids
             self._job.begin(self._wanted_draft)
         elif wanted is self._wanted_cancellation:
-            self._cancellation_id = step_id
+            self._cancellation_ids = step_ids
 
     def forget(self) -> None:
-        self._step_id = ""
-        self._cancellation_id = ""
+        self._step_ids = ()
+        self._cancellation_ids = ()
 
     # Following
 
     def update_parts(self) -> None:
-        step = self._step(self._step_id)
         for part in self._job.parts:
             task = self._measured_task(part)
             if task is not None:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))
-            if step is not None:
-                part.phase = _phase_of_step(step, part)
+        for part, step in zip(self._job.parts, self._steps(self._step_ids), strict=False):
+            part.phase = _phase_of_step(step, part)
 
-    def _step(self, step_id: str) -> CarriedStep | None:
-        for step in reversed(self._bridge.steps):
-            if step.sent.id == step_id:
-                return step
-        return None
+    def _steps(self, step_ids: Sequence[str]) -> list[CarriedStep]:
+        """They are recorded in the order of their requests."""
+        return [step for step in self._bridge.steps if step.sent.id in step_ids]
 
     def _measured_task(self, part: JobPart) -> Task | None:
         """Find the part's task by its VM and its start, because IDs differ between the moments of a recording."""
@@ -134,24 +132,22 @@ class RealVenue(Venue):
         reason: str = self._job.why_not_send() or draft.why_only_in_lab
         if reason:
             return reason
-        if len(draft.all_requests) > 1:
-            steps = tr("This takes {count} steps.", count=len(draft.all_requests))
-            return f"{tr(ONE_AT_A_TIME)} {steps}"
-        return self.objection_to(draft.requests[0])
+        return why_not_together(draft.all_requests, self._bridge.cluster)
 
     def cancel_offer(self, text: str, why_not: str) -> Offer | None:
-        if not self._bridge.takes_changes:
+        if self._bridge.gate is None:
             return None
         return Offer(f"{text}...", why_not)
 
     def objection_to(self, request: Request) -> str:
-        for problem in objections(request, self._bridge.cluster):
-            return str(problem)
-        return ""
+        return why_not_together((request,), self._bridge.cluster)
+
+    def for_pasting(self) -> Callable[[str], str]:
+        return PastedCommands(self._bridge.cluster).of
 
     def hint(self) -> str:
-        if self._job.phase.is_active and self._step_id:
-            return tr("The step goes on if you close this dialog.")
+        if self._job.phase.is_active and self._step_ids:
+            return tr("Closing this dialog cancels nothing.")
         if self._job.phase is not JobPhase.DRAFTING:
             return ""
         if self._bridge.takes_changes:
@@ -159,13 +155,26 @@ class RealVenue(Venue):
         return tr("Nothing is sent to {cluster}.", cluster=self._bridge.name)
 
     def status(self) -> Brief | None:
-        step = self._step(self._cancellation_id) or self._step(self._step_id)
-        if step is None:
+        if len(self._step_ids) > 1:
+            return _status_of_several(self._steps(self._step_ids), self._steps(self._cancellation_ids))
+        steps = self._steps(self._cancellation_ids or self._step_ids)
+        if not steps:
             return None
+        step = steps[0]
         _, rating = step_state(step)
         if self._job.has_measurements and not rating.is_trouble:
             return None
         return Brief(step_text(step), rating)
+
+
+def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[CarriedStep]) -> Brief:
+    done_count = sum(step.state is RealStepState.DONE for step in steps)
+    sentence = tr("{done} of {count} VMs have moved.", done=done_count, count=len(steps))
+    remarks = [Remark(step_state(step)[1], step_text(step)) for step in (*steps, *cancellations)]
+    troubles = [remark for remark in remarks if remark.rating.is_trouble]
+    if done_count == len(steps):
+        return brief_of(sentence, Rating.GOOD, troubles)
+    return brief_of(sentence, Rating.IN_PROGRESS, troubles)
 
 
 def _phase_of_step(step: CarriedStep, part: JobPart) -> JobPhase:

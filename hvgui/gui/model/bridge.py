@@ -79,6 +79,8 @@ class WantedStep(msgspec.Struct, frozen=True, eq=False):
     request: Request
     text: str = ""
     """What the confirmation proposes in its field, such as the folder of an export."""
+    companions: tuple[Request, ...] = ()
+    """More requests for the same confirmation."""
 
 
 class Bridge(QObject):
@@ -109,8 +111,8 @@ class Bridge(QObject):
     """Emits a `WantedRehearsal`, in place of a change that a followed cluster can't take."""
     step_wanted = Signal(object)
     """Emits a `WantedStep`."""
-    step_sent = Signal(object, str)
-    """Emits that `WantedStep` and the ID of its step, after the user has confirmed it."""
+    step_sent = Signal(object, object)
+    """Emits that `WantedStep` and the IDs of its steps, after the user has confirmed it."""
     steps_changed = Signal()
     """Emitted when `steps` or `takes_changes` has changed."""
 
@@ -173,9 +175,9 @@ class Bridge(QObject):
             self.rehearsal_wanted.emit(rehearsal)
         return self.following is not None
 
-    def want_step(self, request: Request, text: str = "") -> WantedStep:
+    def want_step(self, request: Request, text: str = "", *, companions: tuple[Request, ...] = ()) -> WantedStep:
         """Ask for the confirmation of a step on a followed cluster. This sends nothing."""
-        wanted = WantedStep(request, text)
+        wanted = WantedStep(request, text, companions)
         self.step_wanted.emit(wanted)
         return wanted
 

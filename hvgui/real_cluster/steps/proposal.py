@@ -3,56 +3,38 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping, Sequence
 
 import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.cluster.values.names import plural
-from hvgui.cluster.values.units import MIB, format_bytes, nanoseconds
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
-from hvgui.exchange.runbook.checks import node_is
-from hvgui.exchange.runbook.node_steps import UNDO_DRAIN
+from hvgui.exchange.recording.step_records import StepGoal
+from hvgui.exchange.runbook.pasting import PastedCommands, address_of
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.exchange.runbook.script import assignments, single_step_script
 from hvgui.exchange.runbook.steps import step_of, with_result_checks
-from hvgui.exchange.runbook.vm_checks import is_as_it_was_read
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
-from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.forecasts.forecast import Asked, forecast
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.process_pool import ProgressCallback
-from hvgui.real_cluster.steps.allowed import KINDS, migrations_on, nodes_of, objections_to_step, vm_of
-from hvgui.real_cluster.steps.evidence import imported_settings
+from hvgui.real_cluster.steps.allowed import objections_to_step
+from hvgui.real_cluster.steps.kinds.catalogue import kind_for, kind_of
+from hvgui.real_cluster.steps.kinds.kind import StepTrial
+from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.request import Request
-from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.assessment import assess
-from hvgui.requests.vms.import_and_clone import ImportVm
-from hvgui.requests.vms.memory_and_processors import SetMemory
-from hvgui.requests.vms.snapshots import TakeSnapshot
 
 _SETTLING_SECONDS = 60.0
-_WAYS_BACK = {
-    RealStepKind.MIGRATE: "You can migrate it back.",
-    RealStepKind.CANCEL_MIGRATION: "You can begin the migration again.",
-    RealStepKind.START: "You can shut it down again.",
-    RealStepKind.SHUT_DOWN: "You can start it again, but its programs end and its clients are disconnected.",
-    RealStepKind.DRAIN: "You can resume the node, and let its VMs move back.",
-    RealStepKind.RESUME: "You can drain the node again.",
-    RealStepKind.MEMORY: "You can set the old values again.",
-    RealStepKind.CHECKPOINT: "hvgui doesn't delete checkpoints. Do that in Hyper-V Manager or with a runbook.",
-    RealStepKind.ADD_DISK: "hvgui doesn't remove disks. Do that in Hyper-V Manager or with a runbook.",
-    RealStepKind.IMPORT: "hvgui doesn't delete VMs. Do that in Failover Cluster Manager or with a runbook.",
-}
 
 
 class StepProposal(msgspec.Struct, frozen=True, eq=False):
@@ -76,140 +58,127 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """The lines that give the step's parameters their values."""
     id: str = msgspec.field(default_factory=lambda: uuid.uuid4().hex)
     """That of the step, once it's sent."""
+    outlook: Remark | None = None
+    """The sentence that takes the place of the forecast's own."""
+    saved_vms: frozenset[VmId] = frozenset()
+    pasted: str = ""
+    """The same change for a PowerShell that lacks hvgui's own functions and checks."""
+    companions: tuple[StepProposal, ...] = ()
+    """Further steps of the same confirmation. The forecast and the sentences of the first are then about all."""
+
+    @property
+    def all_steps(self) -> tuple[StepProposal, ...]:
+        """Return what is sent when it's confirmed. Each is recorded and settled by itself."""
+        return (self, *self.companions)
+
+    @property
+    def requests(self) -> tuple[Request, ...]:
+        """Return the requests of all its steps."""
+        return tuple(proposal.request for proposal in self.all_steps)
 
     @property
     def commands(self) -> str:
         """Return the commands that change the cluster, after the values that they use."""
-        return "\n".join((*self.answers, *self.step.run))
+        return qualified("\n".join((*self.answers, *self.step.run)))
+
+
+def requests_in(asked: Asked) -> tuple[Request, ...]:
+    """Return one request or several as a tuple."""
+    if isinstance(asked, tuple):
+        return asked
+    return (asked,)
 
 
 def proposal_from_state(
-    data: bytes, _on_progress: ProgressCallback, request: Request, values: Mapping[str, str]
+    data: bytes,
+    _on_progress: ProgressCallback,
+    asked: Asked,
+    values: Mapping[str, str],
+    drained_vms: Mapping[NodeId, frozenset[VmId]] | None = None,
 ) -> StepProposal:
-    """Try an allowed request on a saved state. `values` answer its step's questions. Raises LabError."""
+    """Try allowed requests together on a saved state. `values` answer their steps' questions. Raises LabError."""
+    requests = requests_in(asked)
+    if len(requests) == 1:
+        asked = requests[0]  # Alone, it gets a range.
     world = saved_world.restore(data)
     before = world.cluster.fork()
-    expected = forecast(world, request)
+    expected = forecast(world, asked)
     if expected.result != "succeeded":
         raise LabError(f"Nothing was sent, because the forecast isn't a success. {expected.message}")
-    seconds = _SETTLING_SECONDS + (0.0 if expected.duration_seconds is None else 2 * expected.duration_seconds.high)
-    asked = LoggedRequest(1, world.now_ns, request)
-    steps = replay_as_runbook(world, (asked,), world.now_ns + nanoseconds(seconds)).steps
-    if len(steps) != 1:
-        raise LabError(f"Nothing was sent, because this isn't exactly one step: {request.title(before)}.")
-    proposal = _proposal(request, steps[0], before, world.cluster, values)
-    return replace(proposal, forecast=expected, afterward=assess(world.cluster).node_failure)
+    seconds = _SETTLING_SECONDS
+    if expected.duration_seconds is not None:
+        seconds += 2 * expected.duration_seconds.high
+    logged = [LoggedRequest(number, world.now_ns, request) for number, request in enumerate(requests, start=1)]
+    steps = replay_as_runbook(world, logged, world.now_ns + nanoseconds(seconds)).steps
+    if len(steps) != len(requests):
+        titles = list_names([request.title(before) for request in requests], 3)
+        raise LabError(f"Nothing was sent, because this isn't exactly one step: {titles}.")
+    proposals = []
+    for request, step in zip(requests, steps, strict=True):
+        trial = StepTrial(step, before, world.cluster, drained_vms or {})
+        proposals.append(_proposal(request, trial, values))
+    return replace(_together(proposals), forecast=expected, afterward=assess(world.cluster).node_failure)
 
 
-def as_read(proposal: StepProposal, cluster: Cluster) -> StepProposal:
-    """Return a proposal with what only the reading has: a simulation begins without the real migrations."""
-    moves = migrations_on(nodes_of(proposal.request, cluster), cluster)
-    left_out = ""
-    if moves and proposal.goal.kind in (RealStepKind.MIGRATE, RealStepKind.DRAIN):
-        others = f"{len(moves):,} other {plural(len(moves), 'migration', 'migrations')}"
-        left_out = f"This may wait or take longer: the forecast doesn't include {others} in progress on its nodes."
-    return replace(proposal, checked=_checked(proposal.request, cluster), left_out=left_out)
+def proposal_without_forecast(requests: Sequence[Request], cluster: Cluster) -> StepProposal:
+    """Return the proposal for a kind of step that can't be tried in a simulation."""
+    proposals = []
+    for request in requests:
+        vm = kind_for(request).vm_of(request, cluster)
+        step = with_result_checks(step_of(request, cluster), request, cluster, cluster, None if vm is None else vm.id)
+        proposals.append(_proposal(request, StepTrial(replace(step, number=1), cluster, cluster, {}), {}))
+    return _together(proposals)
 
 
-def proposal_to_cancel(request: Request, cluster: Cluster) -> StepProposal:
-    """Return the proposal for a cancellation. A simulation doesn't have the real migration, so nothing is tried."""
-    vm = vm_of(request, cluster)
-    step = with_result_checks(step_of(request, cluster), request, cluster, cluster, None if vm is None else vm.id)
-    return _proposal(request, replace(step, number=1), cluster, cluster, {})
-
-
-def _proposal(
-    request: Request, step: RunbookStep, before: Cluster, after: Cluster, values: Mapping[str, str]
-) -> StepProposal:
-    step = _on_its_own(step, request, before, after)
+def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> StepProposal:
+    kind, before = kind_for(request), trial.before
+    step = kind.on_its_own(request, trial)
     if problems := objections_to_step(step, request, before):
         raise LabError(str(problems[0]))
     for parameter in step.parameters:
         if not values.get(parameter.name, "").strip():
             raise LabError(f"Nothing was sent, because this is missing: {parameter.prompt}.")
-    goal = _goal(request, before, after)
-    # With its domain, the name can't lead to another cluster that has the same one.
-    address = f"{before.name}.{before.domain}" if before.domain else before.name
-    script = single_step_script(address, step, values, needs_old_module=not is_2016(before))
-    checked, way_back = _checked(request, before), _way_back(request, before)
-    change, answers = " ".join(_changes(goal, after)), assignments(step, values)
-    return StepProposal(request, goal, step, script, checked, way_back, change=change, answers=answers)
+    answers = assignments(step, values)
+    return StepProposal(
+        request,
+        kind.goal(request, trial),
+        step,
+        script=single_step_script(address_of(before), step, values, needs_old_module=not is_2016(before)),
+        checked=kind.checked(request, before),
+        way_back=kind.way_back(request, before),
+        change=kind.change(request, trial),
+        answers=answers,
+        outlook=kind.outlook(request, trial),
+        saved_vms=frozenset(kind.saved_vms(request, trial)),
+        pasted=PastedCommands(before).of(request.powershell(before), answers),
+    )
 
 
-def _on_its_own(step: RunbookStep, request: Request, before: Cluster, after: Cluster) -> RunbookStep:
-    """Return a runbook's step for one try. It doesn't pick up after an earlier one, which may be somebody else's."""
-    if isinstance(request, DrainNode):
-        run = tuple(line for line in step.run if not line.startswith(UNDO_DRAIN))
-        return replace(step, run=run, before=(node_is(before, request.node, "Up"), *step.before))
-    # The last full reading can be an hour old.
-    vm = vm_of(request, before)
-    return step if vm is None else replace(step, before=(*step.before, *is_as_it_was_read(request, before, vm, after)))
+def _together(proposals: Sequence[StepProposal]) -> StepProposal:
+    first, *companions = proposals
+    if not companions:
+        return first
+    way_back = "There is no Undo. Each VM has a step of its own, which goes on if another one fails."
+    return replace(first, companions=tuple(companions), way_back=way_back)
 
 
-def _goal(request: Request, before: Cluster, after: Cluster) -> StepGoal:
-    kind, vm = KINDS[type(request)], vm_of(request, before)
-    if isinstance(request, DrainNode | ResumeNode):
-        return StepGoal(kind, before.nodes[request.node].name)
-    if isinstance(request, ImportVm):
-        new = request.incoming(before).vm
-        folders = tuple(dict.fromkeys(disk.path.rpartition("\\")[0] for disk in new.disks))
-        settings = imported_settings(before, new, is_started=request.then_start)
-        return StepGoal(kind, before.nodes[new.owner].name, name=new.name, paths=folders, settings=settings)
-    if vm is None:
-        raise LabError("Nothing was sent, because the VM wasn't found in this cluster.")
-    goal = StepGoal(kind, before.nodes[vm.owner].name, vm.guid.lower())
-    if isinstance(request, LiveMigrate):
-        goal = replace(goal, target=before.nodes[request.to].name)
-    elif kind is RealStepKind.CANCEL_MIGRATION and vm.task is not None:
-        task = before.tasks[vm.task]
-        goal = replace(goal, node=before.nodes[task.source].name, target=before.nodes[task.target].name)
-    elif isinstance(request, SetMemory):
-        goal = replace(goal, memory=(vm.memory.settings, request.settings))
-    elif isinstance(request, TakeSnapshot):
-        goal = replace(goal, name=request.name.strip())
-    elif kind is RealStepKind.ADD_DISK:
-        slots = {disk.slot for disk in vm.disks}
-        goal = replace(goal, paths=tuple(disk.path for disk in after.vms[vm.id].disks if disk.slot not in slots))
-    return goal
+def as_read(proposal: StepProposal, cluster: Cluster) -> StepProposal:
+    """Return a proposal with what only the reading has: a simulation begins without the real migrations and drains."""
+    kind = kind_of(proposal.goal)
+    nodes = {node for request in proposal.requests for node in kind.nodes_of(request, cluster)}
+    moves = migrations_on(nodes, cluster)
+    left_out = ""
+    if moves and kind.waits_for_migrations:
+        others = f"{len(moves):,} other {plural(len(moves), 'migration', 'migrations')}"
+        left_out = f"This may wait or take longer: the forecast doesn't include {others} in progress on its nodes."
+    checked = kind.checked(proposal.request, cluster)
+    if proposal.companions:
+        checked = f"All {len(proposal.all_steps)} VMs are running, and their nodes answer."
+    step = replace(proposal.step, title=kind.title(proposal.request, cluster))
+    return replace(proposal, step=step, checked=checked, left_out=left_out)
 
 
-def _changes(goal: StepGoal, after: Cluster) -> Iterator[str]:
-    if goal.memory is not None:
-        old, new = map(_memory_texts, goal.memory)
-        yield from (f"{name} changes from {old[name]} to {new[name]}." for name in old if old[name] != new[name])
-    elif goal.kind is RealStepKind.ADD_DISK:
-        for disk in (disk for vm in after.vms.values() for disk in vm.disks if disk.path in goal.paths):
-            yield f"The new disk is {disk.path} ({format_bytes(disk.size_bytes)}, {label(disk.kind)})."
-
-
-def _memory_texts(memory: MemorySettings) -> dict[str, str]:
-    """Sizes are in MB, as in the form and the command. Rounding to GB could hide a change."""
-    return {
-        "Dynamic Memory": "on" if memory.dynamic else "off",
-        "Startup memory": f"{memory.startup_bytes // MIB:,} MB",
-        "The minimum": f"{memory.least_bytes // MIB:,} MB",
-        "The maximum": f"{memory.most_bytes // MIB:,} MB",
-        "The buffer": f"{memory.buffer_percent} %",
-        "The weight": f"{memory.weight:,}",
-    }
-
-
-def _checked(request: Request, cluster: Cluster) -> str:
-    vm = vm_of(request, cluster)
-    if vm is None:
-        nodes = [cluster.nodes[node] for node in sorted(nodes_of(request, cluster))]
-        return f"{nodes[0].name} answers." if len(nodes) == 1 else f"All {len(nodes)} running nodes answer."
-    where = f"{vm.name} is {vm.state.value} on {cluster.nodes[vm.owner].name}"
-    if isinstance(request, AddDisks | TakeSnapshot):
-        return f"{where}."
-    node = request.to if isinstance(request, LiveMigrate) else vm.owner
-    return f"{where}, and {cluster.nodes[node].name} has {format_bytes(cluster.free_bytes()[node])} of memory free."
-
-
-def _way_back(request: Request, cluster: Cluster) -> str:
-    vm = vm_of(request, cluster)
-    if isinstance(request, SetMemory) and vm is not None and vm.state.holds_memory:
-        old, new = vm.memory.settings, request.settings
-        if old.dynamic and (new.least_bytes < old.least_bytes or new.most_bytes > old.most_bytes):
-            return f"There is no way back while {vm.name} runs: its minimum can only fall, and its maximum only rise."
-    return f"There is no Undo. {_WAYS_BACK[KINDS[type(request)]]}"
+def migrations_on(nodes: set[NodeId], cluster: Cluster) -> set[TaskId]:
+    """Return the migrations from or to one of these nodes."""
+    tasks = cluster.tasks.values()
+    return {task.id for task in tasks if task.kind.is_migration and {task.source, task.target} & nodes}

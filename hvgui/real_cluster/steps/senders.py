@@ -15,9 +15,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.engine.run import Outcome
 from hvgui.exchange.inventory.collector import powershell_command
+from hvgui.exchange.recording.step_records import ScriptEnd
 from hvgui.real_cluster.following.stable_ids import with_ids_of
 from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.real_cluster.steps.step_process import OnResult, ScriptEnd, ScriptResult, StepProcesses
+from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult, StepProcesses
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration

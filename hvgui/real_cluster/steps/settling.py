@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCause
-from hvgui.real_cluster.steps.evidence import NEEDS_FULL_READING, StepEvidence
-from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptEnd, ScriptResult
+from hvgui.exchange.recording.step_records import ScriptEnd, SentStep, StepCause
+from hvgui.real_cluster.steps.evidence import StepEvidence
+from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
 
 ANSWER_AGE_MS = 15_000
 """A light reading can hold answers that are this old, so an earlier one can't show that a step had no effect."""
@@ -16,8 +17,8 @@ SILENCE_MS = 30_000
 _QUIET_MS = 60_000
 """After the last sign of a step whose script is lost, something may still follow for so long."""
 _FAILURES = {ScriptEnd.ERROR: StepCause.ERROR, ScriptEnd.UNVERIFIED: StepCause.WRONG_RESULT}
-_CHECKS_MORE_THAN_A_READING = (RealStepKind.DRAIN, RealStepKind.RESUME, RealStepKind.IMPORT)
-"""Their scripts also look at other VMs, drives or files."""
+TOO_LATE_MS = 3_600_000
+"""After so long without a look, anybody may have changed the object, so its state says nothing about the step."""
 
 
 @dataclass(eq=False)
@@ -35,6 +36,13 @@ class OpenStep:
     has_lost_contact: bool = False
     job_error: str = ""
     """Why Hyper-V's job has failed. The cluster's own error only refers to the event log."""
+    watched_again_ms: int | None = None
+    """When readings came back after too long a time, in which the step may have ended."""
+
+    @property
+    def shows_in_settings(self) -> bool:
+        """Return whether only a reading of its VM's settings shows its result."""
+        return bool(kind_of(self.sent.goal).settings_topics)
 
     def given_up_ms(self, end: ScriptEnd) -> int:
         """Return from when a reading without its result means that it has none."""
@@ -45,22 +53,42 @@ class OpenStep:
         is_expected = end is ScriptEnd.FINISHED and not self.is_canceled and not self.job_error
         return self.quiet_from_ms + (SLOW_ANSWER_AGE_MS if is_expected else ANSWER_AGE_MS)
 
-    def cause_after(self, evidence: StepEvidence, read_ms: int, read_fully_ms: int) -> StepCause | None:
+    def cause_after(self, evidence: StepEvidence, read_ms: int, settings_read_ms: int) -> StepCause | None:
         """Note what a reading shows, and return how the step has ended. None: it hasn't, or is as unknown as before."""
         if evidence in (StepEvidence.NO_ANSWER, StepEvidence.IN_PROGRESS):
             self.quiet_from_ms = read_ms
         if evidence is StepEvidence.NO_ANSWER:
             self.has_lost_contact = True
             return StepCause.NO_ANSWER if read_ms - max(self.answered_ms, self.sent.time_ms) >= SILENCE_MS else None
-        self.answered_ms = read_ms
-        seen_ms = read_fully_ms if self.sent.goal.kind in NEEDS_FULL_READING else read_ms
-        if self.result is None or seen_ms <= self.quiet_from_ms:
+        self._note_answer(read_ms)
+        if self.result is None:
+            return self._cause_while_script_runs(evidence, read_ms)
+        if self.watched_again_ms is not None or read_ms - self.given_up_ms(self.result.end) > TOO_LATE_MS:
+            return StepCause.READ_TOO_LATE
+        seen_ms = settings_read_ms if self.shows_in_settings else read_ms
+        if seen_ms <= self.quiet_from_ms:
             return None
         return self._cause(evidence, self.result.end, seen_ms)
 
+    def _note_answer(self, read_ms: int) -> None:
+        expected_end_ms = self.sent.time_ms + round(1_000 * self.sent.forecast_seconds)
+        if read_ms - max(self.answered_ms, expected_end_ms) > TOO_LATE_MS:
+            self.watched_again_ms = read_ms
+        elif self.watched_again_ms is not None and self.result is None and read_ms - self.watched_again_ms > SILENCE_MS:
+            self.watched_again_ms = None  # Its script is still running, so the readings will see its end.
+        self.answered_ms = read_ms
+
+    def _cause_while_script_runs(self, evidence: StepEvidence, read_ms: int) -> StepCause | None:
+        """It isn't documented whether a command that waits for its work returns when that is stopped."""
+        can_send_until_ms = self.sent.time_ms + SEND_WITHIN_MS
+        is_quiet = read_ms > max(can_send_until_ms, self.quiet_from_ms) + ANSWER_AGE_MS
+        if self.is_canceled and is_quiet and evidence is StepEvidence.NOT_REACHED and not self.has_vm_failed:
+            return StepCause.CANCELED
+        return None
+
     def _cause(self, evidence: StepEvidence, end: ScriptEnd, seen_ms: int) -> StepCause | None:
         # A failover can put the VM just where it was meant to go.
-        if self.has_vm_failed and self.sent.goal.kind not in NEEDS_FULL_READING:
+        if self.has_vm_failed and not self.shows_in_settings:
             return StepCause.VM_FAILED
         if evidence is StepEvidence.MOVED_ANYWAY:
             return StepCause.LOST_RACE
@@ -75,16 +103,12 @@ class OpenStep:
     def _is_done(self, evidence: StepEvidence, end: ScriptEnd) -> bool:
         if end is ScriptEnd.FINISHED:
             return evidence is not StepEvidence.NOT_REACHED
-        return evidence is StepEvidence.REACHED and (self.has_lost_contact or not self._doubts_the_reading(end))
-
-    def _doubts_the_reading(self, end: ScriptEnd) -> bool:
-        if end is ScriptEnd.UNVERIFIED:
-            return self.sent.goal.kind in _CHECKS_MORE_THAN_A_READING
-        # An error can be that of a lost connection to work that has succeeded. But no light reading shows drives.
-        return end is ScriptEnd.ERROR and "\nClear-StorageMaintenance " in self.sent.commands
-
-    def needs_full_reading(self, read_ms: int, read_fully_ms: int) -> bool:
-        """Return whether only another full reading can settle it now."""
-        if self.result is None or self.sent.goal.kind not in NEEDS_FULL_READING or read_ms <= self.quiet_from_ms:
+        if evidence is not StepEvidence.REACHED:
             return False
-        return read_fully_ms <= self.quiet_from_ms or read_fully_ms < self.given_up_ms(self.result.end) <= read_ms
+        return self.has_lost_contact or not kind_of(self.sent.goal).script_knows_better(self.sent.goal, end)
+
+    def needs_settings(self, read_ms: int, settings_read_ms: int) -> bool:
+        """Return whether only another reading of its VM's settings can settle it now."""
+        if self.result is None or not self.shows_in_settings or read_ms <= self.quiet_from_ms:
+            return False
+        return settings_read_ms <= self.quiet_from_ms or settings_read_ms < self.given_up_ms(self.result.end) <= read_ms

@@ -5,11 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, SentStep, StepCause, StepEnd, StepRecord
+from hvgui.exchange.recording.step_records import (
+    RealStepState,
+    ScriptEnd,
+    SentStep,
+    StepAnswer,
+    StepCause,
+    StepEnd,
+    StepRecord,
+)
 from hvgui.real_cluster.following.clock import WindowClock
-from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
+from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 
 _SETTLED_LATER = "A later reading settles it. That can take several minutes, because its command may still arrive."
 _SENTENCES = {
@@ -18,23 +27,15 @@ _SENTENCES = {
     StepCause.ERROR: "Windows reported an error.",
     StepCause.WRONG_RESULT: "Its commands ran, but a check afterward has failed.",
     StepCause.NO_EFFECT: "The cluster doesn't show its result.",
-    StepCause.CANCELED: "It was canceled, and the VM stays where it was.",
     StepCause.LOST_RACE: "It came too late: the VM has already moved.",
     StepCause.VM_FAILED: "The VM or its node failed meanwhile.",
     StepCause.POWERSHELL_ENDED: f"PowerShell ended before it had a result. {_SETTLED_LATER}",
     StepCause.HVGUI_ENDED: f"hvgui ended before it had a result. {_SETTLED_LATER}",
     StepCause.NO_ANSWER: "A node or the cluster doesn't answer. A later reading settles it.",
+    StepCause.STOPPED_WAITING: "hvgui was told to stop waiting, which canceled nothing. Check the result yourself.",
+    StepCause.READ_TOO_LATE: "The next reading came too late to tell what it did. Check the result yourself.",
 }
-_WAITS_FOR_FULL_READING = (
-    "It waits for a full reading, which takes about a second for each VM of the cluster. Until then, hvgui sends no "
-    "other step for this VM, and doesn't drain its node."
-)
 _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT)
-_LEFTOVERS = {
-    RealStepKind.ADD_DISK: "The disk's file may be left over.",
-    RealStepKind.IMPORT: "The VM or some of its files may be left over.",
-    RealStepKind.DRAIN: "The node may be paused, and some VMs may have moved.",
-}
 
 
 class CarriedStep(msgspec.Struct, frozen=True):
@@ -42,8 +43,7 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     sent: SentStep
     end: StepEnd | None = None
-    reported: ScriptResult | None = None
-    """What its script has said, while it waits for a full reading. That settles nothing, and isn't recorded."""
+    answer: StepAnswer | None = None
 
     @property
     def state(self) -> RealStepState:
@@ -52,8 +52,13 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     @property
     def is_open(self) -> bool:
-        """Return whether it may still be running."""
-        return self.state in (RealStepState.RUNNING, RealStepState.UNKNOWN)
+        """Return whether a reading is yet to settle it."""
+        return self.end is None or not self.end.cause.is_final
+
+    @property
+    def is_abandoned(self) -> bool:
+        """Return whether the user has stopped waiting for a script that may still be running."""
+        return self.end is not None and self.end.cause is StepCause.STOPPED_WAITING and self.answer is None
 
     @property
     def is_canceled(self) -> bool:
@@ -63,26 +68,53 @@ class CarriedStep(msgspec.Struct, frozen=True):
     @property
     def has_unsettled_error(self) -> bool:
         """Return whether its script has reported an error, and no reading has yet shown what became of it."""
-        return self.end is None and self.reported is not None and self.reported.end is not ScriptEnd.FINISHED
+        return self.end is None and self.answer is not None and self.answer.end is not ScriptEnd.FINISHED
 
     @property
     def result(self) -> str:
         """Return sentences on how it has ended."""
+        return " ".join(filter(None, self._sentences()))
+
+    def _sentences(self) -> Iterator[str]:
+        kind = kind_of(self.sent.goal)
         if self.end is None:
-            return _in_progress(self.reported)
-        leftover = _LEFTOVERS.get(self.sent.goal.kind, "") if self.end.cause in _MAY_BE_HALF_DONE else ""
-        error = one_line(" ".join(self.end.error.split()))
-        if error and self.state is RealStepState.DONE:
-            error = f"PowerShell had reported: {error}"
-        return " ".join(filter(None, (_SENTENCES[self.end.cause], error, leftover)))
+            yield _answer_text(self.answer)
+            if self.answer is not None and kind.settings_topics:
+                yield "It waits until the VM's settings have been read."
+            else:
+                yield "It's in progress until the cluster shows the result."
+            return
+        if self.is_canceled:
+            yield kind.canceled_text  # Its script's error only says the same.
+            return
+        if self.state is RealStepState.UNKNOWN and self.answer is not None:
+            yield _answer_text(self.answer)
+            yield _SENTENCES[self.end.cause]
+            return
+        yield _SENTENCES[self.end.cause]
+        if self.end.error and self.state is RealStepState.DONE:
+            yield "PowerShell had reported:"
+        yield _as_one_line(self.end.error)
+        if self.end.cause in _MAY_BE_HALF_DONE:
+            yield kind.leftovers
+
+    def after(self, record: StepAnswer | StepEnd) -> CarriedStep:
+        """Return the step with a later record."""
+        if isinstance(record, StepAnswer):
+            return replace(self, answer=record)
+        return replace(self, end=record)
 
 
-def _in_progress(reported: ScriptResult | None) -> str:
-    if reported is None:
-        return "It's in progress until the cluster shows the result."
-    error = one_line(" ".join(reported.error.split()))
-    said = "Its commands have run." if reported.end is ScriptEnd.FINISHED else f"PowerShell reported an error. {error}"
-    return f"{said.rstrip()} {_WAITS_FOR_FULL_READING}"
+def _as_one_line(error: str) -> str:
+    return one_line(" ".join(error.split()))
+
+
+def _answer_text(answer: StepAnswer | None) -> str:
+    if answer is None or answer.end is ScriptEnd.LOST:
+        return ""
+    if answer.end is ScriptEnd.FINISHED:
+        return "Its commands have run."
+    return f"PowerShell reported an error. {_as_one_line(answer.error)}".rstrip()
 
 
 def carried_steps(records: Iterable[StepRecord]) -> dict[str, CarriedStep]:
@@ -92,14 +124,14 @@ def carried_steps(records: Iterable[StepRecord]) -> dict[str, CarriedStep]:
         if isinstance(record, SentStep):
             steps[record.id] = CarriedStep(record)
         elif record.id in steps:
-            steps[record.id] = CarriedStep(steps[record.id].sent, record)
+            steps[record.id] = steps[record.id].after(record)
     return steps
 
 
 def steps_of_recording(records: Iterable[StepRecord]) -> tuple[CarriedStep, ...]:
     """Return the steps of a recording that is only shown. Nothing there tells how one without an end has ended."""
     return tuple(
-        CarriedStep(step.sent, step.end or StepEnd(step.sent.time_ms, step.sent.id, StepCause.HVGUI_ENDED))
+        replace(step, end=step.end or StepEnd(step.sent.time_ms, step.sent.id, StepCause.HVGUI_ENDED))
         for step in carried_steps(records).values()
     )
 

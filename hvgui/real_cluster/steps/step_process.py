@@ -5,7 +5,6 @@ Its output is a file, so the step goes on undisturbed if hvgui ends meanwhile, a
 
 from __future__ import annotations
 
-import enum
 import re
 import shutil
 import subprocess
@@ -21,6 +20,7 @@ import msgspec
 
 from hvgui.exchange.inventory.collector import console_text, start_process
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.step_records import ScriptEnd
 from hvgui.exchange.runbook.script import MARK
 
 if sys.platform == "win32":
@@ -49,19 +49,6 @@ _KEPT_CHARACTERS = 20_000
 _LOOK_SECONDS = 0.1
 _STAGE_LINE = re.compile(r"^hvgui-step (\w+)(?: (.*?))?\r?$", re.MULTILINE)
 _ESCAPE = re.compile(r"\\u([0-9a-f]{4})")
-
-
-class ScriptEnd(enum.Enum):
-    """How far the script of a step has got."""
-
-    REFUSED = "refused"
-    """It has sent nothing."""
-    ERROR = "error"
-    UNVERIFIED = "unverified"
-    """Its commands have run, and a check after them has failed."""
-    FINISHED = "finished"
-    LOST = "lost"
-    """It has ended without saying so, and may have sent anything."""
 
 
 class ScriptResult(msgspec.Struct, frozen=True):

@@ -126,8 +126,10 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         return (*found, warning("starts-others", text))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Only the cluster knows the start order."""
+        """See Request.powershell. Only the cluster knows the start order, and brings a failed role online."""
         vm = cluster.vms.get(self.vm)
+        if vm is not None and vm.highly_available and vm.is_failed:
+            return on_role(cluster, self.vm, "Start-ClusterGroup")
         if vm is not None and cluster.group_sets.before(vm.id):
             return on_role(cluster, self.vm, "Start-ClusterGroup")
         if not is_2012(cluster) and (vm is None or vm.highly_available):

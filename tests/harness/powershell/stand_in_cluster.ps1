@@ -597,7 +597,11 @@ $Commands = @{
     'Set-ClusterFaultDomain' = { $b.InputObject[0].ParentName = $b.FaultDomain }
 
     # ----- Roles
-    'Get-ClusterGroup' = { foreach ($one in Select-Named (Get-Groups) $b 'role') { Out-Live $one } }
+    'Get-ClusterGroup' = {
+        $groups = Select-Named (Get-Groups) $b 'role'
+        if ($b.VMId) { $groups = $Real.vms.Where({ $_.role -and $_.Id -eq "$($b.VMId)" }).ForEach({ $_.role }) }
+        foreach ($one in $groups) { Out-Live $one }
+    }
     'Get-ClusterResource' = {
         $of = $b.InputObject
         if ($of) { @(Get-Resources).Where({ $_.role -and $of.Name -in $_.role.Name, $_.OwnerNode }) } else { Select-Named (Get-Resources) $b 'resource' }

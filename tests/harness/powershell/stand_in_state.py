@@ -380,7 +380,7 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
         ],
         "basedOn": shown_parent(vm.snapshots, vm.current_snapshot),
         "layer": vm.last_snapshot if vm.snapshots else 0,
-        **{"layers": vm.last_snapshot, "merging": 0, "started": 0, "failed": False},
+        **{"layers": vm.last_snapshot, "merging": 0, "started": 0, "failed": vm.is_failed},
     }
 
 

@@ -30,10 +30,15 @@ from hvgui.exchange.recording.step_records import RealStepState, SentStep, StepC
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.step_list import carried_steps
+from hvgui.requests.migration.live_migration import LiveMigrate
 from scripted_steps import Break, ScriptedSender, StepScript
 from stepped_source import SteppedSource
 
 CUT, POWERSHELL, HVGUI = FAULTS = ("cut", "powershell", "hvgui")
+SEVERAL = "several migrations"
+FAULTY_KINDS = (*KINDS, SEVERAL)
+_MOVES = tuple(LiveMigrate(vm, 1, queue=True) for vm in (1, 0, 2))
+"""More than a node takes at a time, so one is queued."""
 _READING_SECONDS, _MAX_READINGS = 3, 150
 _TIMED_POINTS = 8
 """Readings after the sending. The shorter steps are settled by then, and the longer ones are at work."""
@@ -57,6 +62,8 @@ class FaultyStep(NamedTuple):
     faults: tuple[Fault, ...]
     delay_seconds: int = 4
     finds_output: bool = True
+    spared: int = 0
+    """So many of several steps go out before a fault in the sending or in a script strikes."""
 
 
 def every_point(kind: str) -> Iterator[FaultyStep]:
@@ -65,18 +72,21 @@ def every_point(kind: str) -> Iterator[FaultyStep]:
     for fault in FAULTS:
         for point in range(-1 if fault == HVGUI else -1 - changes, _TIMED_POINTS):
             yield FaultyStep(kind, (Fault(fault, point),))
+            if kind == SEVERAL and point < 0:
+                yield from (FaultyStep(kind, (Fault(fault, point),), spared=count) for count in range(1, len(_MOVES)))
 
 
 def drawn(seed: int) -> FaultyStep:
-    """Return a case with up to three faults. Ten seeds in a row have all kinds of steps."""
-    chance, kind = random.Random(seed), KINDS[seed % len(KINDS)]
+    """Return a case with up to three faults. Eleven seeds in a row have all kinds of steps."""
+    chance, kind = random.Random(seed), FAULTY_KINDS[seed % len(FAULTY_KINDS)]
     cases = list(every_point(kind))
     faults = (
         chance.choice([case.faults[0] for case in cases if case.faults[0].kind == fault])
         for fault in chance.sample(FAULTS, chance.randint(1, 3))
     )
     timed = tuple(fault._replace(seconds=chance.choice((1, 10, 40, 400))) for fault in faults)
-    return FaultyStep(kind, timed, chance.choice((0, 4, 10, 110)), chance.random() < 0.6)
+    spared = chance.choice(cases[: 2 * len(_MOVES)]).spared
+    return FaultyStep(kind, timed, chance.choice((0, 4, 10, 110)), chance.random() < 0.6, spared)
 
 
 def is_done(kind: str, cluster: Cluster) -> bool:
@@ -105,7 +115,7 @@ def others_of(kind: str, cluster: Cluster) -> dict[str, object]:
     return {
         vm.guid: (moves or vm.owner, vm.state, vm.memory.settings, [disk.path for disk in vm.disks], vm.snapshots)
         for vm in cluster.vms.values()
-        if vm is not own
+        if vm is not own and not (kind == SEVERAL and any(move.vm == vm.id for move in _MOVES))
     }
 
 
@@ -117,14 +127,21 @@ class _WatchfulSender(ScriptedSender):
     """Looks at the disk when a step is sent."""
 
     recording: Path
-    kills_hvgui = was_recorded = False
+    kills_hvgui = False
+    was_recorded = True
+    spared = 0
 
     def send(self, proposal, record, on_result) -> None:
         with Recording.open(self.recording) as recording:
-            self.was_recorded = any(isinstance(step, SentStep) and step.id == proposal.id for step in recording.steps())
-        if self.kills_hvgui:
+            self.was_recorded &= any(
+                isinstance(step, SentStep) and step.id == proposal.id for step in recording.steps()
+            )
+        is_spared = len(self.scripts) < self.spared
+        if self.kills_hvgui and not is_spared:
             raise _Killed
         super().send(proposal, record, on_result)
+        if is_spared:
+            self.scripts[-1].stop = None
 
 
 class _Trial:
@@ -134,6 +151,7 @@ class _Trial:
         source = SteppedSource(self._simulated)
         self._sender = _WatchfulSender(source, script)
         self._sender.recording, self._sender.finds_output = recording, case.finds_output
+        self._sender.spared = case.spared
         self._sender.delay_seconds = case.delay_seconds
         self.carried = CarriedCluster(recording, source, self._sender)
         self._reconnect_ms = 0
@@ -145,7 +163,7 @@ class _Trial:
     def run(self) -> StepCause | None:
         kind, sender = self._case.kind, self._sender
         self.carried.gate.allow(self.carried.session.name)
-        proposal = self.carried.prepare(self.carried.ready_for(kind))
+        proposal = self.carried.prepare(_MOVES if kind == SEVERAL else self.carried.ready_for(kind))
         others = others_of(kind, self._simulated.world.cluster)
         self._send(proposal)
         self._require(sender.was_recorded, "it was sent before it was recorded")
@@ -153,25 +171,36 @@ class _Trial:
             for fault in self._case.faults:
                 if fault.point == reading:
                     self._strike(fault)
-            if not self.carried.gate.steps[0].is_open:
+            for step, has_result in zip(self.carried.gate.steps, self._results(), strict=True):
+                self._require(has_result or step.state is not RealStepState.DONE, "it's called done, and isn't")
+            if not self._is_open():
                 break
             self._pass(_READING_SECONDS if reading < _TIMED_POINTS else 15)
             self.carried.read(seconds=0)
-        step = self.carried.gate.steps[0]
-        self._require(not step.is_open, "it isn't settled")
-        was_done = is_done(kind, self._simulated.world.cluster)
-        self._require(was_done or step.state is not RealStepState.DONE, "it's called done, and isn't")
+        steps = self.carried.gate.steps
+        self._require(not self._is_open(), "it isn't settled")
         self._pass(600)
         cluster = self._simulated.world.cluster
-        self._require(
-            step.state is not RealStepState.FAILED or not is_done(kind, cluster), "it's done, and called failed"
-        )
-        self._require(len(sender.scripts) <= 1 and len(sender.applied) <= 1, "it ran twice")
+        for step, has_result in zip(steps, self._results(), strict=True):
+            self._require(step.state is not RealStepState.FAILED or not has_result, "it's done, and called failed")
+            self._require(step.state is not RealStepState.UNKNOWN, "it stays unknown")
+            scripts = [script for script in sender.scripts if script.proposal.goal == step.sent.goal]
+            self._require(len(scripts) <= 1 and all(len(script.requests) <= 1 for script in scripts), "it ran twice")
         now = others_of("import", cluster) if kind == "start" else others_of(kind, cluster)
         self._require(others.items() <= now.items(), "another VM has changed")
         with Recording.open(self._recording) as recording:
-            self._require(list(carried_steps(recording.steps()).values()) == [step], "the recording differs")
-        return None if step.end is None else step.end.cause
+            self._require(list(carried_steps(recording.steps()).values()) == list(steps), "the recording differs")
+        return None if steps[-1].end is None else steps[-1].end.cause
+
+    def _is_open(self) -> bool:
+        return any(step.is_open for step in self.carried.gate.steps)
+
+    def _results(self) -> list[bool]:
+        """Return for each step whether the simulation has its result."""
+        cluster = self._simulated.world.cluster
+        if self._case.kind == SEVERAL:
+            return [cluster.vms[move.vm].owner == move.to and cluster.vms[move.vm].is_running for move in _MOVES]
+        return [is_done(self._case.kind, cluster)]
 
     def _send(self, proposal) -> None:
         early = {fault.kind: fault for fault in self._case.faults if fault.point < 0}
@@ -217,12 +246,12 @@ class _Trial:
         self.carried = carried = CarriedCluster(self._recording, source, self._sender)
         self._require(not carried.gate.is_allowed, "changes are still allowed")
         carried.session.work()
-        if carried.gate.steps[0].is_open and self._case.kind != "start":
+        if self._is_open() and self._case.kind != "start":
             # The user tries again, which must wait until the first try is settled.
             carried.gate.allow(carried.session.name)
             with contextlib.suppress(LabError):
-                carried.prepare(request_of(self._case.kind, carried.cluster))
-                self._require(not carried.gate.steps[0].is_open, "it can be sent again while it's unknown")
+                carried.prepare(_MOVES if self._case.kind == SEVERAL else request_of(self._case.kind, carried.cluster))
+                self._require(not self._is_open(), "it can be sent again while it's unknown")
 
 
 def outcome_of(case: FaultyStep, script: StepScript, recording: Path) -> tuple[StepCause | None, list[str]]:

@@ -131,7 +131,7 @@ class RealStepScript:
 
 def _add_export(state: State, script: str, cluster: Cluster, request: ImportVm) -> None:
     """Put an export into the folder that the script names."""
-    literal = re.search(r"(?m)^\$ExportFolder = '(.*)'$", script)
+    literal = re.search(r"(?m)^ *\$ExportFolder = '(.*)'$", script)
     assert literal is not None
     folder = re.sub("(['\u2018-\u201b])\\1", r"\1", literal[1])
     guid = request.export.guid or _EXPORTED_ID
@@ -159,7 +159,7 @@ def _requests_between(before: State, after: State, cluster: Cluster, meant: Requ
             continue
         vm, was = vms[new["Id"]], old[new["Id"]]
         if was["ComputerName"] != new["ComputerName"] and not changed & {was["ComputerName"], new["ComputerName"]}:
-            yield LiveMigrate(vm.id, nodes[new["ComputerName"]])
+            yield LiveMigrate(vm.id, nodes[new["ComputerName"]], queue=True)
         yield from _requests_on(vm, was, new, after["sizes"], cluster)
 
 

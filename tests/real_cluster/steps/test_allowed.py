@@ -16,7 +16,8 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.real_cluster.steps.allowed import change_since, objections, objections_to_step, relevant_facts
+from hvgui.real_cluster.steps.allowed import objections, objections_to_step, why_not_together
+from hvgui.real_cluster.steps.outdating import ForecastBasis
 from hvgui.requests.migration.live_migration import CancelMigration
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks
@@ -128,38 +129,77 @@ def test_only_the_commands_of_its_kind_are_sent_and_only_by_id(kind, commands, i
 
 
 @pytest.mark.parametrize(
-    ("later", "matters"),
+    ("requests", "reason"),
     [
-        (changed("vms", 1, assigned_bytes=2**30), False),
-        (changed("vms", 2, state=VmState.OFF), False),
-        (changed("vms", 0, state=VmState.OFF), True),
-        (changed("vms", 2, owner=1), True),
-        (changed("vms", 1, guid="another"), True),
-        (changed("vms", 1, disks=()), True),
-        (CHECKPOINTED, True),
-        (changed("nodes", 2, drain=DrainState.IN_PROGRESS), True),
-        (silent(2), True),
-        (changed("volumes", 1, state=VolumeState.REDIRECTED), True),
-        (changed("luns", 0, up=False), True),
-        (with_task(2, 2, 1), True),
-        (with_task(2, 2, 2), False),
-        (with_task(0, 0, 0, TaskKind.SNAPSHOT), False),
+        ((), "This takes 0 steps"),
+        ((MIGRATE, ASKED["start"]), "Only live migrations"),
+        ((DRAIN, replace(DRAIN, node=1)), "Only live migrations"),
+        ((TurnOffVm(0), TurnOffVm(1)), "Only live migrations"),
+        ((MIGRATE,) * 21, "up to 20 steps"),
+        ((MIGRATE, replace(MIGRATE, to=2)), "one step at a time"),
+        ((MIGRATE, replace(MIGRATE, vm=0, ignore_affinity_rules=True)), "runbook"),
     ],
 )
-def test_a_forecast_rests_on_its_vm_its_neighbors_and_the_state_of_the_cluster(later, matters):
-    assert bool(change_since(relevant_facts(MIGRATE, Cluster(RECORD)), MIGRATE, Cluster(later))) is matters
+def test_only_sound_migrations_of_different_vms_share_a_confirmation(requests, reason):
+    assert reason in why_not_together(requests, Cluster(RECORD))
+
+
+def changes_between(asked, before, after):
+    earlier, now = ForecastBasis(asked, Cluster(before)), ForecastBasis(asked, Cluster(after))
+    return earlier.refusing_change(now), earlier.other_change(now)
+
+
+FAULTS = [
+    changed("nodes", 2, drain=DrainState.IN_PROGRESS),
+    PAUSED,
+    silent(2),
+    changed("volumes", 1, state=VolumeState.REDIRECTED),
+    changed("luns", 0, up=False),
+    replace(RECORD, quorum=replace(RECORD.quorum, share_up=False)),
+]
+
+
+@pytest.mark.parametrize(
+    "later", [changed("vms", 1, guid="another"), changed("vms", 1, disks=()), CHECKPOINTED, *FAULTS]
+)
+def test_a_change_of_its_own_vm_or_a_new_fault_refuses_a_step(later):
+    assert changes_between(MIGRATE, RECORD, later)[0]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_forecast_again"),
+    [
+        (RECORD, changed("vms", 1, assigned_bytes=2**30), False),
+        (RECORD, changed("vms", 2, state=VmState.OFF), False),
+        (RECORD, changed("vms", 0, state=VmState.OFF), True),
+        (RECORD, with_task(2, 2, 2), False),
+        (RECORD, with_task(0, 0, 0, TaskKind.SNAPSHOT), False),
+        *((fault, RECORD, True) for fault in FAULTS),
+    ],
+)
+def test_neighbors_and_repairs_only_call_for_a_new_forecast(before, after, is_forecast_again):
+    refusal, other = changes_between(MIGRATE, before, after)
+    assert (refusal, bool(other)) == ("", is_forecast_again)
 
 
 @pytest.mark.parametrize("later", [changed("vms", 2, owner=1), with_task(2, 2, 1)])
 def test_another_vm_that_holds_up_a_step_is_named(later):
     records = [changed("vms", 2, record, name="{Other}") for record in (RECORD, later)]
     for before, after in (records, records[::-1]):
-        change = change_since(relevant_facts(MIGRATE, Cluster(before)), MIGRATE, Cluster(after))
+        _, change = changes_between(MIGRATE, before, after)
         assert "{Other}" in change
         assert RECORD.vms[1].name not in change
 
 
+def test_a_drain_moves_no_vm_that_has_arrived_since_its_confirmation():
+    arrived = changed("vms", 1, owner=2, name="New")
+    assert changes_between(DRAIN, RECORD, arrived)[0] == "New began to run on the node"
+    assert changes_between(DRAIN, arrived, RECORD)[0] == ""
+
+
 def test_only_its_own_vm_holds_up_a_cancellation():
-    facts = relevant_facts(CANCEL, Cluster(with_task()))
-    assert relevant_facts(CANCEL, Cluster(changed("vms", 0, with_task(), state=VmState.OFF))) == facts
-    assert relevant_facts(CANCEL, Cluster(changed("vms", 1, with_task(), owner=1))) != facts
+    assert changes_between(CANCEL, with_task(), silent(2, changed("vms", 0, with_task(), state=VmState.OFF))) == (
+        "",
+        "",
+    )
+    assert changes_between(CANCEL, with_task(), changed("vms", 1, with_task(), owner=1))[0]

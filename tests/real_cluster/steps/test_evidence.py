@@ -18,7 +18,8 @@ from hvgui.exchange.recording.readings import JobReading, LightReading, Measured
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.exchange.recording.step_records import StepGoal
 from hvgui.real_cluster.steps.evidence import StepEvidence as Shown
-from hvgui.real_cluster.steps.evidence import evidence_of, imported_settings
+from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.kinds.importing import imported_settings
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from small_cluster import small_record, small_vm
 
@@ -62,7 +63,9 @@ def shown(goal, *, vm=(), first=(), second=(), jobs=(), configured=(), gap=None,
     vms += [] if vm is None else [replace(VmReading(ID, "Copy", "NODE1", VmState.RUNNING), **dict(vm))]
     reading = LightReading(0, tuple(nodes), tuple(vms), MeasuredLoads.unknown(0, 0), answers, jobs=tuple(jobs))
     record = small_record((small_vm(), *(() if configured is None else (replace(VM, **dict(configured)),))))
-    return evidence_of(goal, reading, replace(record, gaps=replace(record.gaps, gaps=() if gap is None else (gap,))))
+    return kind_of(goal).evidence(
+        goal, reading, replace(record, gaps=replace(record.gaps, gaps=() if gap is None else (gap,)))
+    )
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """Steps on a simulation behind readings: each kind from its proposal to its reading, and what keeps one unsent."""
 
 import contextlib
+from concurrent.futures import Future
 
 import pytest
 from msgspec.structs import replace
@@ -8,7 +9,8 @@ from msgspec.structs import replace
 from carried_cluster import CHECKPOINT_NAME, KINDS, VALUES, CarriedCluster, request_of, twin_record
 from faulty_steps import is_done
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.recording.readings import JobReading
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.lab.messages.errors import LabError
@@ -21,7 +23,7 @@ from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.vms.import_and_clone import ImportVm
-from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from stepped_source import SteppedSource
 
@@ -319,7 +321,7 @@ def test_a_step_is_unknown_while_its_node_is_silent(carried):
     assert carried.gate.steps[0].end.cause is StepCause.NO_ANSWER
     carried.simulated.answer_again("HV01")
     assert carried.settle().state is RealStepState.DONE
-    assert len(carried.session.recorded_steps()) == 3
+    assert len(carried.session.recorded_steps()) == 4
 
 
 @pytest.mark.parametrize(
@@ -347,7 +349,7 @@ def test_a_script_alone_makes_nothing_done(connect, end, first, last, full_readi
         (ScriptResult(ScriptEnd.ERROR, "Access\r\nis denied."), "PowerShell reported an error. Access is denied."),
     ],
 )
-def test_a_step_that_waits_for_a_full_reading_says_so_and_hurries_it(connect, result, said):
+def test_a_step_that_waits_for_the_settings_says_so_and_asks_for_them(connect, result, said):
     carried = connect(sender := Held())
     sender.waiting[carried.send(proposed(carried, "memory"))](result)
     carried.session.work()
@@ -355,8 +357,8 @@ def test_a_step_that_waits_for_a_full_reading_says_so_and_hurries_it(connect, re
     (step,) = carried.gate.steps
     assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 1)
     assert step.has_unsettled_error is bool(result.error)
-    assert step.result.startswith(f"{said} It waits for a full reading")
-    with pytest.raises(LabError, match=r"isn't settled yet: .* waits for a full reading"):
+    assert step.result.startswith(f"{said} It waits until the VM's settings")
+    with pytest.raises(LabError, match=r"isn't settled yet: .* waits until the VM's settings"):
         proposed(carried, "shut down")
 
 
@@ -394,3 +396,166 @@ def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):
     assert (third.gate.steps, sender.waiting) == (again.gate.steps, {})
     assert third.prepare(replace(third.ready_for("resume"), failback=True)).checked.endswith("running nodes answer.")
     assert third.prepare(ResumeNode(2)).checked == "HV03 answers."
+
+
+def test_a_preview_is_made_while_read_only_and_can_never_be_sent(carried):
+    carried.gate.forbid()
+    answer = carried.gate.preview(request_of("shut down", carried.cluster))
+    carried.read(2)
+    assert answer.result(0).forecast.result == "succeeded"
+    carried.gate.allow(carried.session.name)
+    with pytest.raises(LabError, match="Prepare it again"):
+        carried.send(answer.result(0))
+    assert (carried.applied, carried.gate.steps) == ([], ())
+
+
+def test_nothing_is_proposed_before_the_nodes_of_a_step_have_been_read(carried, monkeypatch):
+    monkeypatch.setattr(carried.session.follower, "read_vm_ms", lambda node: int(node != "HV02"))
+    with pytest.raises(LabError, match="HV02 and its VMs haven't been read"):
+        proposed(carried, "live migrate")
+
+
+def test_a_finished_step_asks_for_its_vm_alone_wherever_that_is(connect, monkeypatch):
+    carried, asked = connect(sender := Held()), []
+    monkeypatch.setattr(carried.session, "read_vm", lambda node, vm, _name: asked.append((node, vm)))
+    proposal = proposed(carried, "memory")
+    carried.send(proposal)
+    carried.simulated.apply(LiveMigrate(1, 1))
+    carried.read(10, 10)
+    sender.waiting[proposal.id](ScriptResult(ScriptEnd.FINISHED))
+    carried.read(3)
+    assert asked == [("HV02", proposal.goal.vm)]
+
+
+# Several VMs
+
+SEVERAL = tuple(LiveMigrate(vm, 1, queue=True) for vm in (0, 1, 2))
+
+
+def test_several_migrations_are_each_recorded_and_settled_by_themselves(connect):
+    carried = connect(sender := Held())
+    carried.send(carried.prepare(SEVERAL))
+    assert [step.sent.goal.vm for step in carried.gate.steps] == [vm.guid.lower() for vm in RECORD.vms[:3]]
+    for step_id, request in zip(sender.sent[1:], SEVERAL[1:], strict=True):
+        carried.simulated.apply(request)
+        sender.waiting[step_id](ScriptResult(ScriptEnd.FINISHED))
+    sender.waiting[sender.sent[0]](ScriptResult(ScriptEnd.ERROR, "No."))
+    carried.settle()
+    assert [step.state.value for step in carried.gate.steps] == ["failed", "done", "done"]
+
+
+def test_none_of_several_is_sent_if_the_last_has_changed_or_is_busy(connect):
+    carried = connect(sender := Held())
+    proposal = carried.prepare(SEVERAL)
+    carried.simulated.apply(LiveMigrate(2, 0))
+    carried.read(10, 10)
+    with pytest.raises(LabError, match="the VM's node, state or task has changed"):
+        carried.send(proposal)
+    step_id = carried.send(carried.prepare(ShutDownVm(2)))
+    with pytest.raises(LabError, match="isn't settled"):
+        carried.prepare(SEVERAL)
+    assert sender.sent == [step_id]
+
+
+def test_none_of_several_is_sent_unless_all_are_on_the_disk(carried, monkeypatch):
+    proposal = carried.prepare(SEVERAL)
+    monkeypatch.setattr(carried.session, "record_step", lambda record: "Full." * (record.id != proposal.id))
+    with pytest.raises(LabError, match="can't be recorded"):
+        carried.send(proposal)
+    assert (carried.applied, {step.end.cause for step in carried.gate.steps}) == ([], {StepCause.NOT_SENT})
+
+
+# Changes since the forecast
+
+
+@pytest.mark.parametrize("kind", ["live migrate", "checkpoint", "drain"])
+def test_a_harmless_change_doesnt_refuse_a_step(carried, kind):
+    proposal = proposed(carried, kind)
+    carried.simulated.apply(TurnOffVm(0))
+    carried.read()
+    assert carried.send(proposal) == proposal.id
+
+
+@pytest.mark.parametrize("meanwhile", ["afterward", "saved", "other migrations", "commands", "forbidden"])
+def test_a_second_forecast_sends_nothing_that_is_worse_or_no_longer_allowed(carried, meanwhile):
+    proposal = proposed(carried, "live migrate")
+    carried.simulated.apply(LiveMigrate(2, 1) if meanwhile == "other migrations" else TurnOffVm(0))
+    carried.read(seconds=1)
+    fresh = Future()
+    carried.session.calculate_on_present = lambda _: fresh
+    answer = carried.gate.send(proposal)
+    carried.session.work()
+    worse = {
+        "afterward": replace(proposal, afterward=replace(proposal.afterward, rating=Rating.BAD)),
+        "saved": replace(proposal, saved_vms=frozenset({2})),
+        "commands": replace(proposal, answers=("$other = 1",)),
+    }
+    if meanwhile == "forbidden":
+        carried.gate.forbid()
+    fresh.set_result(worse.get(meanwhile, proposal))
+    carried.session.work()
+    with pytest.raises(LabError, match=r"since the forecast|aren't allowed|already involved"):
+        answer.result(0)
+    assert carried.applied == []
+
+
+# Drains
+
+
+@pytest.mark.parametrize("is_own", [True, False])
+def test_a_drain_is_stopped_with_a_warning_if_it_is_somebody_elses(carried, is_own):
+    if is_own:
+        carried.send(carried.prepare(DrainNode(0)))
+    else:
+        carried.simulated.apply(DrainNode(0))
+    carried.read(seconds=1)
+    proposal = carried.prepare(ResumeNode(0))
+    assert proposal.step.title == "Stop the drain of HV01"
+    assert proposal.commands == "FailoverClusters\\Resume-ClusterNode -Name 'HV01' -Failback NoFailback"
+    assert ("you didn't start" in proposal.step.remarks[0]) is not is_own
+    carried.send(proposal)
+    assert carried.settle().state is RealStepState.DONE
+    assert carried.gate.steps[0].is_canceled is is_own
+
+
+@pytest.mark.parametrize(
+    ("unread_seconds", "saved", "words"), [(5, {2}, "will be saved"), (600, {0, 2}, "may be saved")]
+)
+def test_a_failback_names_the_vms_that_it_saves(connect, unread_seconds, saved, words):
+    vms = (replace(vm, priority=Priority.LOW if vm.id in (0, 2) else Priority.HIGH) for vm in RECORD.vms)
+    carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=tuple(vms))))
+    carried.simulated.apply(DrainNode(2))
+    carried.read(10, 30)
+    carried.read(seconds=unread_seconds)
+    proposal = carried.prepare(ResumeNode(2, failback=True))
+    assert (proposal.saved_vms, words in proposal.step.remarks[0]) == (saved, True)
+    assert carried.prepare(ResumeNode(2)).step.remarks == ()
+
+
+# Answers, and steps without an end
+
+
+def test_a_hung_step_becomes_unknown_and_frees_its_vm_once_it_cant_begin_anymore(connect):
+    carried = connect(sender := Held())
+    step_id = carried.send(proposed(carried, "shut down"))
+    carried.gate.stop_waiting(step_id)
+    with pytest.raises(LabError, match="may still begin"):
+        proposed(carried, "shut down")
+    carried.read(seconds=121)
+    assert "may still be running" in proposed(carried, "shut down").step.remarks[0]
+    carried.simulated.apply(TurnOffVm(1))
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "Timed out."))
+    carried.read(3, 30)
+    (step,) = carried_steps(carried.session.recorded_steps()).values()
+    assert (step.state, step.is_open, "Timed out." in step.result) == (RealStepState.UNKNOWN, False, True)
+    assert (carried.prepare(StartVm(1)).step.remarks, sender.sent) == ((), [step_id])
+
+
+def test_an_answer_that_arrives_while_hvgui_closes_is_kept(connect):
+    carried = connect(sender := Held())
+    step_id = carried.send(proposed(carried, "checkpoint"))
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "The VSS writer failed."))
+    carried.session.close()
+    again = connect(sender := Held(), carried.simulated)
+    sender.waiting[step_id](ScriptResult(ScriptEnd.LOST))
+    assert again.settle().result == "Windows reported an error. The VSS writer failed."

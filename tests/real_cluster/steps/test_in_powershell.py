@@ -11,15 +11,18 @@ from carried_cluster import CHECKPOINT_NAME, TWIN_NAME, CarriedCluster, twin_rec
 from faulty_steps import is_done, others_of
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import StepCause
 from hvgui.exchange.runbook.script import single_step_script
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PowerShellSender
 from hvgui.real_cluster.steps.step_process import ScriptEnd, StepProcesses, script_result
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks, NewDisk
+from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from pool_labs import pool_record
@@ -69,6 +72,8 @@ def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     [
         ("live migrate", LiveMigrate(1, 2), "is on HV03, not on HV01."),
         ("drain", PauseNode(2), "HV03 is Paused, not Up."),
+        ("drain", SetFailoverPolicy(2, priority=Priority.LOW), "(2) would be saved"),
+        ("resume", SetFailoverPolicy(2, priority=Priority.LOW), "(2) would be saved"),
         ("memory", SetMemory(1, MemorySettings(8 * GIB, 0, 20 * GIB, dynamic=True)), "Memory: Maximum is"),
         ("checkpoint", TakeSnapshot(1, CHECKPOINT_NAME), "The number of checkpoints"),
         ("add disk", AddDisks(1, (NewDisk(DiskKind.DYNAMIC, "other", GIB, 0),)), "is used by the disk"),
@@ -158,3 +163,47 @@ def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monk
         result = results.get(timeout=120)
     assert (result.end, result.error) == (ScriptEnd.UNVERIFIED, f"{TWIN_NAME} (8) is Offline, not Online.")
     assert result.output == f"Waiting: {result.error}"
+
+
+@pytest.mark.parametrize(
+    ("before", "during", "end", "reason"),
+    [
+        ("", "$Real.vms[0].State = 'Off'", ScriptEnd.FINISHED, ""),
+        ("", "$Real.nodes['HV03'].State = 'Up'", ScriptEnd.UNVERIFIED, "resumed during its drain"),
+        ("$Real.vms[2].backingUp = $true", "", ScriptEnd.REFUSED, "is being backed up"),
+        ("$Real.vms[2].role.parameters.DefaultMoveType = 1", "", ScriptEnd.REFUSED, "would be saved"),
+        ("$Real.vmType.MoveTypeThreshold = 3001", "", ScriptEnd.REFUSED, "would be saved"),
+    ],
+)
+@pytest.mark.thorough
+def test_a_drain_minds_its_own_vms_and_no_others(carried, script, before, during, end, reason):
+    proposal, cluster = carried.prepare(DrainNode(2)), carried.simulated.world.cluster
+    step = replace(proposal.step, before=(before, *proposal.step.before), run=(*proposal.step.run, during))
+    text = single_step_script(cluster.name, step, {}, needs_old_module=False)
+    output = script.run(replace(proposal, script=text), proposal.request, cluster, None).output
+    result = script_result(output, 1)
+    assert (result.end, reason in result.error, "Waiting" in output) == (end, True, False), output
+
+
+def test_a_failed_vm_is_started(script, tmp_path):
+    record = twin_record()
+    failed = replace(record.vms[0], state=VmState.CRITICAL, is_failed=True, failed_ns=0, assigned_bytes=0)
+    source = SteppedSource(SimulatedCluster(replace(record, vms=(failed, *record.vms[1:]))))
+    carried = CarriedCluster(tmp_path / "failed.hvrec", source, ScriptedSender(source, script))
+    with contextlib.closing(carried.session):
+        carried.gate.allow(carried.session.name)
+        carried.send(carried.prepare(StartVm(0)))
+        assert carried.settle().result == "A reading has confirmed it."
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("kind", ["live migrate", "drain", "memory", "add disk", "import"])
+def test_copied_commands_run_without_hvguis_functions(carried, tmp_path, kind):
+    proposal = carried.prepare(carried.ready_for(kind))
+    with contextlib.closing(StandInCluster(tmp_path)) as fresh_console:
+        pasted = replace(proposal, script=proposal.pasted)
+        ran = RealStepScript(fresh_console).run(pasted, proposal.request, carried.simulated.world.cluster, None)
+    (request,) = ran.requests
+    carried.simulated.apply(request)
+    carried.simulated.advance(600)
+    assert is_done(kind, carried.simulated.world.cluster)

@@ -61,7 +61,7 @@ def test_commands_for_the_record_name_the_export(proposed):
 def test_drain_never_picks_up_after_an_earlier_one(proposed):
     proposal = proposed("drain")
     assert (proposal.step.before[0], "Assert-StillOnline" in proposal.step.before) == ("Assert-Node 'HV03' Up", True)
-    assert proposal.commands == "Suspend-ClusterNode -Name 'HV03' -Drain -Wait"
+    assert proposal.commands == "FailoverClusters\\Suspend-ClusterNode -Name 'HV03' -Drain -Wait"
     assert proposal.checked == "All 3 running nodes answer."
 
 
@@ -112,3 +112,18 @@ def test_nothing_is_proposed_if_the_runbook_comes_to_do_something_else(proposed,
     monkeypatch.setattr(proposal_module, "replay_as_runbook", replay_otherwise)
     with pytest.raises(LabError, match=reason):
         proposed("shut down")
+
+
+def test_pasted_commands_name_the_cluster_and_the_id_and_stop_at_an_error(proposed):
+    migration = proposed("live migrate", domain="corp.example")
+    role, move = migration.pasted.split(" | ")
+    assert (
+        role.lower()
+        == f"failoverclusters\\get-clustergroup -cluster 'practice.corp.example' -vmid '{migration.goal.vm}'"
+    )
+    assert move == "FailoverClusters\\Move-ClusterVirtualMachineRole -Node 'HV02' -MigrationType Live"
+    assert proposed("drain", domain="").pasted.endswith("Suspend-ClusterNode -Cluster 'PRACTICE' -Name 'HV03' -Drain")
+    copying = proposed("import", domain="").pasted
+    assert copying.startswith("& {\n    $ErrorActionPreference = 'Stop'\n    $ExportFolder = 'C:")
+    assert "Read-Host" not in copying
+    assert "Add-ClusterVirtualMachineRole -Cluster 'PRACTICE' -VMId" in copying

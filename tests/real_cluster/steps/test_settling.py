@@ -11,11 +11,12 @@ from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
 
 FINISHED, ERROR, UNVERIFIED, LOST = ScriptEnd.FINISHED, ScriptEnd.ERROR, ScriptEnd.UNVERIFIED, ScriptEnd.LOST
 SENT_MS, ENDED_MS = 1_000_000, 1_010_000
-POOL_RESUME = "Resume-ClusterNode -Name 'HV01'\nClear-StorageMaintenance 'HV01'"
 
 
-def step_of(kind, end, commands="", **noted):
-    sent = SentStep(SENT_MS, "1", "", "", StepGoal(kind, "HV01"), commands, forecast_seconds=20)
+def step_of(kind, end, *, has_drives=False, **noted):
+    sent = SentStep(
+        SENT_MS, "1", "", "", StepGoal(kind, "HV01", ends_storage_maintenance=has_drives), "", forecast_seconds=20
+    )
     return OpenStep(sent, None if end is None else ScriptResult(end), ENDED_MS, **noted)
 
 
@@ -38,8 +39,8 @@ def step_of(kind, end, commands="", **noted):
         (lambda: step_of(Kind.DRAIN, UNVERIFIED), Shown.REACHED, 15_000, Cause.WRONG_RESULT),
         (lambda: step_of(Kind.DRAIN, UNVERIFIED, has_lost_contact=True), Shown.REACHED, 1, Cause.CONFIRMED),
         (lambda: step_of(Kind.RESUME, ERROR), Shown.REACHED, 1, Cause.CONFIRMED),
-        (lambda: step_of(Kind.RESUME, ERROR, POOL_RESUME), Shown.REACHED, 15_000, Cause.ERROR),
-        (lambda: step_of(Kind.RESUME, LOST, POOL_RESUME), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.RESUME, ERROR, has_drives=True), Shown.REACHED, 15_000, Cause.ERROR),
+        (lambda: step_of(Kind.RESUME, LOST, has_drives=True), Shown.REACHED, 1, Cause.CONFIRMED),
         (lambda: step_of(Kind.CHECKPOINT, FINISHED, has_vm_failed=True), Shown.REACHED, 1, Cause.CONFIRMED),
         (lambda: step_of(Kind.IMPORT, FINISHED), Shown.PARTLY_REACHED, 1, Cause.CONFIRMED),
         (lambda: step_of(Kind.IMPORT, LOST), Shown.PARTLY_REACHED, 230_000, Cause.NO_EFFECT),
@@ -53,7 +54,7 @@ def test_a_step_ends_with_the_first_reading_that_can_tell(step, shown, after_ms,
 
 def test_nothing_is_settled_while_the_script_runs():
     step = step_of(Kind.MEMORY, None)
-    assert (step.cause_after(Shown.REACHED, 2**50, 2**50), step.needs_full_reading(2**50, 0)) == (None, False)
+    assert (step.cause_after(Shown.REACHED, 2**50, 2**50), step.needs_settings(2**50, 0)) == (None, False)
 
 
 @pytest.mark.parametrize("meanwhile", [Shown.IN_PROGRESS, Shown.NO_ANSWER])
@@ -79,7 +80,29 @@ def test_settings_are_only_judged_by_a_full_reading_that_began_after_the_script(
     assert step.cause_after(Shown.REACHED, ENDED_MS + 99_000, ENDED_MS) is None
     assert step.cause_after(Shown.NOT_REACHED, ENDED_MS + 99_000, ENDED_MS + 1) is None
     moments = ((0, 0), (1, 0), (14_999, 1), (15_000, 1), (15_000, 15_000))
-    needs = [step.needs_full_reading(ENDED_MS + read, ENDED_MS + fully) for read, fully in moments]
+    needs = [step.needs_settings(ENDED_MS + read, ENDED_MS + fully) for read, fully in moments]
     assert needs == [False, True, False, True, False]
-    assert not step_of(Kind.MEMORY, FINISHED).needs_full_reading(ENDED_MS + 15_000, ENDED_MS + 1)
-    assert not step_of(Kind.START, ERROR).needs_full_reading(ENDED_MS + 1, 0)
+    assert not step_of(Kind.MEMORY, FINISHED).needs_settings(ENDED_MS + 15_000, ENDED_MS + 1)
+    assert not step_of(Kind.START, ERROR).needs_settings(ENDED_MS + 1, 0)
+
+
+@pytest.mark.parametrize("end", [FINISHED, ERROR, LOST])
+@pytest.mark.parametrize("shown", [Shown.REACHED, Shown.NOT_REACHED, Shown.IN_PROGRESS])
+def test_a_reading_hours_later_judges_nothing(end, shown):
+    step, late_ms = step_of(Kind.SHUT_DOWN, None), SENT_MS + 7_200_000
+    assert step.cause_after(shown, late_ms, 0) is None
+    step.result, step.quiet_from_ms = ScriptResult(end), late_ms
+    assert step.cause_after(shown, late_ms + 5_000, 0) is Cause.READ_TOO_LATE
+
+
+def test_a_script_that_runs_for_hours_is_judged_by_the_reading_after_its_end():
+    step, late_ms = step_of(Kind.DRAIN, None), SENT_MS + 7_200_000
+    for read_ms in (late_ms, late_ms + 60_000):
+        step.cause_after(Shown.IN_PROGRESS, read_ms, 0)
+    step.result = ScriptResult(FINISHED)
+    assert step.cause_after(Shown.REACHED, late_ms + 65_000, 0) is Cause.CONFIRMED
+
+
+def test_a_stopped_drain_ends_although_its_script_keeps_waiting():
+    step = step_of(Kind.DRAIN, None, is_canceled=True)
+    assert [step.cause_after(Shown.NOT_REACHED, SENT_MS + ms, 0) for ms in (135_000, 135_001)] == [None, Cause.CANCELED]

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QMessageBox, QPushButton
+from PySide6.QtWidgets import QApplication, QMessageBox, QPushButton
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -28,14 +28,12 @@ from hvgui.gui.shell.following.allowing import AllowChangesPage
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
-from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.real_cluster.steps.gate import NOT_ALLOWED
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
-from hvgui.requests.vms.lifecycle import ShutDownVm
 from powershell_stand_ins import PWSH, StandInCluster
 from scripted_steps import RealStepScript, ScriptedSender
 from stepped_source import SteppedSource
@@ -137,10 +135,11 @@ def admin(qtbot, follow, record, stand_ins):
 def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_listed(admin, qtbot, tmp_path: Path):
     followed, name = admin.followed, admin.followed.bridge.name
     vm = vm_ref(followed.vm("SQL01"))
-    real_steps = {command.id for command in COMMANDS if command.is_real_step}
-    assert real_steps.isdisjoint(admin.menu(vm))
     dialog = admin.open_dialog(vm, "vm.live-migrate-ask")
     assert not dialog.buttons.real_step.isVisible()
+    qtbot.waitUntil(dialog.buttons.powershell.isEnabled)
+    assert f"-Cluster '{name}" in dialog.buttons.powershell.commands
+    assert f"-VMId '{followed.cluster.vms[vm.vm].guid}'" in dialog.buttons.powershell.commands
 
     followed.controls.allow_button.click()
     page = visible_widget(admin.app, AllowChangesPage)
@@ -165,9 +164,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert "peak" not in confirmation.afterward.line.text and confirmation.peak.isVisible()
     assert (confirmation.peak.line.rating, confirmation.peak.line.text) == (Rating.WARNING, PEAK_NOT_MEASURED)
     assert confirmation.own_functions.text().startswith("hvgui's own functions: Get-VMRole finds the VM's role")
-    assert confirmation.code.toPlainText().endswith(
-        f"|\n    Move-ClusterVirtualMachineRole -Node '{target}' -MigrationType Live"
-    )
+    assert f"FailoverClusters\\Move-ClusterVirtualMachineRole -Node '{target}'" in confirmation.code.toPlainText()
     assert confirmation.way_back.line.text == "There is no Undo. You can migrate it back."
     assert followed.cluster.vms[vm.vm].guid in confirmation.code.toPlainText()
     assert confirmation.height() == height, "No button may move when the forecast arrives."
@@ -204,7 +201,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
 
     followed.controls.allow_button.click()
     assert f"{name}, read only." in followed.controls.band.text
-    assert real_steps.isdisjoint(admin.menu(vm))
+    assert not followed.gate.is_allowed
 
 
 def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
@@ -222,7 +219,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert confirmation.proposal is None
     admin.send()
     followed.read(1)
-    assert "Its commands have run. It waits for a full reading" in followed.window.notice.text
+    assert "Its commands have run. It waits until the VM's settings" in followed.window.notice.text
     assert admin.settle().state is RealStepState.DONE
     assert [snapshot.name for snapshot in followed.cluster.vms[vm.vm].snapshots] == ["Before 'it'"]
     assert tab.tree.topLevelItem(0).text(1) == "2026-11-02 09:00"
@@ -297,7 +294,6 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     followed.simulated.apply(LiveMigrate(followed.vm("SQL01", simulated=True), followed.node("HV03", simulated=True)))
     followed.read(8)
     qtbot.waitUntil(lambda: dialog.job.has_measurements)
-    assert not dialog.buttons.stop.isVisible()
     admin.allow()
     followed.bridge.want_step(LiveMigrate(followed.vm("WEB03"), followed.node("HV02"), queue=True))
     beside = admin.confirmation()
@@ -313,7 +309,7 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     assert followed.cluster.vms[vm.vm].owner == owner
 
 
-def test_own_drain_offers_no_cancel_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record):
+def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
     admin.allow()
@@ -322,26 +318,36 @@ def test_own_drain_offers_no_cancel_and_is_named_by_the_next_window_while_it_is_
     admin.send()
     followed.read(10)
     status = status_of(followed.panes.cluster_view, node)
-    assert (status.title, [way.title for way in status.ways]) == ("HV01 is draining.", ["Show graph"])
+    assert (status.title, [way.title for way in status.ways]) == ("HV01 is draining.", ["Cancel drain", "Show graph"])
     followed.window.notice.dismiss()
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
+    admin.right_click(node, "node.resume")
+    assert admin.confirmation().heading.text() == "Stop the drain of HV01 on the real cluster?"
+    admin.send()
+    assert (admin.settle().state, followed.bridge.steps[0].is_canceled) == (RealStepState.DONE, True)
+    followed.read(120, every=20)
+    admin.right_click(node, "node.drain")
+    admin.send()
     admin.settle()
     assert "Fail roles back" in [way.title for way in status_of(followed.panes.cluster_view, node).ways]
 
 
 def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, record):
-    """No button leads here, so this is the gate's own refusal."""
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
-    followed.bridge.want_step(ShutDownVm(followed.vm("WEB03")))
+    admin.right_click(vm_ref(followed.vm("WEB03")), "vm.shut-down")
     confirmation = admin.confirmation()
-    assert (confirmation.answer.text, confirmation.proposal) == (NOT_ALLOWED, None)
+    assert confirmation.answer.text.startswith("WEB03 will be off after")
+    assert (confirmation.buttons.main.text(), confirmation.copy_button.isEnabled()) == ("Allow changes...", True)
 
-    followed.gate.allow(followed.bridge.name)
     confirmation.buttons.main.setFocus()
     confirmation.buttons.main.click()
     assert confirmation.focusWidget() is confirmation.buttons.cancel, "A second press must not confirm it unseen."
+    page = visible_widget(admin.app, AllowChangesPage)
+    page.name.setText(followed.bridge.name)
+    main_button(page).click()
+    assert confirmation.proposal is None
     assert admin.confirmation().proposal is not None
     followed.gate.forbid()
     confirmation.buttons.main.click()
@@ -381,11 +387,6 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     followed.window.context.refs = (vm, vm_ref(followed.vm("SQL01")))
     followed.window.registry.refresh()
     assert "one step at a time" in shut_down.toolTip()
-    trigger(followed.window.registry.actions["vm.live-migrate-ask"])
-    dialog = visible_widget(admin.app, JobDialog)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
-    assert not dialog.buttons.real_step.isEnabled() and "This takes 2 steps." in dialog.buttons.real_step.toolTip()
-    dialog.close()
 
     followed.simulated.silence(followed.cluster.nodes[followed.cluster.vms[vm.vm].owner].name)
     followed.read(30)
@@ -394,3 +395,29 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     assert not shut_down.isEnabled()
     assert not admin.applied and not followed.bridge.steps
     assert not followed.window.findChild(QPushButton, "file.steps").isVisible()
+
+
+def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_for(qtbot, follow, record):
+    admin = Administrator(qtbot, follow, record, None)
+    followed = admin.followed
+    admin.allow()
+    followed.window.context.refs = tuple(vm_ref(followed.vm(name)) for name in ("WEB02", "WEB03", "SQL01"))
+    followed.window.registry.refresh()
+    trigger(followed.window.registry.actions["vm.live-migrate-ask"])
+    dialog = visible_widget(admin.app, JobDialog)
+    admin.press_real(dialog)
+    confirmation = admin.confirmation()
+    assert confirmation.heading.text() == "Live migrate 3 VMs on the real cluster?"
+    assert confirmation.code.toPlainText().count("Move-Cluster") == 3
+    admin.send(confirmation)
+
+    followed.controls.steps_button.click()
+    steps = visible_widget(admin.app, StepsWindow)
+    steps.stop_button.click()
+    admin.settle()
+    assert [steps.list.topLevelItem(row).text(0) for row in range(3)] == ["Unknown", "Done", "Done"]
+    assert (len(admin.applied), steps.stop_button.isEnabled()) == (3, False)
+    steps.commands.copy()
+    assert "Get-ClusterGroup -Cluster" in QApplication.clipboard().text()
+    qtbot.waitUntil(lambda: "2 of 3 VMs have moved." in dialog.answer.text)
+    assert dialog.answer.brief.rating is Rating.WARNING

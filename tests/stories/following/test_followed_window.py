@@ -20,7 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER, verdict
+from hvgui.gui.commands.command import ONLY_IN_A_LAB, verdict
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.history import history_of
@@ -225,7 +225,6 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     assert followed.window.windowTitle() == f"{record.name}: Practice cluster (simulated) - hvgui"
     asked: list[object] = []
     monkeypatch.setattr(rehearsing, "open_rehearsal", lambda *_: None)
-    followed.bridge.step_wanted.connect(asked.append)
     monkeypatch.setattr(followed.session, "submit", asked.append)
     for way in ("prepare", "send"):
         monkeypatch.setattr(followed.gate, way, lambda *arguments: asked.append(arguments))
@@ -237,12 +236,8 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         said = verdict(command, context)
         assert said.enabled or said.reason, command.id
         assert (said.reason == ONLY_IN_A_LAB) is command.is_only_for_labs
-        assert (said.reason == READ_ONLY_CLUSTER) is command.is_real_step
         assert command.is_only_for_labs or command.as_offered(context).request is None
         is_of_window = command.id.startswith(("view.", "help.", "disk-file.", "edit.")) or command.id in _LEAVES
-        if command.is_real_step:
-            window.registry.give(command)  # as a link does, which no menu disables
-            assert (window.notice.text, _open_dialogs()) == (READ_ONLY_CLUSTER, []), command.id
         if not said.enabled or command.choices or is_of_window or command.id == "time.go-on":
             continue
         window.services.show_tab(_CLUSTER, "overview")
@@ -252,6 +247,9 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         window.registry.give(command)
         qtbot.waitUntil(lambda: followed.bridge.time_ns == context.past.shown_ns)
         dialogs = _open_dialogs()
+        if command.is_real_step:
+            followed.read(1)
+            qtbot.waitUntil(dialogs[0].buttons.main.isEnabled)
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview
         assert dialogs or has_moved or browsed or window.notice.text or followed.bridge.is_in_past, command.id
         for dialog in dialogs:
@@ -266,6 +264,8 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     for with_real_step in ("vm.live-migrate-ask", "vm.add-disk", "vm.memory", "file.import-vm"):
         assert "Rehearse in a lab" in pressed[with_real_step], "Only a form that is ready could lead to a step."
     assert pressed["cluster.maintenance"]
+    assert "Allow changes..." in pressed["vm.shut-down"]
+    assert (followed.gate.is_allowed, followed.applied) == (False, [])
     assert not followed.app.faults.traces
 
 

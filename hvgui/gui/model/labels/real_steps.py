@@ -3,22 +3,10 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
+from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.style.translate import tr
 from hvgui.real_cluster.steps.step_list import CarriedStep
 
-STEP_VERBS = {
-    RealStepKind.MIGRATE: "Migrate",
-    RealStepKind.CANCEL_MIGRATION: "Cancel the migration",
-    RealStepKind.START: "Start",
-    RealStepKind.SHUT_DOWN: "Shut down",
-    RealStepKind.DRAIN: "Drain",
-    RealStepKind.RESUME: "Resume",
-    RealStepKind.MEMORY: "Change memory",
-    RealStepKind.CHECKPOINT: "Take checkpoint",
-    RealStepKind.ADD_DISK: "Add disk",
-    RealStepKind.IMPORT: "Import",
-}
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),
     RealStepState.DONE: ("Done", Rating.GOOD),

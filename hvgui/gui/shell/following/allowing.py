@@ -73,7 +73,12 @@ def allow_or_forbid(context: CommandContext) -> None:
         bridge.gate.forbid()
         bridge.look_at_steps()
         return
-    dialog = PageDialog(AllowChangesPage(bridge, bridge.gate), context.parent)
+    ask_to_allow(context.parent, bridge, bridge.gate)
+
+
+def ask_to_allow(parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
+    """Open the dialog that asks for the cluster's name."""
+    dialog = PageDialog(AllowChangesPage(bridge, gate), parent)
     dialog.resize(dialog.width(), dialog.heightForWidth(dialog.width()))
     bridge.destroyed.connect(dialog.reject)
     dialog.open()

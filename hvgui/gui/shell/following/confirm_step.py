@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QSize, Qt
@@ -13,12 +14,10 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.recording.step_records import RealStepKind
-from hvgui.gui.features.migration.migrate.sentences import verdict_before
+from hvgui.gui.features.migration.migrate.sentences import several_before, verdict_before
 from hvgui.gui.model.labels.following import age_text
-from hvgui.gui.model.labels.real_steps import STEP_VERBS
 from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.shell.following.allowing import ask_to_allow
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -31,57 +30,54 @@ from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.allowed import KINDS
 from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.kinds.catalogue import kind_for
+from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.requests.core.request import Request
-from hvgui.requests.nodes.pause_and_drain import ResumeNode
+from hvgui.requests.core.cmdlet_modules import qualified
+from hvgui.requests.core.request import vm_name
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
-from hvgui.requests.vms.snapshots import TakeSnapshot
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge, WantedStep
 
 _WIDTH, _PROGRESS_PIXELS, _TYPING_MS = 720, 8, 700
-_FIELDS = {
-    RealStepKind.CHECKPOINT: ("&Name", "The VM's name and the current time"),
-    RealStepKind.IMPORT: (
-        "&Folder of the export, as the node reaches it",
-        "C:\\ClusterStorage\\Volume1\\Exports\\WEB01",
-    ),
-}
-"""The caption and the placeholder of what only the user can tell."""
 
 
 class ConfirmStep(SecondaryWindow):
-    """Makes a fresh forecast, shows it with the command, and sends that very proposal when it's confirmed."""
+    """Makes a fresh forecast, shows it with the command, and sends that very proposal when it's confirmed.
+
+    While the cluster is read only, it shows the same, and its main button only leads to allowing changes.
+    """
 
     is_final = True
 
     def __init__(self, parent: QWidget, bridge: Bridge, gate: ChangeGate, wanted: WantedStep) -> None:
         super().__init__(parent, "confirm step")
         self._bridge, self._gate, self._wanted = bridge, gate, wanted
-        self._kind = KINDS[type(wanted.request)]
+        self._kind = kind_for(wanted.request)
+        self._question = self._kind.question or StepQuestion("", "")
+        self._is_preview = not gate.is_allowed
         self._is_practice = bridge.following is not None and bridge.following.is_practice
         self.proposal: StepProposal | None = None
         """What the main button sends. None: it asks for a new one."""
         self._checked_ns = 0
         self._preparing: Future[StepProposal] | None = None
         self._is_sending = False
+        self._step_ids: tuple[str, ...] = ()
         self._typing = DeferredCall("check a step again", self, self._check, _TYPING_MS)
-        self.setWindowTitle(tr("Confirm the change"))
         self._lay_out()
         bridge.frame_arrived.connect(self._show_age)
+        bridge.steps_changed.connect(self._check_once_allowed)
         bridge.destroyed.connect(self.deleteLater)
         self._check()
 
     def _lay_out(self) -> None:
         where = "{step} on the practice cluster?" if self._is_practice else "{step} on the real cluster?"
-        self.heading = WrappedLabel(
-            tr(where, step=self._wanted.request.title(self._bridge.cluster)), self, role="title"
-        )
+        self.heading = WrappedLabel(tr(where, step=self._title()), self, role="title")
         self.field = with_name(QLineEdit(self._wanted.text, self), "step field")
-        caption, placeholder = _FIELDS.get(self._kind, ("", ""))
+        caption, placeholder = self._question.caption, self._question.placeholder
         label = Label(tr(caption), self, role="section")
         label.setBuddy(self.field)
         self.field.setPlaceholderText(tr(placeholder))
@@ -99,8 +95,7 @@ class ConfirmStep(SecondaryWindow):
         self.buttons = BottomRow(self)
         self.buttons.setProperty("role", "bottom row")
         self.buttons.main.clicked.connect(self._press_main)
-        if self._kind is RealStepKind.CANCEL_MIGRATION:
-            self.buttons.cancel.setText(tr("Let it continue"))
+        self.buttons.cancel.setText(tr(self._kind.decline_text))
         self.copy_button = CopyPowerShellButton(self)
         self.buttons.put_left(self.copy_button)
         top = QFrame(self)
@@ -109,7 +104,10 @@ class ConfirmStep(SecondaryWindow):
         top.setLayout(vbox(self.heading, label, self.field, (self.answer, 1), margins=(24, 18, 24, 14), spacing=10))
         self.setLayout(vbox((top, 1), self.buttons, margins=0, spacing=0))
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
-        self.resize(round(_WIDTH * text_scale(self)), (38 if caption else 31) * self.fontMetrics().lineSpacing())
+        self.resize(
+            round(_WIDTH * text_scale(self)),
+            (38 if caption or self._wanted.companions else 31) * self.fontMetrics().lineSpacing(),
+        )
         fit_on_screen(self)
 
     def _make_facts(self) -> QWidget:
@@ -131,9 +129,14 @@ class ConfirmStep(SecondaryWindow):
 
     # Before
 
-    def _request(self) -> Request:
-        request = self._wanted.request
-        return TakeSnapshot(request.vm, self.field.text().strip()) if isinstance(request, TakeSnapshot) else request
+    def _title(self) -> str:
+        if self._wanted.companions:
+            return tr(self._kind.title_of_several, count=1 + len(self._wanted.companions))
+        return self._kind.title(self._wanted.request, self._bridge.cluster)
+
+    def _check_once_allowed(self) -> None:
+        if self._is_preview and self._gate.is_allowed and self.isVisible():
+            self._check()
 
     def _wait_for_typing(self) -> None:
         self._show_waiting(tr("The step is checked when you stop typing."), is_busy=False)
@@ -141,11 +144,16 @@ class ConfirmStep(SecondaryWindow):
 
     def _check(self) -> None:
         self._typing.stop()
-        if self._kind is RealStepKind.IMPORT and not self.field.text().strip():
-            self._show_waiting(tr("Enter the folder of the export. The node reads it from there."), is_busy=False)
+        self._is_preview = not self._gate.is_allowed
+        self.setWindowTitle(tr("Forecast of the change" if self._is_preview else "Confirm the change"))
+        text = self.field.text().strip()
+        if self._question.if_empty and not text:
+            self._show_waiting(tr(self._question.if_empty), is_busy=False)
             return
         self._show_waiting(tr("Reading {cluster}, and making a fresh forecast...", cluster=self._bridge.name))
-        self._preparing = self._gate.prepare(self._request(), {"ExportFolder": self.field.text().strip()})
+        requests = (self._kind.with_answer(self._wanted.request, text), *self._wanted.companions)
+        propose = self._gate.preview if self._is_preview else self._gate.prepare
+        self._preparing = propose(requests, {"ExportFolder": text})
         self._bridge.follow(self._preparing, self._take_proposal)
 
     def _show_waiting(self, sentence: str, *, is_busy: bool = True) -> None:
@@ -165,8 +173,10 @@ class ConfirmStep(SecondaryWindow):
             preparing.cancel()
 
     def _send_text(self) -> str:
+        if self._is_preview:
+            return tr("Allow changes...")
         cluster = escape_mnemonic(self._bridge.name)
-        return tr("{verb} on {cluster}", verb=tr(STEP_VERBS[self._kind]), cluster=cluster)
+        return tr("{verb} on {cluster}", verb=tr(self._kind.verb), cluster=cluster)
 
     def _take_proposal(self, answer: Future[StepProposal]) -> None:
         if answer is not self._preparing or self._shows_refusal(answer):
@@ -183,11 +193,14 @@ class ConfirmStep(SecondaryWindow):
         self._show_afterward(proposal.afterward)
         self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
         self._show_age()
-        self.code.show_commands(proposal.step.run)
-        self.own_functions.setText(own_functions_text(proposal.step.run))
+        commands = [qualified(line) for part in proposal.all_steps for line in part.step.run]
+        self.code.show_commands(commands)
+        self.own_functions.setText(own_functions_text(commands))
         self.own_functions.setVisible(bool(self.own_functions.text()))
-        self.copy_button.show_commands((proposal.request.powershell(self._bridge.cluster),))
+        self.copy_button.show_commands(tuple(part.pasted for part in proposal.all_steps))
         self.buttons.set_main_button(self._send_text(), "")
+        if self._is_preview:
+            self.buttons.hint(tr("Read only: nothing is sent."))
 
     def _show_afterward(self, verdict: StatedVerdict | None) -> None:
         """The doubt about the peak has a row of its own, so that it never stands beside a green check mark."""
@@ -223,11 +236,15 @@ class ConfirmStep(SecondaryWindow):
     # Sending
 
     def _press_main(self) -> None:
-        proposal, self.proposal = self.proposal, None
         self.buttons.cancel.setFocus()
+        if self._is_preview and self.proposal is not None:
+            ask_to_allow(self, self._bridge, self._gate)
+            return
+        proposal, self.proposal = self.proposal, None
         if proposal is None:
             self._check()
             return
+        self._step_ids = tuple(part.id for part in proposal.all_steps)
         self._set_sending(True)
         self.buttons.set_main_button(self._send_text(), tr("Sending..."), is_waiting=True)
         self._bridge.follow(self._gate.send(proposal), self._take_sent)
@@ -241,7 +258,7 @@ class ConfirmStep(SecondaryWindow):
         self._set_sending(False)
         if not self._shows_refusal(answer):
             self._bridge.look_at_steps()
-            self._bridge.step_sent.emit(self._wanted, answer.result())
+            self._bridge.step_sent.emit(self._wanted, self._step_ids)
             self.accept()
 
     # As a dialog
@@ -283,18 +300,23 @@ def _line_of(rating: Rating, text: str) -> FindingLine:
 
 def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     """Return the forecast. Its color is never better than that of the cluster afterward."""
-    step, forecast, said = proposal.step, proposal.forecast, _forecast_of(proposal, bridge)
+    steps = [part.step for part in proposal.all_steps]
+    forecast, said = proposal.forecast, _forecast_of(proposal, bridge)
     left_out = (Remark(Rating.WARNING, proposal.left_out),) if proposal.left_out else ()
     forecast_remarks = (Remark(_before_a_step(remark.rating), remark.text) for remark in said.remarks)
-    remarks = (*left_out, *forecast_remarks, *(Remark(Rating.WARNING, remark) for remark in step.remarks))
+    warnings = (Remark(Rating.WARNING, remark) for step in steps for remark in step.remarks)
+    remarks = (*left_out, *forecast_remarks, *warnings)
     checks = (
-        *(tr("Before: {check}", check=line) for line in step.before),
-        *(tr("After: {check}", check=line) for line in step.after),
+        *(tr("Before: {check}", check=line) for step in steps for line in step.before),
+        *(tr("After: {check}", check=line) for step in steps for line in step.after),
     )
     about = (tr("Commands that begin with Assert or Wait are hvgui's own functions."),) if checks else ()
     details = [Detail("Show the checks", (*about, *checks))]
-    if len(step.forecast.moves) > 1:
-        details.append(Detail("Where the VMs go", step.forecast.moves))
+    moves = tuple(move for step in steps for move in step.forecast.moves)
+    if len(moves) > 1:
+        details.append(Detail("Where the VMs go", moves))
+    saved_names = sorted(vm_name(bridge.cluster, vm) for vm in proposal.saved_vms)
+    details.append(Detail("VMs that may be saved", tuple(saved_names)))
     if forecast is not None:
         details.append(rests_on(forecast.consequences))
     brief = extended(Brief(said.sentence, _before_a_step(said.rating), outcome=said.outcome), remarks, details)
@@ -306,20 +328,21 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
 
 
 def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
-    forecast, goal = proposal.forecast, proposal.goal
-    name = next((vm.name for vm in bridge.cluster.vms.values() if vm.guid.lower() == goal.vm), tr("The VM"))
-    if forecast is None:
-        words = tr("{vm} stays on {node}, unless it switches over before Windows gets this.", vm=name, node=goal.node)
-        return Brief(words, Rating.IN_PROGRESS)
-    general = forecast.brief or Brief(forecast.message)
-    if goal.kind is RealStepKind.MIGRATE:
-        own = verdict_before(forecast, TaskKind.LIVE_MIGRATION, name, goal.target, knows_clients=False)
-        return brief_of(f"{own.sentence} {own.outcome}".rstrip(), own.rating, general.reasons)
-    if goal.kind is RealStepKind.SHUT_DOWN:
-        words = "{vm} will be off after about {span}, and its clients will be disconnected."
-        words = tr(words, vm=name, span=format_seconds(proposal.step.forecast.seconds))
-        return brief_of(words, Rating.WARNING, general.reasons)
-    if isinstance(proposal.request, ResumeNode) and proposal.request.failback:
-        words = "{node} resumes at once. Only the cluster knows which VMs then move back, so their time isn't forecast."
-        return brief_of(tr(words, node=goal.node), Rating.UNKNOWN, general.reasons)
-    return general
+    forecast = proposal.forecast
+    outlooks = [part.outlook for part in proposal.all_steps if part.outlook is not None]
+    general = Brief("")
+    if forecast is not None:
+        general = forecast.brief or Brief(forecast.message)
+    if outlooks:
+        return brief_of(outlooks[0].text, outlooks[0].rating, (*outlooks[1:], *general.reasons))
+    if forecast is None or not isinstance(proposal.request, LiveMigrate):
+        return general
+    # A migration is told in the words of its dialog.
+    name_of = partial(vm_name, bridge.cluster)
+    if proposal.companions:
+        return extended(
+            several_before(forecast.tasks, len(proposal.all_steps), name_of, knows_clients=False), general.reasons
+        )
+    name = name_of(proposal.request.vm)
+    own = verdict_before(forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False)
+    return brief_of(own.summary, own.rating, general.reasons)

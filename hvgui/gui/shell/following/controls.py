@@ -93,11 +93,12 @@ class FollowingControls(QObject):
 
     def _tell_of_steps(self) -> None:
         """Say that a step has been sent, waits or has ended, also if its dialog is closed or hvgui was."""
-        for step in self._bridge.steps:
-            if self._steps_seen.get(step.sent.id) != step_text(step):
-                self._steps_seen[step.sent.id] = step_text(step)
-                rating = step_state(step)[1]
-                self._window.show_message(step_text(step), rating.value if rating.is_trouble else "info")
+        news = [step for step in self._bridge.steps if self._steps_seen.get(step.sent.id) != step_text(step)]
+        # The last message stays, and a step that has worked must not hide one that hasn't.
+        for step in sorted(news, key=lambda step: step_state(step)[1].is_trouble):
+            self._steps_seen[step.sent.id] = step_text(step)
+            rating = step_state(step)[1]
+            self._window.show_message(step_text(step), rating.value if rating.is_trouble else "info")
 
     def _confirm(self, wanted: WantedStep) -> None:
         from hvgui.gui.shell.following.confirm_step import ConfirmStep  # noqa: PLC0415  not before it is wanted

@@ -50,6 +50,8 @@ class StepsWindow(SecondaryWindow):
         self.buttons = BottomRow(self, only_close=True)
         self.buttons.setProperty("role", "bottom row")
         self.export_button = self.buttons.add(tr("&Export..."), "export steps", self._ask_for_file, left=True)
+        self.stop_button = self.buttons.add(tr("&Stop waiting"), "stop waiting", self._stop_waiting, left=True)
+        self.stop_button.setVisible(bridge.gate is not None)
         parts = vbox((self.list, 1), self.outcome, self.commands, margins=(20, 16, 20, 12), spacing=10)
         self.setLayout(vbox((parts, 1), self.buttons, margins=0, spacing=0))
         self.resize(round(_WIDTH * text_scale(self)), round(_HEIGHT * text_scale(self)))
@@ -94,7 +96,19 @@ class StepsWindow(SecondaryWindow):
             self.outcome.show_message(tr("No step on {cluster} is recorded.", cluster=self._bridge.name), "accent")
         else:
             self.outcome.show_message(step_text(step), step_state(step)[1].value)
-            self.commands.show_commands(tuple(step.sent.commands.splitlines()))
+            self.commands.show_commands(tuple(step.sent.commands.splitlines()), copied=step.sent.pasted)
+        is_open = step is not None and step.is_open
+        self.stop_button.setEnabled(is_open)
+        if is_open:
+            tip = "Records the step as unknown, so that its VM or node takes other steps again. It cancels nothing."
+        else:
+            tip = "Select a step that hasn't been settled."
+        self.stop_button.setToolTip(tr(tip))
+
+    def _stop_waiting(self) -> None:
+        step = self._selected()
+        if step is not None and self._bridge.gate is not None:
+            self._bridge.gate.stop_waiting(step.sent.id)
 
     def _ask_for_file(self) -> None:
         ask_new_file(self, tr("Export the steps"), (tr("Table (*.csv)"),), self.export, proposed="steps.csv")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from PySide6.QtGui import QFontDatabase, QGuiApplication
 from PySide6.QtWidgets import QGridLayout, QPlainTextEdit, QPushButton, QWidget
 
@@ -28,14 +30,15 @@ class CopyPowerShellButton(QPushButton):
     @property
     def commands(self) -> str:
         """The commands that it copies."""
-        return qualified("\n".join(self._commands))
+        return qualified("\n".join(map(self._rewrite, self._commands)))
 
-    def show_commands(self, commands: tuple[str, ...]) -> None:
-        """Set the commands, one per line."""
+    def show_commands(self, commands: tuple[str, ...], rewrite: Callable[[str], str] = str) -> None:
+        """Set the commands, one per line. There can be thousands, so `rewrite` only gets them when they are needed."""
         self._commands = commands
+        self._rewrite = rewrite
         self.setEnabled(bool(commands))
         more = len(commands) - _MAX_LINES
-        lines = [*commands[:_MAX_LINES], *([tr("and {count} more", count=more)] if more > 0 else [])]
+        lines = [*map(rewrite, commands[:_MAX_LINES]), *([tr("and {count} more", count=more)] if more > 0 else [])]
         self.setToolTip(qualified("\n".join(lines)) or tr(_NOTHING))
 
     def copy(self) -> None:
@@ -71,6 +74,7 @@ class PowerShellBox(QWidget):
         layout.addWidget(self._text, 1, 0, 1, 2)
         layout.setColumnStretch(0, 1)
         self._shown = ""
+        self._copied = ""
         self.show_commands(())
 
     @property
@@ -78,8 +82,9 @@ class PowerShellBox(QWidget):
         """The commands as text."""
         return self._text.toPlainText()
 
-    def show_commands(self, commands: tuple[str, ...]) -> None:
-        """Set the commands, one per line."""
+    def show_commands(self, commands: tuple[str, ...], *, copied: str = "") -> None:
+        """Set the commands, one per line. `copied` takes their place on the clipboard if they don't run alone."""
+        self._copied = copied
         text = "\n".join(commands)
         if text != self._shown or not commands:
             self._shown = text
@@ -93,4 +98,4 @@ class PowerShellBox(QWidget):
 
     def copy(self) -> None:
         """Copy the commands to the clipboard."""
-        QGuiApplication.clipboard().setText(self.text)
+        QGuiApplication.clipboard().setText(self._copied or self.text)

@@ -11,11 +11,19 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import rating_of
 from hvgui.gui.features.migration.migrate.vm_list import VmRowText
 from hvgui.gui.jobs.part import JobPart
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import PlannedMigration, share_of, steps_in
 from hvgui.gui.style.translate import counted, tr
+
+_ENDS_OF_STEPS = {
+    JobPhase.DONE: ("Done", Rating.GOOD),
+    JobPhase.FAILED: ("Failed", Rating.BAD),
+    JobPhase.CANCELED: ("Canceled", Rating.WARNING),
+    JobPhase.UNKNOWN: ("Unknown", Rating.WARNING),
+}
+"""A step on a real cluster can end without a task, or otherwise than its task."""
 
 
 def row_text_of(job: MigrateJob, vm: VmId) -> VmRowText:
@@ -51,6 +59,9 @@ def _as_sent(part: JobPart, target: str) -> VmRowText:
     task = part.task
     if part.refusal:
         return VmRowText(target, tr("Refused"), Rating.BAD)
+    if part.phase.is_over and (task is None or phase_of_task(task) is not part.phase):
+        words, rating = _ENDS_OF_STEPS[part.phase]
+        return VmRowText(target, tr(words), rating)
     if task is None:
         return VmRowText(target, tr("Requested"))
     if part.phase.is_over:

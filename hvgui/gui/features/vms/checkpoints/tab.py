@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER
+from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
 from hvgui.gui.model.cluster_view import ClusterView
@@ -130,9 +130,9 @@ class SnapshotsTab(QWidget):
     def _why_withheld(self, what: str) -> str:
         """On a followed cluster, a checkpoint can only be looked at, or taken as a real step."""
         bridge = self._cluster_view.bridge
-        if bridge.following is None or what == "settings" or (what == "take" and bridge.takes_changes):
+        if bridge.following is None or what == "settings" or (what == "take" and bridge.gate is not None):
             return ""
-        return tr(READ_ONLY_CLUSTER if what == "take" and bridge.gate is not None else ONLY_IN_A_LAB)
+        return tr(ONLY_IN_A_LAB)
 
     def _want(self, what: str) -> None:
         if self._ref is not None and self.buttons[what].isEnabled():

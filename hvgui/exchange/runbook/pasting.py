@@ -1,0 +1,38 @@
+"""The PowerShell of a request as it has to be to run when it's pasted, on any computer with the management tools."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.exchange.runbook.plan import prompts_of, with_cluster_named
+from hvgui.exchange.runbook.step_parts import role_ids
+from hvgui.requests.core.cmdlet_modules import qualified
+from hvgui.requests.core.powershell import commands_of, indented, quoted, steps
+
+
+def address_of(cluster: Cluster) -> str:
+    """Return the cluster's name with its domain, so that it can't lead to another cluster that has the same one."""
+    if cluster.domain:
+        return f"{cluster.name}.{cluster.domain}"
+    return cluster.name
+
+
+class PastedCommands:
+    """Rewrites commands for a cluster that was read, whose VMs therefore have their real IDs."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._address = quoted(address_of(cluster))
+        self._vm_ids = role_ids(cluster, cluster.vms)
+
+    def of(self, text: str, answers: Sequence[str] = ()) -> str:
+        """Return the commands of one request. `answers` are assignments that take the place of its questions."""
+        commands = list(answers)
+        for command in commands_of(text):
+            if answers and prompts_of(command):
+                continue
+            commands.append(qualified(with_cluster_named(command, self._address, self._vm_ids)))
+        if len(commands) == 1:
+            return commands[0]
+        # A console runs pasted lines one by one: it would go on after an error, and answer a question with the next.
+        return steps("& {", *indented("$ErrorActionPreference = 'Stop'", *commands), "}")

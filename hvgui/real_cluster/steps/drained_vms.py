@@ -1,0 +1,33 @@
+"""Notes which VMs a node had when it was paused. The cluster fails these back, but no reading lists them."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.values.ids import NodeId, VmId
+
+_MAX_GAP_MS = 60_000
+
+
+class DrainedVms:
+    """Only knows of pauses that it has watched from their beginning."""
+
+    def __init__(self) -> None:
+        self.by_node: dict[NodeId, frozenset[VmId]] = {}
+        self._last = ClusterRecord()
+        self._last_ms = 0
+
+    def take(self, record: ClusterRecord, time_ms: int) -> None:
+        """Note the cluster after a reading that it has answered."""
+        if time_ms - self._last_ms > _MAX_GAP_MS:
+            # A node may have been resumed and drained again meanwhile.
+            self.by_node.clear()
+            self._last = ClusterRecord()
+        were_up = {node.id for node in self._last.nodes if node.state is NodeState.UP}
+        for node in record.nodes:
+            if node.state is NodeState.UP:
+                self.by_node.pop(node.id, None)
+            elif node.state is NodeState.PAUSED and node.id in were_up:
+                self.by_node[node.id] = frozenset(vm.id for vm in (*self._last.vms, *record.vms) if vm.owner == node.id)
+        self._last = record
+        self._last_ms = time_ms

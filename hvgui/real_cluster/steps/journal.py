@@ -1,0 +1,188 @@
+"""Keeps the steps that were sent: records each answer and end at once, and settles them by the readings."""
+
+from __future__ import annotations
+
+import queue
+from collections.abc import Callable, Iterable, Sequence
+from itertools import takewhile
+
+from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.step_records import (
+    RealStepState,
+    ScriptEnd,
+    SentStep,
+    StepAnswer,
+    StepCause,
+    StepEnd,
+    StepGoal,
+    StepRecord,
+)
+from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.follower import Update
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.settling import OpenStep
+from hvgui.real_cluster.steps.step_list import CarriedStep, carried_steps
+from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
+
+_CLOCKS_DIFFER_MS = 5_000
+
+
+class StepJournal:
+    """Belongs to the gate, and sends nothing. Only `steps` may be used outside the session's thread."""
+
+    def __init__(self, session: FollowedSession, find_script: Callable[[str, OnResult], None]) -> None:
+        self.steps: tuple[CarriedStep, ...] = ()
+        self.has_earlier_steps = False
+        self._session = session
+        self._find_script = find_script
+        self._by_id: dict[str, CarriedStep] = {}
+        self._open: dict[str, OpenStep] = {}
+        self._results: queue.SimpleQueue[tuple[str, ScriptResult]] = queue.SimpleQueue()
+        self._asked_for_settings: set[tuple[str, int]] = set()
+
+    def begin(self, steps: Sequence[SentStep]) -> None:
+        """Put all steps of a confirmation on the disk. Raises LabError, and then none of them may be sent."""
+        for count, sent in enumerate(steps, start=1):
+            if why_not := self._record(sent):
+                # The recorder keeps trying, so the step may get there later.
+                for unsent in steps[:count]:
+                    self._record(StepEnd(unsent.time_ms, unsent.id, StepCause.NOT_SENT, why_not))
+                raise LabError(f"Nothing was sent, because it can't be recorded. {why_not}")
+        for sent in steps:
+            self._open[sent.id] = OpenStep(sent)
+
+    def stop_waiting(self, step_id: str) -> None:
+        """Leave a step unknown for good, unless it has been settled meanwhile."""
+        if step_id in self._open:
+            self._end(self._open[step_id], StepCause.STOPPED_WAITING)
+
+    def _record(self, record: StepRecord) -> str:
+        """Return why the record isn't on the disk, or nothing."""
+        if isinstance(record, SentStep):
+            self._by_id[record.id] = CarriedStep(record)
+        else:
+            self._by_id[record.id] = self._by_id[record.id].after(record)
+        self.steps = tuple(self._by_id.values())
+        return self._session.record_step(record)
+
+    def _next_time_ms(self, step_id: str) -> int:
+        """A step's records are read in the order of their times, and the clock can be set back."""
+        step = self._by_id[step_id]
+        return max(self._session.now_ms(), (step.end or step.sent).time_ms)
+
+    def _end(self, step: OpenStep, cause: StepCause) -> None:
+        step_id = step.sent.id
+        if cause.is_final or self._by_id[step_id].end is None:
+            result = step.result or ScriptResult(ScriptEnd.LOST)
+            error = f"{result.error} {step.job_error}".strip()
+            self._record(StepEnd(self._next_time_ms(step_id), step_id, cause, error, result.output))
+        if cause.is_final:
+            self._open.pop(step_id, None)
+
+    # What the scripts say
+
+    def listener_for(self, step_id: str) -> OnResult:
+        """Return what takes the result of a step's script, on any thread."""
+
+        def pass_on(result: ScriptResult) -> None:
+            self._results.put((step_id, result))
+            self._session.post(self.hear_results)
+
+        return pass_on
+
+    def hear_results(self) -> None:
+        """Record what has arrived. The scripts' own output is gone by now."""
+        while not self._results.empty():
+            self._hear(*self._results.get())
+
+    def _hear(self, step_id: str, result: ScriptResult) -> None:
+        known = self._by_id[step_id]
+        if result.end is ScriptEnd.LOST and known.answer is not None:
+            return  # An earlier hvgui has heard it.
+        self._record(StepAnswer(self._next_time_ms(step_id), step_id, result.end, result.error, result.output))
+        if known.is_abandoned and result.end is ScriptEnd.REFUSED:
+            self._end(OpenStep(known.sent, result), StepCause.NOT_SENT)
+        step = self._open.get(step_id)
+        if step is None:
+            return
+        step.result = result
+        step.quiet_from_ms = self._session.now_ms()
+        if result.end is ScriptEnd.LOST:
+            self._end(step, StepCause.POWERSHELL_ENDED)
+        elif result.end is ScriptEnd.REFUSED:
+            self._end(step, StepCause.NOT_SENT)
+            # Its checks may have found other settings or priorities than those that were read.
+            if step.shows_in_settings:
+                self._ask_for_settings(step.sent.goal)
+            elif step.sent.goal.is_of_node:
+                self._session.read_fully()
+
+    # What the readings say
+
+    def take(self, update: Update) -> None:
+        """Settle what a light reading can settle."""
+        if not self.has_earlier_steps:
+            self._continue(self._session.recorded_steps())
+        for step in list(self._open.values()):
+            self._note_circumstances(step, update)
+            self._judge(step, update)
+
+    def _judge(self, step: OpenStep, update: Update) -> None:
+        goal, read_ms = step.sent.goal, update.reading.time_ms
+        settings_read_ms = self._settings_read_ms(goal)
+        evidence = kind_of(goal).evidence(goal, update.reading, self._session.follower.configuration)
+        question = (step.sent.id, settings_read_ms)
+        if (cause := step.cause_after(evidence, read_ms, settings_read_ms)) is not None:
+            self._end(step, cause)
+        elif step.needs_settings(read_ms, settings_read_ms) and question not in self._asked_for_settings:
+            self._asked_for_settings.add(question)
+            self._ask_for_settings(goal)
+
+    def _settings_read_ms(self, goal: StepGoal) -> int:
+        return self._session.follower.read_vm_ms(self._present_node(goal), goal.vm, goal.name.strip())
+
+    def _ask_for_settings(self, goal: StepGoal) -> None:
+        self._session.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
+
+    def _present_node(self, goal: StepGoal) -> str:
+        """The VM may have moved since its step was sent."""
+        last = self._session.follower.last
+        if last is None:
+            return goal.node
+        return next((vm.node for vm in last.reading.vms if vm.id == goal.vm), goal.node)
+
+    def _note_circumstances(self, step: OpenStep, update: Update) -> None:
+        sent, vm = step.sent, step.sent.goal.vm
+        later = takewhile(lambda other: other.sent is not sent, reversed(self.steps))
+        later_goals = (other.sent.goal for other in later if other.state is not RealStepState.FAILED)
+        step.is_canceled = any(kind_of(goal).stops(goal, sent.goal) for goal in later_goals)
+        if not vm:
+            return
+        changes = (seen for seen in update.happenings if isinstance(seen, SeenChange))
+        step.has_vm_failed |= any(seen.vm == vm and seen.change is Change.VM_FAILED for seen in changes)
+        for job in update.reading.jobs:
+            if job.vm == vm and job.error and job.started_ms >= sent.time_ms - _CLOCKS_DIFFER_MS:
+                step.job_error = job.error
+
+    def _continue(self, records: Iterable[StepRecord]) -> None:
+        """Steps that an earlier hvgui has left open are only settled, and never sent again."""
+        self._by_id = carried_steps(records)
+        self.steps = tuple(self._by_id.values())
+        self.has_earlier_steps = True
+        for known in self.steps:
+            if known.is_open:
+                self._reopen(known)
+            if known.is_open or known.is_abandoned:
+                self._find_script(known.sent.id, self.listener_for(known.sent.id))
+        self.hear_results()
+
+    def _reopen(self, known: CarriedStep) -> None:
+        step = self._open[known.sent.id] = OpenStep(known.sent, quiet_from_ms=self._session.now_ms())
+        step.has_lost_contact = known.end is not None and known.end.cause is StepCause.NO_ANSWER
+        if known.answer is None:
+            self._end(step, StepCause.HVGUI_ENDED)
+            return
+        step.result = ScriptResult(known.answer.end, known.answer.error, known.answer.output)
+        if known.answer.end is ScriptEnd.REFUSED:
+            self._end(step, StepCause.NOT_SENT)

@@ -1,0 +1,93 @@
+"""The real step that imports a copy of a VM with a new ID."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
+from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence
+from hvgui.real_cluster.steps.kinds.kind import KindOfStep, StepQuestion, StepTrial, only_as_runbook
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.vms.import_and_clone import ImportVm
+
+
+class ImportStep(KindOfStep[ImportVm]):
+    """Done when the new VM has what all of its commands set."""
+
+    recorded_as = RealStepKind.IMPORT
+    request_type = ImportVm
+    verb = "Import"
+    changing_commands = (
+        "Invoke-Command Compare-VM Import-VM Rename-VM Connect-VMNetworkAdapter Disconnect-VMNetworkAdapter "
+        "Set-VMNetworkAdapter Move-VMStorage Add-ClusterVirtualMachineRole Set-ClusterOwnerNode Set-ClusterParameter "
+        "Remove-VMSavedState Set-VMDvdDrive Set-VMProcessor Test-Path Start-VM"
+    )
+    usual_way_back = "hvgui doesn't delete VMs. Do that in Failover Cluster Manager or with a runbook."
+    leftovers = "The VM or some of its files may be left over."
+    question = StepQuestion(
+        "&Folder of the export, as the node reaches it",
+        "C:\\ClusterStorage\\Volume1\\Exports\\WEB01",
+        "Enter the folder of the export. The node reads it from there.",
+    )
+    settings_topics = (Topic.NODE, Topic.VMS, Topic.VM_DISKS)
+
+    def nodes_of(self, request: ImportVm, cluster: Cluster) -> set[NodeId]:
+        return {request.machine.owner}
+
+    def limits(self, request: ImportVm, cluster: Cluster) -> Iterator[Problem]:
+        if not request.copies or not request.incoming(cluster).is_twin:
+            yield only_as_runbook("import a VM other than as an unchanged copy with a new ID")
+
+    def goal(self, request: ImportVm, trial: StepTrial) -> StepGoal:
+        new = request.incoming(trial.before).vm
+        return StepGoal(
+            self.recorded_as,
+            trial.before.nodes[new.owner].name,
+            name=new.name,
+            paths=tuple(dict.fromkeys(disk.path.rpartition("\\")[0] for disk in new.disks)),
+            settings=imported_settings(trial.before, new, is_started=request.then_start),
+        )
+
+    def is_worked_on(self, seen: GoalInReading) -> bool:
+        name = seen.goal.name.strip()
+        is_starting = any(vm.name == name and vm.state in ON_THE_WAY for vm in seen.reading.vms)
+        return is_starting or bool(seen.jobs_on_node(TaskKind.IMPORT))
+
+    def result_in(self, seen: GoalInReading) -> StepEvidence:
+        vm = next((vm for vm in seen.configuration.vms if _is_imported(seen.goal, vm)), None)
+        if seen.lacks(self.settings_topics, vm):
+            return StepEvidence.NO_ANSWER
+        if vm is None:
+            return StepEvidence.NOT_REACHED
+        settings = imported_settings(Cluster(seen.configuration), vm, is_started=vm.state is VmState.RUNNING)
+        if settings != seen.goal.settings:
+            return StepEvidence.PARTLY_REACHED
+        return StepEvidence.REACHED
+
+    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """It also looks at the files."""
+        return end is ScriptEnd.UNVERIFIED
+
+
+def imported_settings(cluster: Cluster, vm: VirtualMachine, *, is_started: bool) -> str:
+    """Return what the commands after Import-VM give a VM, as a text to compare."""
+    switches = [switch_name(cluster, adapter) for adapter in vm.adapters]
+    static_macs = [adapter.static_mac and bool(adapter.mac) for adapter in vm.adapters]
+    owners = [[cluster.nodes[node].name for node in nodes] for nodes in (vm.preferred_owners, vm.possible_owners or ())]
+    role = (vm.priority, vm.failover, vm.anti_affinity, vm.move_type, vm.resiliency_seconds, vm.preferred_site, owners)
+    return msgspec.json.encode((switches, static_macs, vm.highly_available and role, is_started)).decode()
+
+
+def _is_imported(goal: StepGoal, vm: VirtualMachine) -> bool:
+    """Hyper-V chooses the ID, and somebody else may create a VM of this name meanwhile."""
+    return vm.name == goal.name.strip() and all(
+        any(disk.path.casefold().startswith(f"{folder.casefold()}\\") for disk in vm.disks) for folder in goal.paths
+    )

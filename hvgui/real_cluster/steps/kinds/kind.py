@@ -1,0 +1,223 @@
+"""What each kind of real step has to answer: its commands, its goal, its evidence, its way back and its label."""
+
+from __future__ import annotations
+
+import abc
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import ClassVar, Generic, NamedTuple, TypeVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
+from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+R = TypeVar("R", bound=Request)
+AS_RUNBOOK = "Rehearse it in a lab, and save it as a runbook."
+
+
+def only_as_runbook(what: str) -> Problem:
+    """Return the refusal of something that hvgui leaves to runbooks."""
+    return Problem("runbook-only", f"hvgui doesn't {what} on a real cluster.", AS_RUNBOOK)
+
+
+class StepTrial(NamedTuple):
+    """A step as it went in a simulation of the last reading."""
+
+    step: RunbookStep
+    before: Cluster
+    after: Cluster
+    drained_vms: Mapping[NodeId, frozenset[VmId]]
+    """The VMs that each paused node had, if the readings have seen that."""
+
+
+class StepQuestion(NamedTuple):
+    """A field of the confirmation, for what only the user can tell."""
+
+    caption: str
+    placeholder: str
+    if_empty: str = ""
+    """What the confirmation says while it waits for the text. Empty: the text is optional."""
+
+
+class KindOfStep(abc.ABC, Generic[R]):
+    """It has no state. Until a step is sent, it's asked about a request, and from then on about the recorded goal."""
+
+    recorded_as: ClassVar[RealStepKind]
+    request_type: ClassVar[type[Request]]
+    verb: ClassVar[str]
+    changing_commands: ClassVar[str]
+    """All that it may send: a second line of defense, in case its runbook step comes to do more."""
+    usual_way_back: ClassVar[str]
+    leftovers: ClassVar[str] = ""
+    """What may remain if it fails."""
+    canceled_text: ClassVar[str] = "It was canceled."
+    decline_text: ClassVar[str] = "Cancel"
+    question: ClassVar[StepQuestion | None] = None
+    title_of_several: ClassVar[str] = ""
+    """Empty: each needs a confirmation of its own."""
+    settings_topics: ClassVar[tuple[Topic, ...]] = ()
+    """What has to be read of its VM's settings, if no light reading shows its result."""
+    is_forecast: ClassVar[bool] = True
+    waits_for_migrations: ClassVar[bool] = False
+
+    # Whether it may be sent
+
+    def vm_of(self, request: R, cluster: Cluster) -> VirtualMachine | None:
+        """Return the VM that it changes, if the cluster has it."""
+        return None
+
+    @abc.abstractmethod
+    def nodes_of(self, request: R, cluster: Cluster) -> set[NodeId]:
+        """Return the nodes that have to answer."""
+
+    def limits(self, request: R, cluster: Cluster) -> Iterable[Problem]:
+        """Return why a request that a lab accepts isn't sent."""
+        return ()
+
+    def moved_vms(self, request: R, cluster: Cluster) -> set[VmId]:
+        """Return the running VMs that it moves although the request doesn't name them."""
+        return set()
+
+    def stops(self, goal: StepGoal, earlier: StepGoal) -> bool:
+        """Return whether it ends the work of an earlier step, and so needn't wait for that."""
+        return False
+
+    def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
+        """Return whether an earlier step is about the same object. A drain is about all VMs of its node."""
+        if self.stops(goal, earlier):
+            return False
+        if goal.is_of_node or earlier.is_of_node:
+            return not goal.nodes.isdisjoint(earlier.nodes)
+        if earlier.vm:
+            return goal.vm == earlier.vm
+        return vm_name.casefold() == earlier.name.casefold()
+
+    # What is sent
+
+    def with_answer(self, request: R, text: str) -> R:
+        """Return the request with the answer to the `question`, if that belongs into it."""
+        return request
+
+    def completed(self, request: R, cluster: Cluster, now: datetime) -> R:
+        """Return the request with what it leaves open and a reading needs."""
+        return request
+
+    def on_its_own(self, request: R, trial: StepTrial) -> RunbookStep:
+        """Return the runbook's step for one try. It never picks up after an earlier one, which may be another's."""
+        return trial.step
+
+    @abc.abstractmethod
+    def goal(self, request: R, trial: StepTrial) -> StepGoal:
+        """Return what a reading has to show."""
+
+    # What the confirmation says
+
+    def title(self, request: R, cluster: Cluster) -> str:
+        """Return its name in the confirmation and the recording."""
+        return request.title(cluster)
+
+    def outlook(self, request: R, trial: StepTrial) -> Remark | None:
+        """Return the sentence that takes the place of the forecast's own."""
+        return None
+
+    def change(self, request: R, trial: StepTrial) -> str:
+        """Return sentences on what it changes, if the title lacks that."""
+        return ""
+
+    def saved_vms(self, request: R, trial: StepTrial) -> list[VmId]:
+        """Return the running VMs that it may save."""
+        return []
+
+    def interruptions(self, request: R, cluster: Cluster, *, is_own: bool) -> Iterable[str]:
+        """Return warnings about work in progress that it ends. `is_own`: it `stops` a step of this user."""
+        return ()
+
+    def checked(self, request: R, cluster: Cluster) -> str:
+        """Return a sentence on what the fresh reading has shown."""
+        nodes = self.nodes_of(request, cluster)
+        if len(nodes) == 1:
+            return f"{cluster.nodes[nodes.pop()].name} answers."
+        return f"All {len(nodes)} running nodes answer."
+
+    def way_back(self, request: R, cluster: Cluster) -> str:
+        """Return whether and how it can be reversed."""
+        return f"There is no Undo. {self.usual_way_back}"
+
+    # How it has ended
+
+    def evidence(self, goal: StepGoal, reading: LightReading, configuration: ClusterRecord) -> StepEvidence:
+        """Judge a goal by a completed light reading and by the known configuration."""
+        seen = GoalInReading(goal, reading, configuration)
+        if not seen.is_answered:
+            return StepEvidence.NO_ANSWER
+        if self.is_worked_on(seen):
+            return StepEvidence.IN_PROGRESS
+        return self.result_in(seen)
+
+    @abc.abstractmethod
+    def is_worked_on(self, seen: GoalInReading) -> bool:
+        """Return whether the cluster is still busy with it."""
+
+    @abc.abstractmethod
+    def result_in(self, seen: GoalInReading) -> StepEvidence:
+        """Judge the goal once nothing works on it."""
+
+    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """Return whether its script's failure counts although a reading shows the goal.
+
+        Usually it doesn't, because an error can be that of a lost connection to work that has succeeded.
+        """
+        return False
+
+
+class KindOfVmStep(KindOfStep[R]):
+    """A step on a VM that the cluster has."""
+
+    def vm_of(self, request: R, cluster: Cluster) -> VirtualMachine | None:
+        return cluster.vms.get(getattr(request, "vm", VmId(-1)))
+
+    def known_vm(self, request: R, cluster: Cluster) -> VirtualMachine:
+        """Return its VM. Raises LabError."""
+        vm = self.vm_of(request, cluster)
+        if vm is None:
+            raise LabError("Nothing was sent, because the VM wasn't found in this cluster.")
+        return vm
+
+    def nodes_of(self, request: R, cluster: Cluster) -> set[NodeId]:
+        return {self.known_vm(request, cluster).owner}
+
+    def goal(self, request: R, trial: StepTrial) -> StepGoal:
+        vm = self.known_vm(request, trial.before)
+        return StepGoal(self.recorded_as, trial.before.nodes[vm.owner].name, vm.guid.lower())
+
+    def memory_taken_from(self, request: R, vm: VirtualMachine) -> NodeId | None:
+        """Return the node whose free memory matters to it."""
+        return None
+
+    def checked(self, request: R, cluster: Cluster) -> str:
+        vm = self.known_vm(request, cluster)
+        state = vm.state.value
+        if vm.is_failed:
+            state = "in the failed state"
+        where = f"{vm.name} is {state} on {cluster.nodes[vm.owner].name}"
+        node = self.memory_taken_from(request, vm)
+        if node is None:
+            return f"{where}."
+        return f"{where}, and {cluster.nodes[node].name} has {format_bytes(cluster.free_bytes()[node])} of memory free."
+
+    def is_worked_on(self, seen: GoalInReading) -> bool:
+        if seen.vm is None:
+            return False
+        has_job = any(job.vm == seen.goal.vm for job in seen.running_jobs)
+        return has_job or seen.vm.is_queued or seen.vm.state in ON_THE_WAY

@@ -1,0 +1,210 @@
+"""The real steps that drain a node and resume it. Resuming is also how a drain is stopped."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.live_migration import move_type_threshold
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
+from hvgui.exchange.runbook.checks import node_is
+from hvgui.exchange.runbook.node_steps import UNDO_DRAIN
+from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
+from hvgui.real_cluster.steps.kinds.kind import KindOfStep, StepTrial
+from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, still_there
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.core.powershell import quoted, quoted_list
+from hvgui.requests.core.problems import Problem, vm_names
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+
+_MAX_NAMED_VMS = 30
+_NAMED_BY_FORECAST = 3
+
+
+class DrainStep(KindOfStep[DrainNode]):
+    """Done when the node is paused, and the cluster calls its drain complete."""
+
+    recorded_as = RealStepKind.DRAIN
+    request_type = DrainNode
+    verb = "Drain"
+    changing_commands = "Suspend-ClusterNode"
+    usual_way_back = "You can stop the drain or resume the node, and let its VMs move back."
+    leftovers = "The node may be paused, and some VMs may have moved."
+    canceled_text = "The node was resumed meanwhile, and takes roles again. Some VMs may have moved."
+    waits_for_migrations = True
+
+    def nodes_of(self, request: DrainNode, cluster: Cluster) -> set[NodeId]:
+        return {request.node, *_running_nodes(cluster)}
+
+    def limits(self, request: DrainNode, cluster: Cluster) -> Iterator[Problem]:
+        node = cluster.nodes[request.node]
+        if node.state is NodeState.PAUSED:
+            yield Problem("paused", f"{node.name} is already paused.", "Resume it first.")
+
+    def moved_vms(self, request: DrainNode, cluster: Cluster) -> set[VmId]:
+        return {vm.id for vm in still_there(cluster, request.node)}
+
+    def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
+        return earlier.kind is goal.kind or super().waits_for(goal, vm_name, earlier)
+
+    def on_its_own(self, request: DrainNode, trial: StepTrial) -> RunbookStep:
+        step, cluster = trial.step, trial.before
+        node = quoted(cluster.nodes[request.node].name)
+        saves_no_other = _saves_no_other(cluster, still_there(cluster, request.node))
+        return replace(
+            step,
+            before=(node_is(cluster, request.node, "Up"), *step.before, f"{saves_no_other} -On {node}"),
+            run=tuple(line for line in step.run if not line.startswith(UNDO_DRAIN)),
+            after=(f"Assert-NotResumed {node}", *step.after),
+            nodes=(cluster.nodes[request.node].name,),
+        )
+
+    def goal(self, request: DrainNode, trial: StepTrial) -> StepGoal:
+        return StepGoal(self.recorded_as, trial.before.nodes[request.node].name)
+
+    def saved_vms(self, request: DrainNode, trial: StepTrial) -> list[VmId]:
+        staying = bound_vms(trial.before, request.node)
+        leaving = (vm for vm in still_there(trial.before, request.node) if vm.id not in staying)
+        return [vm.id for vm in leaving if is_saved_by_drains(trial.before, vm)]
+
+    def change(self, request: DrainNode, trial: StepTrial) -> str:
+        saved = self.saved_vms(request, trial)
+        if len(saved) <= _NAMED_BY_FORECAST:
+            return ""
+        return f"The VMs that will be saved are {vm_names(trial.before, saved, _MAX_NAMED_VMS)}."
+
+    def is_worked_on(self, seen: GoalInReading) -> bool:
+        if seen.node is None or seen.node.state in (None, NodeState.DOWN):
+            return False
+        return seen.node.drain is DrainState.IN_PROGRESS
+
+    def result_in(self, seen: GoalInReading) -> StepEvidence:
+        if seen.node is None:
+            return StepEvidence.NOT_REACHED
+        if seen.node.state is None:
+            return StepEvidence.NO_ANSWER
+        return reached_if(seen.node.state is NodeState.PAUSED and seen.node.drain is DrainState.COMPLETED)
+
+    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """It also checks that the VMs run."""
+        return end is ScriptEnd.UNVERIFIED
+
+
+class ResumeStep(KindOfStep[ResumeNode]):
+    """Done when the node is up, and no VM is on its way there."""
+
+    recorded_as = RealStepKind.RESUME
+    request_type = ResumeNode
+    verb = "Resume"
+    changing_commands = "Resume-ClusterNode Wait-Moves Stop-StorageMaintenance Clear-StorageMaintenance"
+    usual_way_back = "You can drain the node again."
+
+    def nodes_of(self, request: ResumeNode, cluster: Cluster) -> set[NodeId]:
+        if request.failback:
+            return {request.node, *_running_nodes(cluster)}
+        return {request.node}
+
+    def stops(self, goal: StepGoal, earlier: StepGoal) -> bool:
+        return earlier.kind is RealStepKind.DRAIN and earlier.node == goal.node
+
+    def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
+        """Whoever stops a drain may have canceled one of its migrations first."""
+        return earlier.kind is not RealStepKind.CANCEL_MIGRATION and super().waits_for(goal, vm_name, earlier)
+
+    def on_its_own(self, request: ResumeNode, trial: StepTrial) -> RunbookStep:
+        step, cluster = trial.step, trial.before
+        if not request.failback:
+            resume = request.powershell(cluster)
+            return replace(step, run=tuple(line.replace(resume, f"{resume} -Failback NoFailback") for line in step.run))
+        step = replace(step, nodes=(cluster.nodes[request.node].name,))
+        returning = self._may_return(request, trial)
+        if not returning:
+            return step
+        check = f"{_saves_no_other(cluster, returning)} -Among {quoted_list(vm.role_name for vm in returning)}"
+        return replace(step, before=(*step.before, check), remarks=(*step.remarks, *self._saving(request, trial)))
+
+    def _may_return(self, request: ResumeNode, trial: StepTrial) -> list[VirtualMachine]:
+        """No reading tells what the cluster will fail back. Unless the drain was seen, it may be any VM."""
+        if not request.failback:
+            return []
+        drained = trial.drained_vms.get(request.node)
+        running = [vm for vm in trial.before.vms.values() if vm.is_running and vm.highly_available]
+        return [vm for vm in running if vm.owner != request.node and (drained is None or vm.id in drained)]
+
+    def saved_vms(self, request: ResumeNode, trial: StepTrial) -> list[VmId]:
+        return [vm.id for vm in self._may_return(request, trial) if is_saved_by_drains(trial.before, vm)]
+
+    def _saving(self, request: ResumeNode, trial: StepTrial) -> Iterator[str]:
+        saved = self.saved_vms(request, trial)
+        if not saved:
+            return
+        names = vm_names(trial.before, saved, _MAX_NAMED_VMS)
+        effect = "saved, moved and restored: clients may lose their connections."
+        if request.node in trial.drained_vms:
+            yield f"{names} will be {effect}"
+        else:
+            yield f"{names} may be {effect} hvgui didn't see which VMs were drained from this node."
+
+    def goal(self, request: ResumeNode, trial: StepTrial) -> StepGoal:
+        name = trial.before.nodes[request.node].name
+        return StepGoal(self.recorded_as, name, ends_storage_maintenance=request.node in trial.before.pool.drained)
+
+    def title(self, request: ResumeNode, cluster: Cluster) -> str:
+        node = cluster.nodes.get(request.node)
+        if node is None or node.drain is not DrainState.IN_PROGRESS:
+            return request.title(cluster)
+        if request.failback:
+            return f"Stop the drain of {node.name} and fail roles back"
+        return f"Stop the drain of {node.name}"
+
+    def outlook(self, request: ResumeNode, trial: StepTrial) -> Remark | None:
+        if not request.failback:
+            return None
+        resumes = f"{trial.before.nodes[request.node].name} resumes at once."
+        doubt = "Only the cluster knows which VMs then move back, so their time isn't forecast."
+        return Remark(Rating.UNKNOWN, f"{resumes} {doubt}")
+
+    def interruptions(self, request: ResumeNode, cluster: Cluster, *, is_own: bool) -> Iterator[str]:
+        node = cluster.nodes[request.node]
+        if node.drain is not DrainState.IN_PROGRESS:
+            return
+        if not is_own:
+            yield (
+                f"This stops a drain that you didn't start here. Another administrator or Cluster-Aware Updating "
+                f"may be about to restart {node.name}, so ask first."
+            )
+        yield f"The drain stops, and {node.name} takes roles again. Migrations that are running or queued may go on."
+
+    def is_worked_on(self, seen: GoalInReading) -> bool:
+        return any(seen.is_own_node(job.target) for job in seen.running_jobs)
+
+    def result_in(self, seen: GoalInReading) -> StepEvidence:
+        if seen.node is None:
+            return StepEvidence.NOT_REACHED
+        if seen.node.state is None:
+            return StepEvidence.NO_ANSWER
+        return reached_if(seen.node.state is NodeState.UP)
+
+    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """It also checks the VMs that return, and no light reading shows drives."""
+        if end is ScriptEnd.ERROR:
+            return goal.ends_storage_maintenance
+        return end is ScriptEnd.UNVERIFIED
+
+
+def _running_nodes(cluster: Cluster) -> set[NodeId]:
+    return {node.id for node in cluster.nodes.values() if node.is_up}
+
+
+def _saves_no_other(cluster: Cluster, moving: Iterable[VirtualMachine]) -> str:
+    """Return the check for priorities and move types that have changed, because their reading can be an hour old."""
+    expected = (vm.role_name for vm in moving if is_saved_by_drains(cluster, vm) or restarts_to_move(vm))
+    return f"Assert-NoneSaved -Except @({quoted_list(expected)}) -UsualThreshold {move_type_threshold(cluster)}"

@@ -1,0 +1,129 @@
+"""Whether a confirmed forecast still holds when its step is sent.
+
+A change to the step's own object, or a new fault, refuses it. On a busy cluster, other VMs come and go all the time.
+Then the forecast is made again, and the step goes out unless that has something new to warn of.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.real_cluster.steps.kinds.catalogue import kind_for
+from hvgui.real_cluster.steps.proposal import StepProposal, migrations_on
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import Request
+
+
+class ForecastBasis:
+    """What the forecast of a request rests on, in one reading."""
+
+    def __init__(self, request: Request, cluster: Cluster) -> None:
+        kind = kind_for(request)
+        self._cluster = cluster
+        self._vm: object = None
+        self._settings: object = None
+        self._moved_vms = kind.moved_vms(request, cluster)
+        self._node_troubles: set[object] = set()
+        self._storage_troubles: set[object] = set()
+        self._migrations: set[tuple[VmId, TaskId]] = set()
+        self._neighbors: set[tuple[VmId, NodeId, VmState]] = set()
+        vm = kind.vm_of(request, cluster)
+        if vm is not None:
+            self._vm = (vm.guid, vm.owner, vm.state, vm.task)
+        if not kind.is_forecast:
+            return
+        if vm is not None:
+            self._settings = (vm.memory.settings, [disk.key for disk in vm.disks], len(vm.snapshots))
+        involved = kind.nodes_of(request, cluster)
+        self._node_troubles = set(_node_troubles(cluster))
+        self._storage_troubles = set(_storage_troubles(cluster))
+        self._migrations = {(cluster.tasks[task].vm, task) for task in migrations_on(involved, cluster)}
+        self._neighbors = {
+            (other, node, cluster.vms[other].state) for node in involved for other in cluster.vms_on(node)
+        }
+
+    def refusing_change(self, now: ForecastBasis) -> str:
+        """Return a clause on a change after which the user has to look again, or nothing."""
+        if now._node_troubles - self._node_troubles or now._cluster.nodes.keys() != self._cluster.nodes.keys():
+            return "a node's state has changed"
+        if now._vm != self._vm:
+            return "the VM's node, state or task has changed"
+        if now._settings != self._settings:
+            return "the VM's memory, disks or checkpoints have changed"
+        if arrived := now._moved_vms - self._moved_vms:
+            return f"{now._names(arrived)} began to run on the node"
+        if now._storage_troubles - self._storage_troubles:
+            return "the state of storage or the witness has changed"
+        return ""
+
+    def other_change(self, now: ForecastBasis) -> str:
+        """Return a clause on a change of which only a new forecast can tell whether it's harmless, or nothing."""
+        if migrations := now._migrations ^ self._migrations:
+            return f"a migration of {now._names(vm for vm, _ in migrations)} has begun or ended"
+        if neighbors := now._neighbors ^ self._neighbors:
+            return f"{now._names(vm for vm, _, _ in neighbors)} moved, started or stopped"
+        if now._node_troubles != self._node_troubles or now._storage_troubles != self._storage_troubles:
+            return "a node, storage or the witness has come back"
+        return ""
+
+    def _names(self, vms: Iterable[VmId]) -> str:
+        known = sorted({vm for vm in vms if vm in self._cluster.vms})
+        if not known:
+            return "a VM"
+        return vm_names(self._cluster, known)
+
+
+def _node_troubles(cluster: Cluster) -> Iterator[object]:
+    for node in cluster.nodes.values():
+        if node.state is not NodeState.UP:
+            yield node.id, node.state
+        if node.drain is not DrainState.NONE:
+            yield node.id, node.drain
+        if node.unanswered_since_ns is not None:
+            yield node.id, "silent"
+
+
+def _storage_troubles(cluster: Cluster) -> Iterator[object]:
+    for volume in cluster.volumes.values():
+        if volume.state is not VolumeState.DIRECT:
+            yield volume.id, volume.state
+    for lun in cluster.luns.values():
+        if not lun.up:
+            yield lun.id, "down"
+    if not cluster.quorum.share_up:
+        yield "witness"
+
+
+def is_no_worse(fresh: StepProposal, confirmed: StepProposal) -> bool:
+    """Return whether a new proposal does the same as the confirmed one, and has nothing new to warn of."""
+    for new, old in zip(fresh.all_steps, confirmed.all_steps, strict=True):
+        if new.commands != old.commands or new.goal != old.goal:
+            return False
+    return set(_warnings(fresh)) <= set(_warnings(confirmed))
+
+
+def _warnings(proposal: StepProposal) -> Iterator[object]:
+    """Yield codes, because the numbers in the sentences differ with each reading."""
+    yield from (("saved", vm) for vm in proposal.saved_vms)
+    if proposal.left_out:
+        yield "other migrations"
+    if proposal.afterward is not None:
+        yield from _up_to("afterward", proposal.afterward.rating)
+    if proposal.forecast is None:
+        return
+    yield from (problem.code for problem in proposal.forecast.problems)
+    for trouble in proposal.forecast.consequences.troubles:
+        yield from _up_to(trouble.aspect, trouble.rating)
+    if proposal.forecast.brief is not None:
+        yield from _up_to("forecast", proposal.forecast.brief.rating)
+
+
+def _up_to(subject: object, worst: Rating) -> Iterator[object]:
+    """Whoever has accepted a rating has also accepted the better ones."""
+    return ((subject, rating) for rating in Rating if rating.rank <= worst.rank)
