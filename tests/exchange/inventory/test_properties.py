@@ -69,7 +69,7 @@ def failed_places() -> list[str]:
 
 def test_failures_of_the_tests_cover_every_query_of_the_script() -> None:
     places = failed_places()
-    script = re.sub(r"\['\w+'\]", "", SCRIPT)
+    script = re.sub(r"\['\w+'\]", "", SCRIPT).replace("Hyper-V\\", "")
     expressions = [expression for pattern in _PLACES for expression in re.findall(pattern, script)]
     texts = {text for expression in expressions for text in re.findall(r"'([^']*)'", expression)}
     assert len(texts) > 60
