@@ -114,7 +114,14 @@ def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
 _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout)}
 _BUTTONS = {
     *("Save example files...", "Save report...", "Compare with transcript...", "Findings...", "Add files..."),
-    *("Accept this risk...", "Runbook...", "Report...", "Save report as...", "Automatic balancing..."),
+    *(
+        "Accept this risk...",
+        "Runbook...",
+        "Report...",
+        "Save anonymized...",
+        "Save report as...",
+        "Automatic balancing...",
+    ),
 }
 """Buttons of dialogs that have no command."""
 
