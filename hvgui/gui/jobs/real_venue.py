@@ -137,6 +137,9 @@ class RealVenue(Venue):
     def cancel_offer(self, text: str, why_not: str) -> Offer | None:
         if self._bridge.gate is None:
             return None
+        if len(self._step_ids) > 1:
+            tip = tr("A queued migration goes on, and can be canceled once it has begun.")
+            return Offer(tr("Cancel &all running..."), why_not, tip)
         return Offer(f"{text}...", why_not)
 
     def objection_to(self, request: Request) -> str:

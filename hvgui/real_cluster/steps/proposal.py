@@ -159,7 +159,8 @@ def _together(proposals: Sequence[StepProposal]) -> StepProposal:
     if not companions:
         return first
     way_back = "There is no Undo. Each VM has a step of its own, which goes on if another one fails."
-    return replace(first, companions=tuple(companions), way_back=way_back)
+    change = " ".join(f"{proposal.step.title}." for proposal in proposals)
+    return replace(first, companions=tuple(companions), change=change, way_back=way_back)
 
 
 def as_read(proposal: StepProposal, cluster: Cluster) -> StepProposal:

@@ -559,3 +559,13 @@ def test_an_answer_that_arrives_while_hvgui_closes_is_kept(connect):
     again = connect(sender := Held(), carried.simulated)
     sender.waiting[step_id](ScriptResult(ScriptEnd.LOST))
     assert again.settle().result == "Windows reported an error. The VSS writer failed."
+
+
+def test_several_migrations_are_canceled_with_one_confirmation(connect):
+    carried = connect(simulated=SimulatedCluster(replace(RECORD, migration=replace(RECORD.migration, simultaneous=2))))
+    carried.send(carried.prepare(SEVERAL))
+    carried.read(seconds=1)
+    cancellations = tuple(CancelMigration(task) for task in carried.cluster.tasks)
+    carried.send(carried.prepare(cancellations))
+    carried.settle()
+    assert sum(step.is_canceled for step in carried.gate.steps) == len(cancellations) > 1

@@ -409,6 +409,7 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     confirmation = admin.confirmation()
     assert confirmation.heading.text() == "Live migrate 3 VMs on the real cluster?"
     assert confirmation.code.toPlainText().count("Move-Cluster") == 3
+    assert confirmation.change.line.text.count("Live migrate ") == 3
     admin.send(confirmation)
 
     followed.controls.steps_button.click()
@@ -421,3 +422,4 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     assert "Get-ClusterGroup -Cluster" in QApplication.clipboard().text()
     qtbot.waitUntil(lambda: "2 of 3 VMs have moved." in dialog.answer.text)
     assert dialog.answer.brief.rating is Rating.WARNING
+    assert "WEB02" not in dialog.graphs.passes.accessibleName()

@@ -139,7 +139,8 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     select_object(followed.app, node_ref(node))
     followed.simulated.apply(DrainNode(followed.node("HV01", simulated=True)))
     followed.read(25)
-    (show,) = band.buttons
+    cancel, show = band.buttons
+    assert cancel.text() == "Cancel drain"
     show.click()
     dialog = visible_widget(followed.app, DrainDialog)
     assert re.search(r"\d+ VMs have moved\. About .* left, according to the forecast\.", _text(dialog))

@@ -9,14 +9,14 @@ from hvgui.real_cluster.steps.kinds.importing import ImportStep
 from hvgui.real_cluster.steps.kinds.kind import KindOfStep
 from hvgui.real_cluster.steps.kinds.migration import CancelMigrationStep, MigrateStep
 from hvgui.real_cluster.steps.kinds.nodes import DrainStep, ResumeStep
-from hvgui.real_cluster.steps.kinds.power import ShutDownStep, StartStep
+from hvgui.real_cluster.steps.kinds.power import ShutDownStep, StartVmStep
 from hvgui.real_cluster.steps.kinds.settings import AddDiskStep, CheckpointStep, MemoryStep
 from hvgui.requests.core.request import Request
 
 _KINDS: tuple[KindOfStep[Any], ...] = (
     MigrateStep(),
     CancelMigrationStep(),
-    StartStep(),
+    StartVmStep(),
     ShutDownStep(),
     DrainStep(),
     ResumeStep(),

@@ -13,7 +13,7 @@ from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepTrial
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 
 
-class StartStep(KindOfVmStep[StartVm]):
+class StartVmStep(KindOfVmStep[StartVm]):
     """Starts a VM that is off, saved or failed."""
 
     recorded_as = RealStepKind.START

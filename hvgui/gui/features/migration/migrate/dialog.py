@@ -201,6 +201,8 @@ class MigrateDialog(JobDialog[MigrateJob]):
             self._draw_nothing()
             return
         self.page.show_measured(measured)
+        if self.job.is_for_several:
+            self.graphs.passes.setAccessibleName(tr("Memory in each pass"))  # The last title may name another VM.
         self.graphs.show_measured(measured)
         self.refusal.hide()
         self.graphs.show()
