@@ -21,7 +21,7 @@
     provider of each node instead. That returns less detail, and hvgui lists what it had to assume.
 
     The file contains names, addresses, sizes, serial numbers of drives and VM notes, but no passwords. Of what is
-    inside a guest, it has only the name of the operating system. Review it before you share it.
+    inside a guest, it has only the name of the operating system and the IP addresses. Review it before you share it.
     -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
 
 .PARAMETER Cluster
@@ -40,13 +40,23 @@
     The maximum number of nodes to query in parallel.
 
 .PARAMETER NodeMinutes
-    The timeout for each node, in minutes. A node that doesn't respond in time is skipped.
+    A node that answers no query for so many minutes is skipped.
 
 .PARAMETER SampleSeconds
     How long to measure the load, up to 3600 seconds. With 0, it isn't measured.
 
 .PARAMETER WithoutHistory
     Omits the performance history, and the past live migrations, patch nights, failed checkpoints and other errors.
+
+.PARAMETER InParts
+    For hvgui, while it follows a cluster: also writes the cluster and each node as soon as they are read, to
+    OutFile.1, OutFile.2 and so on.
+
+.PARAMETER OnlyNode
+    The node of the VMs in OnlyVms.
+
+.PARAMETER OnlyVms
+    For hvgui, while it follows a cluster: reads only the VMs with these IDs, separated by commas, and their roles.
 
 .EXAMPLE
     .\Collect-HvguiInventory.ps1
@@ -75,7 +85,10 @@ param(
     [int] $AtOnce = 16,
     [double] $NodeMinutes = 10,
     [ValidateRange(0, 3600)] [int] $SampleSeconds = 10,
-    [switch] $WithoutHistory
+    [switch] $WithoutHistory,
+    [switch] $InParts,
+    [string] $OnlyNode = '',
+    [string] $OnlyVms = ''
 )
 
 if ("$($ExecutionContext.SessionState.LanguageMode)" -match 'Constrained|Restricted') {
@@ -101,12 +114,15 @@ $ProgressPreference = 'SilentlyContinue'
 $Megabyte = [uint64] 1048576
 $GuidPattern = '^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'
 $Problems = New-Object System.Collections.ArrayList
+# The task that is running. Each answer shows that its node isn't silent.
+$CurrentTask = @{}
 $Constrained = 'Application control restricts PowerShell on this node to constrained language, as Azure Local does by default.'
 
 # ----- Queries --------------------------------------------------------------------------------------------------------
 
 function New-Table {
-    New-Object System.Collections.Specialized.OrderedDictionary
+    # New-Object takes much longer.
+    [Activator]::CreateInstance([System.Collections.Specialized.OrderedDictionary])
 }
 
 function Add-Problem {
@@ -222,6 +238,7 @@ function Invoke-Question {
     $answers = @()
     try {
         $answers = @(& $Question)
+        $CurrentTask['Heard'] = [datetime]::UtcNow
     }
     catch {
         Add-Failure $Place $_
@@ -293,91 +310,94 @@ function Get-FirstOf {
 # ----- Writing JSON (ConvertTo-Json came with PowerShell 3.0) ---------------------------------------------------------
 
 $Invariant = [System.Globalization.CultureInfo]::InvariantCulture
-$PlainText = New-Object System.Text.RegularExpressions.Regex '^[\x20\x21\x23-\x5B\x5D-\x7E]*$'
+$NeedsEscape = '[^\x20\x21\x23-\x5B\x5D-\x7E]'
 
 function ConvertTo-JsonString {
     param([string] $Text)
-    if ($PlainText.IsMatch($Text)) {
-        return '"' + $Text + '"'
+    # Half of a surrogate pair isn't text.
+    $safe = $Text -creplace '[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]', '?'
+    $safe = $safe -creplace '["\\]', '\$&'
+    while ($safe -cmatch '[^\x20-\x7E]') {
+        $safe = $safe.Replace($Matches[0], ('\u{0:x4}' -f [int] [char] $Matches[0]))
     }
-    $lone = '[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]'
-    $safe = [regex]::Replace($Text, $lone, '?')
-    $safe = $safe.Replace('\', '\\').Replace('"', '\"')
-    $safe = [regex]::Replace($safe, '[^\x20-\x7E]', { param($match) '\u{0:x4}' -f [int] [char] $match.Value })
     return '"' + $safe + '"'
 }
 
-# Appends a value. Strings, numbers and Booleans are written inline, because function calls are slow.
-function Add-Json {
-    param([System.Text.StringBuilder] $Builder, $Value, [int] $Depth)
-    if ($null -eq $Value) {
-        [void] $Builder.Append('null')
+# The rarer kinds of values. Any other object is written as its name.
+function ConvertTo-JsonScalar {
+    param($Value)
+    if ($Value -is [datetime]) {
+        return '"' + $Value.ToUniversalTime().ToString('yyyy-MM-ddTHH:mm:ssZ', $Invariant) + '"'
     }
-    elseif ($Value -is [string]) {
-        if ($PlainText.IsMatch($Value)) {
-            [void] $Builder.Append('"').Append($Value).Append('"')
-        }
-        else {
-            [void] $Builder.Append((ConvertTo-JsonString $Value))
-        }
-    }
-    elseif ($Value -is [bool]) {
-        [void] $Builder.Append($Value.ToString().ToLowerInvariant())
-    }
-    elseif ($Value -is [System.Collections.IDictionary]) {
-        $separator = '{'
-        foreach ($key in @($Value.Keys)) {
-            [void] $Builder.Append($separator).Append('"').Append($key).Append('": ')
-            Add-Json $Builder $Value[$key] ($Depth + 1)
-            $separator = ",`n"
-        }
-        if ($separator -eq '{') {
-            [void] $Builder.Append($separator)
-        }
-        [void] $Builder.Append('}')
-    }
-    elseif ($Value -is [char] -or $Value -is [guid] -or $Value -is [enum]) {
-        [void] $Builder.Append((ConvertTo-JsonString ([string] $Value)))
-    }
-    elseif ($Value -is [datetime]) {
-        [void] $Builder.Append('"').Append($Value.ToUniversalTime().ToString('yyyy-MM-ddTHH:mm:ssZ', $Invariant)).Append('"')
-    }
-    elseif ($Value -is [timespan]) {
-        [void] $Builder.Append('"').Append($Value.ToString()).Append('"')
-    }
-    elseif ($Value -is [double] -or $Value -is [single]) {
+    if ($Value -is [double] -or $Value -is [single]) {
         if ([double]::IsNaN($Value) -or [double]::IsInfinity($Value)) {
-            [void] $Builder.Append('null')
+            return 'null'
+        }
+        return $Value.ToString('R', $Invariant)
+    }
+    if ($Value -is [byte] -or $Value -is [sbyte] -or $Value -is [int16] -or $Value -is [uint16] -or $Value -is [decimal]) {
+        return [string] $Value
+    }
+    if ($Value -is [System.Text.StringBuilder]) {
+        # JSON already: what a node's session has written.
+        return $Value.ToString()
+    }
+    return ConvertTo-JsonString (Get-NameOf $Value)
+}
+
+# The JSON of a table or a list. Calls of functions and methods are slow, so the usual values need only operators.
+function ConvertTo-JsonText {
+    param($Container, [int] $Depth)
+    $isTable = $Container -is [System.Collections.IDictionary]
+    $members = $Container
+    if ($isTable) {
+        $members = $Container.get_Keys()
+    }
+    $label = ''
+    $texts = foreach ($value in $members) {
+        if ($isTable) {
+            $label = '"' + $value + '": '
+            $value = $Container[$value]
+        }
+        if ($value -is [string]) {
+            if ($value -cmatch $NeedsEscape) {
+                $label + (ConvertTo-JsonString $value)
+            }
+            else {
+                $label + '"' + $value + '"'
+            }
+        }
+        elseif ($value -is [int] -or $value -is [long] -or $value -is [uint32] -or $value -is [uint64]) {
+            $label + [string] $value
+        }
+        elseif ($value -is [bool]) {
+            if ($value) {
+                $label + 'true'
+            }
+            else {
+                $label + 'false'
+            }
+        }
+        elseif ($null -eq $value -or $Depth -gt 12) {
+            $label + 'null'
+        }
+        elseif ($value -is [enum] -or $value -is [guid] -or $value -is [timespan]) {
+            $label + '"' + [string] $value + '"'
+        }
+        elseif ($value -is [array] -and $value.Length -eq 0) {
+            $label + '[]'
+        }
+        elseif ($value -is [System.Collections.IEnumerable]) {
+            $label + (ConvertTo-JsonText $value ($Depth + 1))
         }
         else {
-            [void] $Builder.Append($Value.ToString('R', $Invariant))
+            $label + (ConvertTo-JsonScalar $value)
         }
     }
-    elseif ($Value -is [System.ValueType] -and $Value -is [System.IFormattable]) {
-        [void] $Builder.Append($Value.ToString($null, $Invariant))
+    if ($isTable) {
+        return '{' + ($texts -join ",`n") + '}'
     }
-    elseif ($Value -is [System.Text.StringBuilder]) {
-        # JSON already: what a node's session has written.
-        [void] $Builder.Append($Value.ToString())
-    }
-    elseif ($Depth -gt 12) {
-        [void] $Builder.Append('null')
-    }
-    elseif ($Value -is [System.Collections.IEnumerable]) {
-        $separator = '['
-        foreach ($entry in $Value) {
-            [void] $Builder.Append($separator)
-            Add-Json $Builder $entry ($Depth + 1)
-            $separator = ",`n"
-        }
-        if ($separator -eq '[') {
-            [void] $Builder.Append($separator)
-        }
-        [void] $Builder.Append(']')
-    }
-    else {
-        [void] $Builder.Append((ConvertTo-JsonString (Get-NameOf $Value)))
-    }
+    return '[' + ($texts -join ",`n") + ']'
 }
 
 # ----- WMI ------------------------------------------------------------------------------------------------------------
@@ -746,40 +766,10 @@ function Import-HyperV {
     return $true
 }
 
-# Queries all VMs at once, which is much faster than one at a time. Returns lists of results by VM ID.
-function Get-ByVm {
-    param([string] $Node, [string] $Cmdlet, $Vms)
-    $byVm = @{}
-    try {
-        $answers = @(& $Cmdlet -VM $Vms)
-    }
-    catch {
-        # One VM has failed, and the answers of the others are lost with it: ask for each.
-        $answers = @()
-        foreach ($vm in $Vms) {
-            $answers += Invoke-Question ($Node + ': ' + $vm.Name + ': ' + $Cmdlet.Split('\')[-1]) { & $Cmdlet -VM $vm }
-        }
-    }
-    foreach ($answer in $answers) {
-        $key = [string] $answer.VMId
-        if (-not $key) {
-            $key = [string] $answer.VMName
-        }
-        if (-not $byVm.ContainsKey($key)) {
-            $byVm[$key] = New-Object System.Collections.ArrayList
-        }
-        [void] $byVm[$key].Add($answer)
-    }
-    return $byVm
-}
-
-function Get-OfVm {
-    param($ByVm, $Vm)
-    $found = $ByVm[[string] $Vm.Id]
-    if ($null -eq $found) {
-        $found = $ByVm[[string] $Vm.Name]
-    }
-    , @($found | Where-Object { $null -ne $_ })
+# What a cmdlet returns for a VM, always as a list.
+function Get-VmParts {
+    param([string] $Node, [string] $Cmdlet, $Vm)
+    Invoke-Question ($Node + ': ' + $Vm.Name + ': ' + $Cmdlet.Split('\')[-1]) { & $Cmdlet -VM $Vm }
 }
 
 # Get-VHD may read a path with brackets as a pattern, and answer for another file or for none.
@@ -810,38 +800,37 @@ function Test-MissingFile {
     Test-ErrorCode $Failure @('InvalidArgument', 'ObjectNotFound', '80070002', '80070003')
 }
 
-# Virtual disks by lowercase path. Disks that the bulk query misses are queried individually.
-function Get-Images {
-    param([string] $Node, $Drives)
+# Adds the virtual disks of drives to $Images, by lowercase path. Disks that the bulk query misses are queried individually.
+function Add-Images {
+    param([string] $Node, $Drives, $Images)
     $paths = @($Drives | Where-Object { $_.Path -and $null -eq $_.DiskNumber } | ForEach-Object { [string] $_.Path } | Sort-Object -Unique)
-    $images = @{}
+    $paths = @($paths | Where-Object { -not $Images.ContainsKey($_.ToLowerInvariant()) })
     if ($paths.Count -eq 0) {
-        return $images
+        return
     }
     try {
         foreach ($image in @(Hyper-V\Get-VHD -ComputerName (Get-Address $Node) -Path $paths -ErrorAction SilentlyContinue)) {
-            $images[([string] $image.Path).ToLowerInvariant()] = $image
+            $Images[([string] $image.Path).ToLowerInvariant()] = $image
         }
     }
     catch {
-        $images = @{}
+        $paths | ForEach-Object { $Images.Remove($_.ToLowerInvariant()) }
     }
-    foreach ($path in @($paths | Where-Object { $_ -like '\\*' -and -not $images.ContainsKey($_.ToLowerInvariant()) })) {
+    foreach ($path in @($paths | Where-Object { $_ -like '\\*' -and -not $Images.ContainsKey($_.ToLowerInvariant()) })) {
         # Without delegation, another computer can't read a file share for this account. This one can, if it has Hyper-V.
         try {
-            $images[$path.ToLowerInvariant()] = Get-FirstOf @(Hyper-V\Get-VHD -Path $path)
+            $Images[$path.ToLowerInvariant()] = Get-FirstOf @(Hyper-V\Get-VHD -Path $path)
         }
         catch {
-            $images.Remove($path.ToLowerInvariant())
+            $Images.Remove($path.ToLowerInvariant())
         }
     }
     foreach ($path in $paths) {
-        if (-not $images.ContainsKey($path.ToLowerInvariant())) {
+        if (-not $Images.ContainsKey($path.ToLowerInvariant())) {
             $image = Get-FirstOf (Invoke-Question ($Node + ': ' + $path) { Get-Image $Node $path })
-            $images[$path.ToLowerInvariant()] = $image
+            $Images[$path.ToLowerInvariant()] = $image
         }
     }
-    return $images
 }
 
 function Get-DriveTable {
@@ -862,7 +851,7 @@ function Get-DriveTable {
 # Whether the ISO files of a node's VMs exist, by path. A remote session can't open a file share for this account.
 function Get-IsoFiles {
     param([string] $Node, $Discs)
-    $paths = @($Discs | ForEach-Object { [string] $_.Path } | Where-Object { $_ -like '?:\*.iso' } | Sort-Object -Unique)
+    $paths = @($Discs | ForEach-Object { [string] $_['Path'] } | Where-Object { $_ -like '?:\*.iso' } | Sort-Object -Unique)
     $exists = @{}
     if ($paths.Count -gt 0) {
         $onNode = { param($Request) foreach ($path in $Request['Paths']) { Test-Path -LiteralPath $path -ErrorAction Stop } }
@@ -874,13 +863,15 @@ function Get-IsoFiles {
     return $exists
 }
 
-function Get-DvdTable {
-    param($Disc, $IsoFiles)
-    $table = Get-Fields $Disc @('Path', 'ControllerType', 'ControllerNumber', 'ControllerLocation')
-    if ($IsoFiles.ContainsKey([string] $Disc.Path)) {
-        $table['Exists'] = $IsoFiles[[string] $Disc.Path]
+function Add-IsoFiles {
+    param([string] $Node, $VmTables)
+    $discs = @($VmTables | ForEach-Object { $_['DvdDrives'] })
+    $isoFiles = Get-IsoFiles $Node $discs
+    foreach ($table in $discs) {
+        if ($isoFiles.ContainsKey([string] $table['Path'])) {
+            $table['Exists'] = $isoFiles[[string] $table['Path']]
+        }
     }
-    return $table
 }
 
 # Only the thumbprints of the certificates that unlock a virtual TPM are written: never its key protector, nor a key.
@@ -946,8 +937,15 @@ function Get-VmAdapterTable {
     param($Adapter)
     $table = Get-Fields $Adapter @('Name', 'SwitchName', 'MacAddress', 'IsLegacy', 'Connected', 'ClusterMonitored',
         'DynamicMacAddressEnabled')
-    if ($null -ne $Adapter.VlanSetting) {
-        $table['VlanId'] = [int] $Adapter.VlanSetting.AccessVlanId
+    $vlan = $Adapter.VlanSetting
+    if ($null -ne $vlan) {
+        $table['VlanId'] = [int] $vlan.AccessVlanId
+    }
+    if ([string] $vlan.OperationMode -eq 'Trunk') {
+        $table['TrunkVlanIds'] = @(@($vlan.NativeVlanId) + @($vlan.AllowedVlanIdList) | Where-Object { $_ })
+    }
+    elseif ([string] $vlan.OperationMode -eq 'Private') {
+        $table['PrivateVlanIds'] = @(@($vlan.PrimaryVlanId, $vlan.SecondaryVlanId) | Where-Object { $_ })
     }
     return $table
 }
@@ -1028,11 +1026,26 @@ function Get-GuestSystems {
     foreach ($component in $components) {
         foreach ($item in @($component.GuestIntrinsicExchangeItems)) {
             if ($item -match 'NAME="Name"[^>]*>\s*<VALUE>OSName<' -and $item -match 'NAME="Data"[^>]*>\s*<VALUE>([^<]+)<') {
-                $systems[[string] $component.SystemName] = $Matches[1]
+                $text = $Matches[1].Replace('&lt;', '<').Replace('&gt;', '>').Replace('&quot;', '"').Replace('&apos;', "'")
+                $systems[[string] $component.SystemName] = $text.Replace('&amp;', '&')
             }
         }
     }
     return $systems
+}
+
+# The IP addresses that the guests report, by the ID of their VM. Null if the query fails.
+function Get-GuestAddresses {
+    param([string] $Node)
+    Get-FirstOf (Invoke-Question ($Node + ': guest addresses') {
+        $byVm = @{}
+        foreach ($adapter in @(Get-Instances $Node 'Msvm_GuestNetworkAdapterConfiguration' '' 'root\virtualization\v2')) {
+            # Microsoft:GuestNetwork\<ID of the VM>\<ID of the adapter>
+            $id = [string] ([string] $adapter.InstanceID).Split('\')[1]
+            $byVm[$id] = @($byVm[$id]) + @($adapter.IPAddresses)
+        }
+        $byVm
+    })
 }
 
 # Adds Hyper-V Replica, the last backup and the chains of its disks to the table of a VM.
@@ -1056,48 +1069,68 @@ function Add-Protection {
     }
 }
 
-function Get-VmTables {
-    param([string] $Node, [bool] $WithoutNotes, [bool] $HasDevices)
-    $vms = @(Hyper-V\Get-VM -ComputerName (Get-Address $Node))
-    if ($vms.Count -eq 0) {
-        return
-    }
-    $memory = Get-ByVm $Node 'Hyper-V\Get-VMMemory' $vms
-    $processors = Get-ByVm $Node 'Hyper-V\Get-VMProcessor' $vms
-    $drives = Get-ByVm $Node 'Hyper-V\Get-VMHardDiskDrive' $vms
-    $discs = Get-ByVm $Node 'Hyper-V\Get-VMDvdDrive' $vms
-    $controllers = Get-ByVm $Node 'Hyper-V\Get-VMScsiController' $vms
-    $services = Get-ByVm $Node 'Hyper-V\Get-VMIntegrationService' $vms
-    $adapters = Get-ByVm $Node 'Hyper-V\Get-VMNetworkAdapter' $vms
-    $checkpoints = Get-ByVm $Node 'Hyper-V\Get-VMSnapshot' $vms
+# What the VMs of a node have in common, and what one query tells of all of them.
+function Get-VmContext {
+    param([string] $Node, [bool] $HasDevices)
     # Hyper-V gives virtual machines devices of the node from 2016 on, and parts of a GPU from 2022 on.
-    $devices = @{}
-    if ($HasDevices -and (Get-Command -Name Hyper-V\Get-VMAssignableDevice -ErrorAction SilentlyContinue)) {
-        $devices = Get-ByVm $Node 'Hyper-V\Get-VMAssignableDevice' $vms
+    @{
+        HasDevices = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMAssignableDevice -ErrorAction SilentlyContinue)
+        HasPartitions = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)
+        HasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
+        HasFibreChannel = [bool] (Get-Command -Name Hyper-V\Get-VMFibreChannelHba -ErrorAction SilentlyContinue)
+        BackupTimes = Get-BackupTimes $Node
+        GuestSystems = Get-GuestSystems $Node
+        GuestAddresses = Get-GuestAddresses $Node
+        Images = @{}
     }
-    $codes = @{}
-    if ($devices.Count -gt 0) {
-        $codes = Get-ClassCodes $Node
+}
+
+function Add-VmDevices {
+    param([string] $Node, $Vm, $Table, $Context)
+    $Table['DvdDrives'] = @(foreach ($disc in (Get-VmParts $Node 'Hyper-V\Get-VMDvdDrive' $Vm)) {
+        Get-Fields $disc @('Path', 'ControllerType', 'ControllerNumber', 'ControllerLocation')
+    })
+    $Table['ScsiControllers'] = (Get-VmParts $Node 'Hyper-V\Get-VMScsiController' $Vm).Count
+    $Table['NetworkAdapters'] = @(foreach ($adapter in (Get-VmParts $Node 'Hyper-V\Get-VMNetworkAdapter' $Vm)) { Get-VmAdapterTable $adapter })
+    if ($Context['HasTpms'] -and $Vm.Generation -eq 2) {
+        Add-VirtualTpm $Node $Vm $Table
     }
-    $partitions = @{}
-    if ($HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)) {
-        $partitions = Get-ByVm $Node 'Hyper-V\Get-VMGpuPartitionAdapter' $vms
+    elseif ($Context['HasTpms']) {
+        $Table['TpmEnabled'] = $false
     }
-    $hasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
-    $fibreChannel = $null
-    if (Get-Command -Name Hyper-V\Get-VMFibreChannelHba -ErrorAction SilentlyContinue) {
-        $fibreChannel = Get-ByVm $Node 'Hyper-V\Get-VMFibreChannelHba' $vms
+    if ($Context['HasFibreChannel']) {
+        $Table['FibreChannelSans'] = @(foreach ($hba in (Get-VmParts $Node 'Hyper-V\Get-VMFibreChannelHba' $Vm)) { [string] $hba.SanName })
     }
-    $isoFiles = Get-IsoFiles $Node @($discs.Values | ForEach-Object { $_ })
-    $every = @($drives.Values | ForEach-Object { $_ })
-    $frozen = @($checkpoints.Values | ForEach-Object { $_ } | ForEach-Object { $_.HardDrives })
-    $images = Get-Images $Node ($every + $frozen)
-    $backupTimes = Get-BackupTimes $Node
-    $guestSystems = Get-GuestSystems $Node
-    $sizes = @{}
-    if (@($every | Where-Object { $null -ne $_.DiskNumber }).Count -gt 0) {
-        $sizes = Get-DiskSizes $Node
+    $devices = @()
+    if ($Context['HasDevices']) {
+        $devices = Get-VmParts $Node 'Hyper-V\Get-VMAssignableDevice' $Vm
     }
+    if ($devices.Count -gt 0 -and -not $Context.ContainsKey('ClassCodes')) {
+        $Context['ClassCodes'] = Get-ClassCodes $Node
+    }
+    $Table['AssignedDevices'] = @(foreach ($device in $devices) { Get-DeviceTable $device $Context['ClassCodes'] })
+    $Table['AssignableDevices'] = $devices.Count
+    $Table['GpuPartitions'] = 0
+    if ($Context['HasPartitions']) {
+        $Table['GpuPartitions'] = (Get-VmParts $Node 'Hyper-V\Get-VMGpuPartitionAdapter' $Vm).Count
+    }
+}
+
+function Add-VmDisks {
+    param([string] $Node, $Vm, $Table, $Context)
+    $drives = Get-VmParts $Node 'Hyper-V\Get-VMHardDiskDrive' $Vm
+    $checkpoints = Get-VmParts $Node 'Hyper-V\Get-VMSnapshot' $Vm
+    $every = $drives + @($checkpoints | ForEach-Object { $_.HardDrives })
+    Add-Images $Node $every $Context['Images']
+    if (-not $Context.ContainsKey('DiskSizes') -and @($every | Where-Object { $null -ne $_.DiskNumber }).Count -gt 0) {
+        $Context['DiskSizes'] = Get-DiskSizes $Node
+    }
+    $Table['HardDrives'] = @(foreach ($drive in $drives) { Get-DriveTable $drive $Context['Images'] $Context['DiskSizes'] })
+    $Table['Checkpoints'] = @(foreach ($checkpoint in $checkpoints) { Get-CheckpointTable $checkpoint $Context['Images'] $Context['DiskSizes'] })
+}
+
+function Get-VmTable {
+    param([string] $Node, $Vm, [bool] $WithoutNotes, $Context)
     $names = @('Name', 'Id', 'State', 'Uptime', 'Generation', 'Version', 'ProcessorCount', 'CPUUsage', 'MemoryStartup',
         'MemoryAssigned', 'MemoryDemand', 'MemoryMinimum', 'MemoryMaximum', 'DynamicMemoryEnabled', 'CreationTime',
         'ConfigurationLocation', 'SnapshotFileLocation', 'SmartPagingFilePath',
@@ -1107,49 +1140,42 @@ function Get-VmTables {
     if (-not $WithoutNotes) {
         $names = $names + 'Notes'
     }
-    foreach ($vm in $vms) {
-        $table = New-Table
-        $table['ComputerName'] = $Node
-        $fields = Get-Fields $vm $names
-        foreach ($key in @($fields.Keys)) {
-            $table[$key] = $fields[$key]
-        }
-        # A version object would come out as its parts.
-        $table['IntegrationServicesVersion'] = [string] $table['IntegrationServicesVersion']
-        $table['Version'] = [string] $table['Version']
-        $table['Memory'] = Get-Fields (Get-FirstOf (Get-OfVm $memory $vm)) @('Startup', 'Minimum', 'Maximum', 'Buffer', 'Priority')
-        $table['Processor'] = Get-Fields (Get-FirstOf (Get-OfVm $processors $vm)) @('Count', 'Reserve', 'Maximum', 'RelativeWeight',
-            'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode', 'ExposeVirtualizationExtensions')
-        if ($null -ne $table['Processor']['CompatibilityForMigrationMode']) {
-            # Its name: an enumeration would come out as a number.
-            $table['Processor']['CompatibilityForMigrationMode'] = [string] $table['Processor']['CompatibilityForMigrationMode']
-        }
-        $table['HardDrives'] = @(Get-OfVm $drives $vm | ForEach-Object { $_ } | ForEach-Object { Get-DriveTable $_ $images $sizes })
-        $table['DvdDrives'] = @(Get-OfVm $discs $vm | ForEach-Object { $_ } | ForEach-Object { Get-DvdTable $_ $isoFiles })
-        $table['ScsiControllers'] = @(Get-OfVm $controllers $vm | ForEach-Object { $_ }).Count
-        $table['GuestSystem'] = $guestSystems[[string] $vm.Id]
-        if ($null -ne $vm.PSObject.Properties['MemoryStatus']) {
-            # An empty text says that the guest doesn't answer, while null would say that nothing was read.
-            $table['MemoryStatus'] = [string] $vm.MemoryStatus
-        }
-        if ($hasTpms -and $vm.Generation -eq 2) {
-            Add-VirtualTpm $Node $vm $table
-        }
-        elseif ($hasTpms) {
-            $table['TpmEnabled'] = $false
-        }
-        if ($null -ne $fibreChannel) {
-            $table['FibreChannelSans'] = @(Get-OfVm $fibreChannel $vm | ForEach-Object { $_ } | ForEach-Object { [string] $_.SanName })
-        }
-        $table['IntegrationServices'] = @(Get-OfVm $services $vm | ForEach-Object { $_ } | ForEach-Object { Get-ServiceTable $_ })
-        $table['Checkpoints'] = @(Get-OfVm $checkpoints $vm | ForEach-Object { $_ } | ForEach-Object { Get-CheckpointTable $_ $images $sizes })
-        Add-Protection $Node $vm $table $images $backupTimes
-        $table['NetworkAdapters'] = @(Get-OfVm $adapters $vm | ForEach-Object { $_ } | ForEach-Object { Get-VmAdapterTable $_ })
-        $table['AssignedDevices'] = @(Get-OfVm $devices $vm | ForEach-Object { $_ } | ForEach-Object { Get-DeviceTable $_ $codes })
-        $table['AssignableDevices'] = $table['AssignedDevices'].Count
-        $table['GpuPartitions'] = @(Get-OfVm $partitions $vm | ForEach-Object { $_ }).Count
-        $table
+    $table = Get-Fields $Vm $names
+    $table['ComputerName'] = $Node
+    # A version object would come out as its parts.
+    $table['IntegrationServicesVersion'] = [string] $table['IntegrationServicesVersion']
+    $table['Version'] = [string] $table['Version']
+    if ($null -ne $Vm.PSObject.Properties['MemoryStatus']) {
+        # An empty text says that the guest doesn't answer, while null would say that nothing was read.
+        $table['MemoryStatus'] = [string] $Vm.MemoryStatus
     }
+    $memory = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMMemory' $Vm)
+    $table['Memory'] = Get-Fields $memory @('Startup', 'Minimum', 'Maximum', 'Buffer', 'Priority')
+    $processor = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMProcessor' $Vm)
+    $table['Processor'] = Get-Fields $processor @('Count', 'Reserve', 'Maximum', 'RelativeWeight',
+        'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode', 'ExposeVirtualizationExtensions')
+    $table['GuestSystem'] = $Context['GuestSystems'][[string] $Vm.Id]
+    if ($null -ne $Context['GuestAddresses']) {
+        $table['IPAddresses'] = @($Context['GuestAddresses'][[string] $Vm.Id] | Where-Object { $_ })
+    }
+    $table['IntegrationServices'] = @(foreach ($service in (Get-VmParts $Node 'Hyper-V\Get-VMIntegrationService' $Vm)) { Get-ServiceTable $service })
+    Add-VmDevices $Node $Vm $table $Context
+    # Files come last, because opening them can outlast the settings that the module has fetched.
+    Add-VmDisks $Node $Vm $table $Context
+    Add-Protection $Node $Vm $table $Context['Images'] $Context['BackupTimes']
+    return $table
+}
+
+# The module has no bulk query, and fetches a VM's settings again after 5 seconds. So one VM is finished before the next.
+function Get-VmTables {
+    param([string] $Node, $Vms, [bool] $WithoutNotes, [bool] $HasDevices)
+    if ($Vms.Count -eq 0) {
+        return
+    }
+    $context = Get-VmContext $Node $HasDevices
+    $tables = @(foreach ($vm in $Vms) { Get-VmTable $Node $vm $WithoutNotes $context })
+    Add-IsoFiles $Node $tables
+    $tables
 }
 
 # ----- Virtual machines without the module, from the Hyper-V WMI provider ---------------------------------------------
@@ -1428,7 +1454,7 @@ function Get-NodeAnswers {
         if (Get-Command -Name Hyper-V\Get-VMSan -ErrorAction SilentlyContinue) {
             Add-VirtualSans $Node $table
         }
-        $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node $WithoutNotes $hasDevices }
+        $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node @(Hyper-V\Get-VM -ComputerName (Get-Address $Node)) $WithoutNotes $hasDevices }
     }
     else {
         if ($version -notlike '6.1*') {
@@ -1442,9 +1468,7 @@ function Get-NodeAnswers {
         $answers['UtcOffsetMinutes'] = [int] $Matches[0]
     }
     foreach ($part in @(@('Host', $table), @('Vms', $vms), @('Problems', $Problems))) {
-        $builder = New-Object System.Text.StringBuilder
-        Add-Json $builder $part[1] 0
-        $answers[$part[0]] = $builder.ToString()
+        $answers[$part[0]] = ConvertTo-JsonText $part[1]
     }
     $answers['ProblemCount'] = $Problems.Count
     return $answers
@@ -1566,67 +1590,59 @@ function Assert-FullLanguage {
 
 # Returns one result, with the Entries or a Failure. Messages are translated, so only the properties of events are read.
 function Get-MigrationEvents {
-    param([string] $Node)
-    $onNode = {
-        $ErrorActionPreference = 'Stop'
-        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
-        # With -FilterHashtable, a log that denies access would look empty.
-        $filter = '*[System[EventID=20413 or EventID=20415 or EventID=20417 or EventID=20418]]'
-        try {
-            $records = @(Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 1000)
-        }
-        catch {
-            if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
-                return @{ Entries = @() }
-            }
-            return @{ Failure = $_.Exception.Message }
-        }
-        [array]::Reverse($records)
-        $entries = foreach ($record in $records) {
-            @{
-                Id = [int] $record.Id
-                TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
-                MachineName = [string] $record.MachineName
-                Properties = @($record.Properties | ForEach-Object { [string] $_.Value })
-            }
-        }
-        @{ Entries = @($entries) }
+    $ErrorActionPreference = 'Stop'
+    $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+    # With -FilterHashtable, a log that denies access would look empty.
+    $filter = '*[System[EventID=20413 or EventID=20415 or EventID=20417 or EventID=20418]]'
+    try {
+        $records = @(Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 1000)
     }
-    Invoke-OnNode $Node $onNode @{}
+    catch {
+        if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+            return @{ Entries = @() }
+        }
+        return @{ Failure = $_.Exception.Message }
+    }
+    [array]::Reverse($records)
+    $entries = foreach ($record in $records) {
+        @{
+            Id = [int] $record.Id
+            TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
+            MachineName = [string] $record.MachineName
+            Properties = @($record.Properties | ForEach-Object { [string] $_.Value })
+        }
+    }
+    @{ Entries = @($entries) }
 }
 
 # Returns one result, whose Entries are the checkpoints of the last 30 days that failed halfway.
 function Get-CheckpointEvents {
-    param([string] $Node)
-    $onNode = {
-        $ErrorActionPreference = 'Stop'
-        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
-        $filter = '*[System[(Level=1 or Level=2 or Level=3) and TimeCreated[timediff(@SystemTime) <= 2592000000]]]'
-        $entries = @()
-        foreach ($log in @('Microsoft-Windows-Hyper-V-Worker-Admin', 'Microsoft-Windows-Hyper-V-VMMS-Admin')) {
-            try {
-                $records = @(Get-WinEvent -LogName $log -FilterXPath $filter -MaxEvents 5000)
+    $ErrorActionPreference = 'Stop'
+    $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+    $filter = '*[System[(Level=1 or Level=2 or Level=3) and TimeCreated[timediff(@SystemTime) <= 2592000000]]]'
+    $entries = @()
+    foreach ($log in @('Microsoft-Windows-Hyper-V-Worker-Admin', 'Microsoft-Windows-Hyper-V-VMMS-Admin')) {
+        try {
+            $records = @(Get-WinEvent -LogName $log -FilterXPath $filter -MaxEvents 5000)
+        }
+        catch {
+            if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                throw
             }
-            catch {
-                if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
-                    throw
-                }
-                $records = @()
-            }
-            foreach ($record in $records) {
-                $text = [string] @($record.Properties | ForEach-Object { $_.Value })
-                if (($record.Id -eq 3216 -and $log -like '*Worker*') -or $text -match '0x80048102|0x800703EE') {
-                    $entries += @{
-                        Id = [int] $record.Id
-                        TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
-                        VmIds = @([regex]::Matches($text, '[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}') | ForEach-Object { $_.Value })
-                    }
+            $records = @()
+        }
+        foreach ($record in $records) {
+            $text = [string] @($record.Properties | ForEach-Object { $_.Value })
+            if (($record.Id -eq 3216 -and $log -like '*Worker*') -or $text -match '0x80048102|0x800703EE') {
+                $entries += @{
+                    Id = [int] $record.Id
+                    TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
+                    VmIds = @([regex]::Matches($text, '[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}') | ForEach-Object { $_.Value })
                 }
             }
         }
-        @{ Entries = $entries }
     }
-    Invoke-OnNode $Node $onNode @{}
+    @{ Entries = $entries }
 }
 
 # Returns one result, whose Entries say whether the node has each of these certificates. No key is read.
@@ -1651,114 +1667,124 @@ function Get-ReplicaCertificates {
 
 # Returns a result for each query, with its Log and the Entries or a Failure, and one with how far the Logs go back.
 function Get-MaintenanceEvents {
-    param([string] $Node)
-    $onNode = {
-        $ErrorActionPreference = 'Stop'
-        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
-        $prefix = 'Microsoft-Windows-'
-        # Names: how many properties of an event are kept. They name roles and nodes.
-        $queries = @(
-            @{ Log = 'System'; Provider = 'Kernel-General'; Ids = 12, 13; Names = 0; Most = 100 },
-            @{ Log = 'System'; Provider = 'WindowsUpdateClient'; Ids = 19, 20, 43; Names = 0; Most = 3000 },
-            @{ Log = 'Setup'; Provider = 'Servicing'; Ids = 1, 2, 3, 4; Names = 0; Most = 1000 },
-            @{ Log = 'System'; Provider = 'FailoverClustering'; Ids = 1137, 1677; Names = 0; Most = 100 },
-            @{ Log = $prefix + 'FailoverClustering/Operational'; Provider = 'FailoverClustering'; Ids = @(1641); Names = 3; Most = 500 },
-            @{ Log = $prefix + 'ClusterAwareUpdating/Admin'; Provider = 'ClusterAwareUpdating'; Ids = @(2005); Names = 0; Most = 100 },
-            @{ Log = $prefix + 'ClusterAwareUpdating-Management/Admin'; Provider = 'ClusterAwareUpdating-Management'; Ids = 1005, 1006, 1007, 1008, 1009, 1010, 1011; Names = 1; Most = 1000 }
-        )
-        $hasSystemLog = $true
-        foreach ($query in $queries) {
-            $provider = $prefix + $query['Provider']
-            $ids = [string]::Join(' or ', [string[]] @($query['Ids'] | ForEach-Object { "EventID=$_" }))
+    $ErrorActionPreference = 'Stop'
+    $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+    $prefix = 'Microsoft-Windows-'
+    # Names: how many properties of an event are kept. They name roles and nodes.
+    $queries = @(
+        @{ Log = 'System'; Provider = 'Kernel-General'; Ids = 12, 13; Names = 0; Most = 100 },
+        @{ Log = 'System'; Provider = 'WindowsUpdateClient'; Ids = 19, 20, 43; Names = 0; Most = 3000 },
+        @{ Log = 'Setup'; Provider = 'Servicing'; Ids = 1, 2, 3, 4; Names = 0; Most = 1000 },
+        @{ Log = 'System'; Provider = 'FailoverClustering'; Ids = 1137, 1677; Names = 0; Most = 100 },
+        @{ Log = $prefix + 'FailoverClustering/Operational'; Provider = 'FailoverClustering'; Ids = @(1641); Names = 3; Most = 500 },
+        @{ Log = $prefix + 'ClusterAwareUpdating/Admin'; Provider = 'ClusterAwareUpdating'; Ids = @(2005); Names = 0; Most = 100 },
+        @{ Log = $prefix + 'ClusterAwareUpdating-Management/Admin'; Provider = 'ClusterAwareUpdating-Management'; Ids = 1005, 1006, 1007, 1008, 1009, 1010, 1011; Names = 1; Most = 1000 }
+    )
+    $hasSystemLog = $true
+    foreach ($query in $queries) {
+        $provider = $prefix + $query['Provider']
+        $ids = [string]::Join(' or ', [string[]] @($query['Ids'] | ForEach-Object { "EventID=$_" }))
+        try {
+            $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath "*[System[Provider[@Name='$provider'] and ($ids)]]" -MaxEvents $query['Most'])
+        }
+        catch {
+            # A node without the tools of Cluster-Aware Updating lacks their logs.
+            if ($_.FullyQualifiedErrorId -notmatch '^NoMatching(Events|Logs)Found') {
+                $hasSystemLog = $hasSystemLog -and $query['Provider'] -ne 'Kernel-General'
+                @{ Log = $query['Log']; Failure = $_.Exception.Message }
+            }
+            continue
+        }
+        [array]::Reverse($records)
+        $entries = foreach ($record in $records) {
+            $texts = @($record.Properties | ForEach-Object { [string] $_.Value })
+            # Defender's definitions and platform need no restart. Their numbers are the same in every language.
+            if (-not ($texts -match 'KB2267602|KB4052623')) {
+                @{
+                    ProviderName = $provider
+                    Id = [int] $record.Id
+                    TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
+                    UtcOffsetMinutes = [int] ([datetimeoffset] $record.TimeCreated).Offset.TotalMinutes
+                    MachineName = [string] $record.MachineName
+                    Properties = @(for ($place = 0; $place -lt [math]::Min($texts.Count, $query['Names']); $place++) { $texts[$place] })
+                }
+            }
+        }
+        @{ Log = $query['Log']; Entries = @($entries) }
+    }
+    # Logs are circular. This tells a node that was left out of a night from one that has forgotten it.
+    $logs = foreach ($log in @('System', 'Setup', ($prefix + 'Hyper-V-VMMS-Admin'))) {
+        if ($hasSystemLog -or $log -ne 'System') {
             try {
-                $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath "*[System[Provider[@Name='$provider'] and ($ids)]]" -MaxEvents $query['Most'])
+                $oldest = Get-WinEvent -LogName $log -Oldest -MaxEvents 1
+                @{ MachineName = [string] $oldest.MachineName; LogName = $log; Oldest = $oldest.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
             }
             catch {
-                # A node without the tools of Cluster-Aware Updating lacks their logs.
-                if ($_.FullyQualifiedErrorId -notmatch '^NoMatching(Events|Logs)Found') {
-                    $hasSystemLog = $hasSystemLog -and $query['Provider'] -ne 'Kernel-General'
-                    @{ Log = $query['Log']; Failure = $_.Exception.Message }
-                }
+                # It's empty, or a query above has reported why it can't be read.
                 continue
             }
-            [array]::Reverse($records)
-            $entries = foreach ($record in $records) {
-                $texts = @($record.Properties | ForEach-Object { [string] $_.Value })
-                # Defender's definitions and platform need no restart. Their numbers are the same in every language.
-                if (-not ($texts -match 'KB2267602|KB4052623')) {
-                    @{
-                        ProviderName = $provider
-                        Id = [int] $record.Id
-                        TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
-                        UtcOffsetMinutes = [int] ([datetimeoffset] $record.TimeCreated).Offset.TotalMinutes
-                        MachineName = [string] $record.MachineName
-                        Properties = @(for ($place = 0; $place -lt [math]::Min($texts.Count, $query['Names']); $place++) { $texts[$place] })
-                    }
-                }
-            }
-            @{ Log = $query['Log']; Entries = @($entries) }
         }
-        # Logs are circular. This tells a node that was left out of a night from one that has forgotten it.
-        $logs = foreach ($log in @('System', 'Setup', ($prefix + 'Hyper-V-VMMS-Admin'))) {
-            if ($hasSystemLog -or $log -ne 'System') {
-                try {
-                    $oldest = Get-WinEvent -LogName $log -Oldest -MaxEvents 1
-                    @{ MachineName = [string] $oldest.MachineName; LogName = $log; Oldest = $oldest.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
-                }
-                catch {
-                    # It's empty, or a query above has reported why it can't be read.
-                    continue
-                }
-            }
-        }
-        @{ Logs = @($logs) }
     }
-    Invoke-OnNode $Node $onNode @{}
+    @{ Logs = @($logs) }
 }
 
 # Returns one result, with the Entries or a Failure: the errors of the last week that Health looks for.
 function Get-ErrorEvents {
-    param([string] $Node)
-    $onNode = {
-        $ErrorActionPreference = 'Stop'
-        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
-        $recent = 'TimeCreated[timediff(@SystemTime) <= 604800000]'
-        # Other providers use the same numbers. Storage drivers have many names, and the time service also logs 129.
-        $queries = @(
-            @{ Log = 'System'; Filter = "Provider[@Name='Microsoft-Windows-FailoverClustering'] and (EventID=5120 or EventID=5142 or EventID=1135)" },
-            @{ Log = 'System'; Filter = "Provider[@Name!='Microsoft-Windows-Time-Service'] and Level=3 and (EventID=129 or EventID=153)" },
-            @{ Log = 'System'; Filter = "Provider[@Name='Ntfs' or @Name='Microsoft-Windows-Ntfs'] and Level=2 and (EventID=55 or EventID=98)" },
-            @{ Log = 'Microsoft-Windows-Hyper-V-VMMS-Admin'; Filter = 'Level=2' }
-        )
-        $failure = $null
-        $entries = foreach ($query in $queries) {
-            try {
-                $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath ('*[System[' + $query['Filter'] + ' and ' + $recent + ']]') -MaxEvents 500)
+    $ErrorActionPreference = 'Stop'
+    $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+    $recent = 'TimeCreated[timediff(@SystemTime) <= 604800000]'
+    # Other providers use the same numbers. Storage drivers have many names, and the time service also logs 129.
+    $queries = @(
+        @{ Log = 'System'; Filter = "Provider[@Name='Microsoft-Windows-FailoverClustering'] and (EventID=5120 or EventID=5142 or EventID=1135)" },
+        @{ Log = 'System'; Filter = "Provider[@Name!='Microsoft-Windows-Time-Service'] and Level=3 and (EventID=129 or EventID=153)" },
+        @{ Log = 'System'; Filter = "Provider[@Name='Ntfs' or @Name='Microsoft-Windows-Ntfs'] and Level=2 and (EventID=55 or EventID=98)" },
+        @{ Log = 'Microsoft-Windows-Hyper-V-VMMS-Admin'; Filter = 'Level=2' }
+    )
+    $failure = $null
+    $entries = foreach ($query in $queries) {
+        try {
+            $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath ('*[System[' + $query['Filter'] + ' and ' + $recent + ']]') -MaxEvents 500)
+        }
+        catch {
+            if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+                continue
             }
-            catch {
-                if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
-                    continue
-                }
-                $failure = $_.Exception.Message
-                break
+            $failure = $_.Exception.Message
+            break
+        }
+        foreach ($record in $records) {
+            $text = [string] @($record.Properties | ForEach-Object { [string] $_.Value })
+            $entry = @{ Id = [int] $record.Id; TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
+            if ($text -match 'c0130021|80070569') {
+                $entry['Code'] = $Matches[0].ToLowerInvariant()
             }
-            foreach ($record in $records) {
-                $text = [string] @($record.Properties | ForEach-Object { [string] $_.Value })
-                $entry = @{ Id = [int] $record.Id; TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
-                if ($text -match 'c0130021|80070569') {
-                    $entry['Code'] = $Matches[0].ToLowerInvariant()
-                }
-                if ($record.Id -eq 21024 -and $text -match '[0-9A-F]{8}(-[0-9A-F]{4}){3}-[0-9A-F]{12}') {
-                    $entry['VmId'] = $Matches[0]
-                }
-                if ($query['Log'] -eq 'System' -or $entry.Count -gt 2) {
-                    $entry
-                }
+            if ($record.Id -eq 21024 -and $text -match '[0-9A-F]{8}(-[0-9A-F]{4}){3}-[0-9A-F]{12}') {
+                $entry['VmId'] = $Matches[0]
+            }
+            if ($query['Log'] -eq 'System' -or $entry.Count -gt 2) {
+                $entry
             }
         }
-        @{ Entries = @($entries); Failure = $failure }
     }
-    Invoke-OnNode $Node $onNode @{}
+    @{ Entries = @($entries); Failure = $failure }
+}
+
+# Opening a remote shell takes seconds, so the functions that read logs share one. They run on the node, where nothing
+# else of this script exists. Each result gets the Subject that it belongs to.
+function Get-NodeLogs {
+    param([string] $Node, [string[]] $Subjects)
+    $readers = @{
+        Checkpoints = ${function:Get-CheckpointEvents}
+        Migrations = ${function:Get-MigrationEvents}
+        Maintenance = ${function:Get-MaintenanceEvents}
+        Errors = ${function:Get-ErrorEvents}
+    }
+    $lines = foreach ($subject in $Subjects) {
+        '$subject = "' + $subject + '"'
+        'try { & {' + $readers[$subject] + '} | ForEach-Object { $_ + @{ Subject = $subject } } }'
+        'catch { @{ Subject = $subject; Failure = $_.Exception.Message } }'
+    }
+    Invoke-OnNode $Node ([scriptblock]::Create($lines -join "`n")) @{}
 }
 
 # Returns a result for each query as soon as it ends, with its Series and the Entries or a Failure. $Request has the
@@ -1890,46 +1916,7 @@ function Get-CondensedHistory {
     Invoke-OnNode $Node $onNode $Request
 }
 
-# ----- A task ---------------------------------------------------------------------------------------------------------
-
-# Calls the task's function for its node. Results are kept as they arrive, so that a timeout doesn't lose them.
-function Invoke-Task {
-    param($Task)
-    $arguments = $Task['Arguments']
-    try {
-        & $Task['Function'] $Task['Node'] @arguments | ForEach-Object { [void] $Task['Results'].Add($_) }
-    }
-    catch {
-        $Task['Failure'] = $_
-    }
-}
-}
-. $Functions
-
-# ----- The cluster ----------------------------------------------------------------------------------------------------
-
-$Abandoned = New-Object System.Collections.ArrayList
-$ScriptName = $MyInvocation.MyCommand.Name
-
-# A query that hangs can't be stopped, and PowerShell waits for it before it exits. So the process is ended, but only if
-# it was started for nothing but this script.
-function Exit-DespiteHangingQueries {
-    param([int] $Code)
-    $hanging = @($Abandoned | Where-Object { -not $_['Handle'].IsCompleted })
-    $arguments = [string]::Join('|', [Environment]::GetCommandLineArgs())
-    $isOwnProcess = $arguments -match ('\|-f(ile)?\|[^|]*' + [regex]::Escape($ScriptName)) -and $arguments -notmatch '\|-noe'
-    if ($hanging.Count -gt 0 -and $isOwnProcess) {
-        [Environment]::Exit($Code)
-    }
-}
-
-# Prints an error message and exits with a code that identifies the cause.
-function Stop-Collecting {
-    param([int] $Code, [string] $Sentence)
-    $Host.UI.WriteErrorLine($Sentence)
-    Exit-DespiteHangingQueries $Code
-    exit $Code
-}
+# ----- Roles ------------------------------------------------------------------------------------------------------------
 
 # Runs one query for many cluster objects. Returns the results by object name.
 function Get-ByObject {
@@ -1989,30 +1976,83 @@ function Get-ResourceTables {
         $role = Get-NameOf $resource.OwnerGroup
         $configurationOwners[$role] = Get-FirstOf (Invoke-Question ('configuration owners of ' + $role) { $resource | FailoverClusters\Get-ClusterOwnerNode })
     }
-    $ids = Get-ByObject 'VmId' $VmResources { $input | FailoverClusters\Get-ClusterParameter -Name VmId }
     $owners = Get-ByObject 'possible owners' $VmResources { $input | FailoverClusters\Get-ClusterOwnerNode }
-    # 2008 R2 has no move type, and asking for it by name would fail there.
-    $moveTypes = @{}
-    foreach ($setting in (Invoke-Question 'move types' { $VmResources | FailoverClusters\Get-ClusterParameter })) {
-        if ($setting.Name -eq 'DefaultMoveType') {
-            $moveTypes[(Get-NameOf $setting.ClusterObject)] = $setting.Value
-        }
-    }
     foreach ($resource in $VmResources) {
         $table = Get-Fields $resource @('Name', 'State')
-        if ($moveTypes.ContainsKey([string] $resource.Name)) {
-            $table['DefaultMoveType'] = $moveTypes[[string] $resource.Name]
+        $parameters = @{}
+        foreach ($setting in (Invoke-Question ('VmId of ' + $resource.Name) { $resource | FailoverClusters\Get-ClusterParameter })) {
+            $parameters[[string] $setting.Name] = $setting.Value
+        }
+        # 2008 R2 has no move type.
+        if ($parameters.ContainsKey('DefaultMoveType')) {
+            $table['DefaultMoveType'] = $parameters['DefaultMoveType']
         }
         $table['ResourceType'] = 'Virtual Machine'
         $table['OwnerGroup'] = Get-NameOf $resource.OwnerGroup
         $table['OwnerNode'] = Get-NameOf $resource.OwnerNode
-        $table['VmId'] = [string] $ids[$resource.Name].Value
+        $table['VmId'] = [string] $parameters['VmId']
         $table['PossibleOwners'] = Get-NamesOf $owners[$resource.Name].OwnerNodes
         if ($null -ne $configurationOwners[$table['OwnerGroup']]) {
             $table['ConfigurationOwners'] = Get-NamesOf $configurationOwners[$table['OwnerGroup']].OwnerNodes
         }
         $table
     }
+}
+
+# The tables of some Groups and of their Resources, and the Problems with them.
+function Get-RoleTables {
+    param([string] $ClusterName, $Roles)
+    $Problems = New-Object System.Collections.ArrayList
+    $vmResources = @($Roles['Resources'] | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })
+    $vmGroups = @{}
+    foreach ($resource in $vmResources) {
+        $vmGroups[(Get-NameOf $resource.OwnerGroup)] = $true
+    }
+    $groupTables = Invoke-Question 'groups' { Get-GroupTables $Roles['Groups'] $vmGroups }
+    $resourceTables = Invoke-Question 'resources' { Get-ResourceTables $vmResources $Roles['Resources'] }
+    @{ Groups = $groupTables; Resources = $resourceTables; Problems = $Problems }
+}
+
+# ----- A task ---------------------------------------------------------------------------------------------------------
+
+# Calls the task's function for its node. Results are kept as they arrive, so that a timeout doesn't lose them.
+function Invoke-Task {
+    param($Task)
+    $CurrentTask = $Task
+    $arguments = $Task['Arguments']
+    try {
+        & $Task['Function'] $Task['Node'] @arguments | ForEach-Object { [void] $Task['Results'].Add($_) }
+    }
+    catch {
+        $Task['Failure'] = $_
+    }
+}
+}
+. $Functions
+
+# ----- The cluster ----------------------------------------------------------------------------------------------------
+
+$Abandoned = New-Object System.Collections.ArrayList
+$ScriptName = $MyInvocation.MyCommand.Name
+
+# A query that hangs can't be stopped, and PowerShell waits for it before it exits. So the process is ended, but only if
+# it was started for nothing but this script.
+function Exit-DespiteHangingQueries {
+    param([int] $Code)
+    $hanging = @($Abandoned | Where-Object { -not $_['Handle'].IsCompleted })
+    $arguments = [string]::Join('|', [Environment]::GetCommandLineArgs())
+    $isOwnProcess = $arguments -match ('\|-f(ile)?\|[^|]*' + [regex]::Escape($ScriptName)) -and $arguments -notmatch '\|-noe'
+    if ($hanging.Count -gt 0 -and $isOwnProcess) {
+        [Environment]::Exit($Code)
+    }
+}
+
+# Prints an error message and exits with a code that identifies the cause.
+function Stop-Collecting {
+    param([int] $Code, [string] $Sentence)
+    $Host.UI.WriteErrorLine($Sentence)
+    Exit-DespiteHangingQueries $Code
+    exit $Code
 }
 
 function Get-SharedVolumeTables {
@@ -2051,6 +2091,9 @@ function Get-DiskTables {
         $table['OwnerNode'] = Get-NameOf $resource.OwnerNode
         $table['IsWitness'] = ($resource.Name -eq $Witness)
         $partitions = Invoke-Question ('disk ' + $resource.Name + ': partitions') {
+            if (@($Abandoned | Where-Object { $_['Node'] -eq $table['OwnerNode'] }).Count -gt 0) {
+                throw 'Its owner did not respond.'
+            }
             $filter = "Name='" + $resource.Name.Replace('\', '\\').Replace("'", "\'") + "'"
             foreach ($found in @(Get-Instances $table['OwnerNode'] 'MSCluster_Resource' $filter 'root\MSCluster')) {
                 foreach ($disk in @(Get-Related $found 'MSCluster_Disk')) {
@@ -2210,18 +2253,23 @@ function New-Task {
     [hashtable]::Synchronized(@{ Node = $Node; Function = $Function; Arguments = $Arguments; Results = $results; State = 'Waiting' })
 }
 
+function Start-Task {
+    param($Task)
+    $text = "param(`$Task, `$HasWmi, `$Addresses)`n" + $Functions.ToString() + "`nInvoke-Task `$Task"
+    $Task['Worker'] = [System.Management.Automation.PowerShell]::Create()
+    [void] $Task['Worker'].AddScript($text).AddParameter('Task', $Task).AddParameter('HasWmi', $HasWmi).AddParameter('Addresses', $Addresses)
+    $Task['State'] = 'Running'
+    $Task['Heard'] = [datetime]::UtcNow
+    $Task['Handle'] = $Task['Worker'].BeginInvoke()
+    [void] $Running.Add($Task)
+}
+
 # Starts waiting tasks, each in a session of its own, until -AtOnce of them are running.
 function Start-Tasks {
     param($Tasks)
     foreach ($task in $Tasks) {
         if (-not $OwnSession -and $task['State'] -eq 'Waiting' -and $Running.Count -lt [math]::Max(1, $AtOnce)) {
-            $text = "param(`$Task, `$HasWmi, `$Addresses)`n" + $Functions.ToString() + "`nInvoke-Task `$Task"
-            $task['Worker'] = [System.Management.Automation.PowerShell]::Create()
-            [void] $task['Worker'].AddScript($text).AddParameter('Task', $task).AddParameter('HasWmi', $HasWmi).AddParameter('Addresses', $Addresses)
-            $task['State'] = 'Running'
-            $task['Heard'] = [datetime]::UtcNow
-            $task['Handle'] = $task['Worker'].BeginInvoke()
-            [void] $Running.Add($task)
+            Start-Task $task
         }
     }
 }
@@ -2273,6 +2321,49 @@ function Wait-Tasks {
     }
 }
 
+# A role takes four queries, so in a large cluster the roles take longer than any node. Up to eight sessions share them.
+function Start-RoleTasks {
+    param($Groups, $Resources)
+    $count = [int] [math]::Min([math]::Floor($Groups.Count / 20.0), [double] [math]::Min(8, $AtOnce))
+    if ($OwnSession -or $count -lt 2) {
+        return New-Task $clusterName 'Get-RoleTables' @(@{ Groups = $Groups; Resources = $Resources })
+    }
+    $shares = @(for ($row = 0; $row -lt $count; $row++) { @{ Groups = @(); Resources = @() } })
+    $shareOfGroup = @{}
+    for ($row = 0; $row -lt $Groups.Count; $row++) {
+        $shareOfGroup[[string] $Groups[$row].Name] = $row % $count
+        $shares[$row % $count]['Groups'] += $Groups[$row]
+    }
+    foreach ($resource in $Resources) {
+        $shares[[int] $shareOfGroup[(Get-NameOf $resource.OwnerGroup)]]['Resources'] += $resource
+    }
+    foreach ($share in $shares) {
+        $task = New-Task $clusterName 'Get-RoleTables' @($share)
+        Start-Task $task
+        $task
+    }
+}
+
+function Add-Roles {
+    param($inventory, $Tasks)
+    $inventory['groups'] = @()
+    $inventory['resources'] = @()
+    foreach ($task in $Tasks) {
+        while ($task['State'] -eq 'Running') {
+            [System.Threading.Thread]::Sleep(50)
+            Update-Task $task $NodeMinutes
+        }
+        $tables = Get-FirstOf $task['Results'].ToArray()
+        # The objects come from this session, so what has failed in another one may still work here.
+        if ($null -eq $tables -or $tables['Problems'].Count -gt 0) {
+            $tables = Get-RoleTables $clusterName $task['Arguments'][0]
+        }
+        $inventory['groups'] += $tables['Groups']
+        $inventory['resources'] += $tables['Resources']
+        $Problems.AddRange($tables['Problems'])
+    }
+}
+
 # Records a part that failed. $Remedy is for errors that have no remedy of their own.
 function Add-PartFailure {
     param([string] $Place, $Failure, [string] $Remedy)
@@ -2295,6 +2386,9 @@ function Wait-Answers {
             $done = @($Tasks | Where-Object { $_['State'] -eq 'Ended' }).Count
             $count = @($Task['Results'].ToArray() | ForEach-Object { $_['Count'] })
             Write-Host ('  {0} ({1} of {2}): {3} VMs' -f $Task['Node'], $done, $Tasks.Count, [int] (Get-FirstOf $count))
+            if ($Task['Results'].Count -gt 0) {
+                Write-Part 'node' (New-Inventory) @() $Task['Results'].ToArray()
+            }
         }
     }
     foreach ($task in $Tasks) {
@@ -2634,12 +2728,42 @@ function Get-EntryTables {
     }
 }
 
-function Get-MigrationEventTables {
+# Reads the logs of all nodes, and returns the tasks that have done so.
+function Get-LogTasks {
     param($Answered)
-    # Hyper-V logs these events from 2012 R2 on.
-    $tasks = @($Answered | Where-Object { $_['Version'] -notmatch '^6\.[12]\.' } | ForEach-Object { New-Task $_['Node'] 'Get-MigrationEvents' })
-    Write-Host ('  Reading past live migrations (0 of {0} nodes)' -f $tasks.Count)
+    # A failed checkpoint only harms VMs that still run on the file of one. They may have moved since it failed.
+    $hasCheckpoints = @($Answered | Where-Object { $_['Vms'] -match '\.avhdx?"' }).Count -gt 0
+    $tasks = @(foreach ($answers in $Answered) {
+        $subjects = @()
+        if ($hasCheckpoints) {
+            $subjects += 'Checkpoints'
+        }
+        # Windows logs the other events from 2012 R2 on.
+        if ($answers['Version'] -notmatch '^6\.[12]\.') {
+            $subjects += @('Migrations', 'Maintenance', 'Errors')
+        }
+        if ($subjects.Count -gt 0) {
+            New-Task $answers['Node'] 'Get-NodeLogs' @(, $subjects)
+        }
+    })
+    Write-Host ('  Reading the event logs (0 of {0} nodes)' -f $tasks.Count)
     Wait-Tasks $tasks $NodeMinutes
+    $tasks
+}
+
+# The tasks that have read a subject, each with only the results of that.
+function Get-TasksAbout {
+    param($LogTasks, [string] $Subject)
+    foreach ($task in @($LogTasks | Where-Object { $_['Arguments'][0] -contains $Subject })) {
+        $results = New-Object System.Collections.ArrayList
+        $results.AddRange(@($task['Results'].ToArray() | Where-Object { $_['Subject'] -eq $Subject }))
+        @{ Node = $task['Node']; Failure = $task['Failure']; Results = $results }
+    }
+}
+
+function Get-MigrationEventTables {
+    param($LogTasks)
+    $tasks = @(Get-TasksAbout $LogTasks 'Migrations')
     foreach ($task in $tasks) {
         $place = $task['Node'] + ': event log'
         if ($null -ne $task['Failure']) {
@@ -2652,17 +2776,14 @@ function Get-MigrationEventTables {
     }
 }
 
-# Only VMs that still run on the file of a checkpoint can be harmed. They may have moved since it failed.
 function Get-CheckpointEventTables {
-    param($Answered)
-    if (@($Answered | Where-Object { $_['Vms'] -match '\.avhdx?"' }).Count -eq 0) {
-        return
-    }
-    $tasks = @($Answered | ForEach-Object { New-Task $_['Node'] 'Get-CheckpointEvents' })
-    Wait-Tasks $tasks $NodeMinutes
-    foreach ($task in $tasks) {
+    param($LogTasks)
+    foreach ($task in @(Get-TasksAbout $LogTasks 'Checkpoints')) {
         if ($null -ne $task['Failure']) {
             Add-PartFailure ($task['Node'] + ': checkpoint events') $task['Failure'] (Get-RemotingRemedy $task['Node'])
+        }
+        elseif ($task['Results'].Count -gt 0 -and $task['Results'][0]['Failure']) {
+            Add-Problem ($task['Node'] + ': checkpoint events') $task['Results'][0]['Failure'] ('Check that your account can open the logs of Hyper-V on ' + $task['Node'] + ' in Event Viewer.')
         }
         Get-EntryTables $task @('Id', 'TimeCreated', 'VmIds')
     }
@@ -2688,11 +2809,9 @@ function Get-ReplicaCertificateTables {
 
 # Returns the Events and the Logs of all nodes. A node that can't be reached has been reported with its live migrations.
 function Get-MaintenanceTables {
-    param($Answered)
+    param($LogTasks)
     $reported = @($Problems | ForEach-Object { $_['where'] })
-    $tasks = @($Answered | Where-Object { $_['Version'] -notmatch '^6\.[12]\.' } | ForEach-Object { New-Task $_['Node'] 'Get-MaintenanceEvents' })
-    Write-Host ('  Reading past patch nights (0 of {0} nodes)' -f $tasks.Count)
-    Wait-Tasks $tasks $NodeMinutes
+    $tasks = @(Get-TasksAbout $LogTasks 'Maintenance')
     foreach ($task in $tasks) {
         $place = $task['Node'] + ': patch nights'
         $failed = @($task['Results'].ToArray() | Where-Object { $_['Failure'] })
@@ -2712,11 +2831,9 @@ function Get-MaintenanceTables {
 
 # One table for each node whose logs could be read. Logs that couldn't be read before aren't reported again.
 function Get-ErrorLogTables {
-    param($Answered)
+    param($LogTasks)
     $reported = @($Problems | ForEach-Object { $_['where'] })
-    $tasks = @($Answered | Where-Object { $_['Version'] -notmatch '^6\.[12]\.' } | ForEach-Object { New-Task $_['Node'] 'Get-ErrorEvents' })
-    Write-Host ('  Reading recent errors (0 of {0} nodes)' -f $tasks.Count)
-    Wait-Tasks $tasks $NodeMinutes
+    $tasks = @(Get-TasksAbout $LogTasks 'Errors')
     foreach ($task in $tasks) {
         $result = Get-FirstOf $task['Results'].ToArray()
         if ($null -ne $result -and -not $result['Failure']) {
@@ -2864,6 +2981,94 @@ function Get-HistoryTables {
     $tables
 }
 
+# ----- The file ---------------------------------------------------------------------------------------------------------
+
+$Began = [datetime]::UtcNow
+$PartFiles = New-Object System.Collections.ArrayList
+
+function New-Inventory {
+    $inventory = New-Table
+    $inventory['format'] = $FormatName
+    $inventory['version'] = $FormatVersion
+    $inventory['collector'] = 'Collect-HvguiInventory.ps1 ' + $CollectorVersion + ', PowerShell ' + $PSVersionTable.PSVersion.ToString()
+    $inventory['collected'] = $Began
+    $inventory['problems'] = @()
+    return $inventory
+}
+
+# Each node has already written its part as JSON. Missing parts are skipped.
+function Join-Json {
+    param($Parts)
+    $builder = New-Object System.Text.StringBuilder
+    [void] $builder.Append('[')
+    $inner = @($Parts | Where-Object { $_ } | ForEach-Object { $_.Trim() } | Where-Object { $_ -ne '' })
+    [void] $builder.Append([string]::Join(",`n", [string[]] $inner))
+    [void] $builder.Append(']')
+    return $builder
+}
+
+# The JSON of a list, without its brackets.
+function Get-Inner {
+    param([string] $Text)
+    if ($Text.Length -gt 2) {
+        $Text.Substring(1, $Text.Length - 2)
+    }
+}
+
+function Write-Inventory {
+    param([string] $target, $inventory, $OwnProblems, $Answered)
+    $ofNodes = @($Answered | ForEach-Object { Get-Inner $_['Problems'] })
+    $inventory['problems'] = Join-Json (@(Get-Inner (ConvertTo-JsonText $OwnProblems)) + $ofNodes)
+    $inventory['hosts'] = Join-Json @($Answered | ForEach-Object { $_['Host'] })
+    $inventory['vms'] = Join-Json @($Answered | ForEach-Object { Get-Inner $_['Vms'] })
+    $text = ConvertTo-JsonText $inventory
+    try {
+        [System.IO.File]::WriteAllText($target, $text, (New-Object System.Text.UTF8Encoding($false)))
+    }
+    catch {
+        Stop-Collecting 6 ('{0} cannot be written: {1}' -f $target, $_.Exception.GetBaseException().Message)
+    }
+}
+
+# With -InParts, writes the 'cluster', a 'node' or the whole 'configuration'. The line tells hvgui that the file is ready.
+function Write-Part {
+    param([string] $Kind, $inventory, $OwnProblems, $Answered)
+    if ($InParts) {
+        $path = $target + '.' + ($PartFiles.Count + 1)
+        Assert-NewFile $path
+        Write-Inventory $path $inventory $OwnProblems $Answered
+        [void] $PartFiles.Add($path)
+        Write-Host ('Part {0}: {1}' -f $PartFiles.Count, $Kind)
+    }
+}
+
+function Assert-NewFile {
+    param([string] $Path)
+    if (-not $Force -and (Test-Path -LiteralPath $Path)) {
+        Stop-Collecting 6 ($Path + ' already exists. Specify another -OutFile, or add -Force to overwrite it.')
+    }
+}
+
+# Writes some VMs of a node with their roles, without listing anything else in the cluster.
+function Write-OnlyVms {
+    param([string] $Node, [string[]] $Ids)
+    $system = Get-FirstOf @(Get-Instances $Node 'Win32_OperatingSystem')
+    if (-not (Import-HyperV $system.Version)) {
+        throw 'Single VMs can only be read with the Hyper-V module.'
+    }
+    $vms = @(foreach ($id in $Ids) {
+        Hyper-V\Get-VM -Id $id -ComputerName (Get-Address $Node) | Where-Object { [string] $_.Id -eq $id }
+    })
+    $vmTables = @(Get-VmTables $Node $vms $WithoutNotes ($system.Version -notlike '6.*'))
+    $groups = @($vms | Where-Object { $_.IsClustered } | ForEach-Object {
+        Get-FirstOf @(FailoverClusters\Get-ClusterGroup -VMId $_.Id -Cluster $clusterAddress)
+    })
+    $resources = @($groups | ForEach-Object { $_ | FailoverClusters\Get-ClusterResource })
+    $inventory = New-Inventory
+    Add-Roles $inventory @(New-Task $clusterName 'Get-RoleTables' @(@{ Groups = $groups; Resources = $resources }))
+    Write-Inventory $target $inventory $Problems @(@{ Vms = ConvertTo-JsonText $vmTables })
+}
+
 # ----- Main script ----------------------------------------------------------------------------------------------------
 
 # Cmdlets are named with their modules, because others, such as PowerCLI, have the same names. A session without the
@@ -2925,8 +3130,20 @@ if (-not $OutFile) {
     $OutFile = $clusterName + '-inventory.json'
 }
 $target = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($OutFile)
-if ((Test-Path -LiteralPath $target) -and -not $Force) {
-    Stop-Collecting 6 ($target + ' already exists. Specify another -OutFile, or add -Force to overwrite it.')
+Assert-NewFile $target
+
+$HasWmi = $null -ne (Get-Command Get-WmiObject -ErrorAction SilentlyContinue)
+if ($OnlyVms -or $OnlyNode) {
+    if (-not $OnlyVms -or -not $OnlyNode) {
+        Stop-Collecting 1 'Specify both -OnlyNode and -OnlyVms, or neither.'
+    }
+    try {
+        Write-OnlyVms $OnlyNode $OnlyVms.Split(',')
+    }
+    catch {
+        Stop-Collecting 1 ('The VMs on {0} were not read: {1}' -f $OnlyNode, $_.Exception.Message)
+    }
+    exit 0
 }
 
 $nodes = Invoke-Question 'Get-ClusterNode' { FailoverClusters\Get-ClusterNode -Cluster $clusterAddress }
@@ -2944,7 +3161,6 @@ foreach ($node in $nodes) {
 }
 Write-Host ('Collecting the inventory of {0}: {1} nodes' -f $clusterName, $nodeTasks.Count)
 
-$HasWmi = $null -ne (Get-Command Get-WmiObject -ErrorAction SilentlyContinue)
 if (-not $HasWmi) {
     Add-Problem 'WMI' 'This PowerShell has no WMI, so the hardware and operating system of the nodes were not collected.' 'Run the collector in Windows PowerShell (powershell.exe).'
 }
@@ -2955,13 +3171,8 @@ try {
     # The nodes work on their answers while the cluster is asked.
     Start-Tasks $nodeTasks
 
-    $inventory = New-Table
-    $inventory['format'] = $FormatName
-    $inventory['version'] = $FormatVersion
-    $inventory['collector'] = 'Collect-HvguiInventory.ps1 ' + $CollectorVersion + ', PowerShell ' + $PSVersionTable.PSVersion.ToString()
-    $inventory['collected'] = [datetime]::UtcNow
+    $inventory = New-Inventory
     $inventory['utcOffsetMinutes'] = [int] [datetimeoffset]::Now.Offset.TotalMinutes
-    $inventory['problems'] = @()
     $inventory['cluster'] = Get-Fields $found @('Name', 'Id', 'Domain', 'ClusterFunctionalLevel', 'S2DEnabled', 'DynamicQuorum',
         'WitnessDynamicWeight', 'SameSubnetDelay', 'SameSubnetThreshold', 'CrossSubnetDelay', 'CrossSubnetThreshold',
         'CrossSiteDelay', 'CrossSiteThreshold', 'RouteHistoryLength', 'ResiliencyLevel', 'ResiliencyDefaultPeriod',
@@ -3005,18 +3216,11 @@ try {
     }
 
     $resources = Invoke-Question 'Get-ClusterResource' { FailoverClusters\Get-ClusterResource -Cluster $clusterAddress }
-    $vmResources = @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })
     $diskResources = @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Physical Disk' })
-    $vmGroups = @{}
-    foreach ($resource in $vmResources) {
-        $vmGroups[(Get-NameOf $resource.OwnerGroup)] = $true
-    }
     $groups = Invoke-Question 'Get-ClusterGroup' { FailoverClusters\Get-ClusterGroup -Cluster $clusterAddress }
-    $inventory['groups'] = Invoke-Question 'groups' { Get-GroupTables $groups $vmGroups }
-    $inventory['resources'] = Invoke-Question 'resources' { Get-ResourceTables $vmResources $resources }
+    $roleTasks = @(Start-RoleTasks $groups $resources)
     $inventory['sharedVolumes'] = Invoke-Question 'Get-ClusterSharedVolume' { Get-SharedVolumeTables $diskResources }
     $sharedNames = @($inventory['sharedVolumes'] | ForEach-Object { $_['Name'] })
-    $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }
     if ($found.S2DEnabled) {
         # The node that answers may also have a pool of its own, which isn't clustered.
         $pools = Invoke-Question 'Get-StoragePool' {
@@ -3076,8 +3280,12 @@ try {
             }
         }
     }
+    Add-Roles $inventory $roleTasks
+    Write-Part 'cluster' $inventory $Problems @()
 
     $answered = @(Wait-Answers $nodeTasks)
+    # Their owners are asked about these disks, so this waits until it's known which nodes are silent.
+    $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }
     # This computer may be in another time zone than the nodes.
     $withTime = Get-FirstOf @($answered | Where-Object { $_.ContainsKey('UtcOffsetMinutes') })
     if ($null -ne $withTime) {
@@ -3090,14 +3298,16 @@ try {
     }
     $inventory['replicaCertificates'] = Invoke-Question 'replica certificates' { Get-ReplicaCertificateTables $answered }
     if (-not $WithoutHistory -and $answered.Count -gt 0) {
-        $inventory['checkpointEvents'] = Invoke-Question 'checkpoint events' { Get-CheckpointEventTables $answered }
-        $inventory['migrationEvents'] = Invoke-Question 'event logs' { Get-MigrationEventTables $answered }
-        $nights = Get-FirstOf @(Invoke-Question 'patch nights' { Get-MaintenanceTables $answered } | ForEach-Object { $_ })
+        Write-Part 'configuration' $inventory $Problems $answered
+        $logTasks = Invoke-Question 'event logs' { Get-LogTasks $answered }
+        $inventory['checkpointEvents'] = Invoke-Question 'checkpoint events' { Get-CheckpointEventTables $logTasks }
+        $inventory['migrationEvents'] = Invoke-Question 'event logs' { Get-MigrationEventTables $logTasks }
+        $nights = Get-FirstOf @(Invoke-Question 'patch nights' { Get-MaintenanceTables $logTasks } | ForEach-Object { $_ })
         if ($null -ne $nights) {
             $inventory['maintenanceEvents'] = $nights['Events']
             $inventory['eventLogs'] = $nights['Logs']
         }
-        Add-Answers 'recent errors' $inventory 'errorLogs' { Get-ErrorLogTables $answered }
+        Add-Answers 'recent errors' $inventory 'errorLogs' { Get-ErrorLogTables $logTasks }
         # Only Storage Spaces Direct keeps a history, from 2019 on.
         if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10) {
             $inventory['history'] = Invoke-Question 'performance history' { Get-HistoryTables $answered $inventory['sharedVolumes'] }
@@ -3111,45 +3321,12 @@ finally {
     }
 }
 
-# Each node has already written its part as JSON. Missing parts are skipped.
-function Join-Json {
-    param($Parts)
-    $builder = New-Object System.Text.StringBuilder
-    [void] $builder.Append('[')
-    $inner = @($Parts | Where-Object { $_ } | ForEach-Object { $_.Trim() } | Where-Object { $_ -ne '' })
-    [void] $builder.Append([string]::Join(",`n", [string[]] $inner))
-    [void] $builder.Append(']')
-    return $builder
-}
-
-# The JSON of a list, without its brackets.
-function Get-Inner {
-    param([string] $Text)
-    if ($Text.Length -gt 2) {
-        $Text.Substring(1, $Text.Length - 2)
-    }
-}
-
 $vmCount = 0
 $problemCount = $Problems.Count
 foreach ($answers in $answered) {
     $vmCount += [int] $answers['Count']
     $problemCount += [int] $answers['ProblemCount']
 }
-$builder = New-Object System.Text.StringBuilder
-Add-Json $builder $Problems 0
-$ownProblems = Get-Inner $builder.ToString()
-$inventory['problems'] = Join-Json (@($ownProblems) + @($answered | ForEach-Object { Get-Inner $_['Problems'] }))
-$inventory['hosts'] = Join-Json @($answered | ForEach-Object { $_['Host'] })
-$inventory['vms'] = Join-Json @($answered | ForEach-Object { Get-Inner $_['Vms'] })
-
-$builder = New-Object System.Text.StringBuilder
-Add-Json $builder $inventory 0
-try {
-    [System.IO.File]::WriteAllText($target, $builder.ToString(), (New-Object System.Text.UTF8Encoding($false)))
-}
-catch {
-    Stop-Collecting 6 ('{0} cannot be written: {1}' -f $target, $_.Exception.GetBaseException().Message)
-}
+Write-Inventory $target $inventory $Problems $answered
 Write-Host ('Wrote {0} ({1} nodes, {2} VMs, {3} failed queries)' -f $target, $nodeTables.Count, $vmCount, $problemCount)
 Exit-DespiteHangingQueries 0

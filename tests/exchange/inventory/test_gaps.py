@@ -56,7 +56,7 @@ OF_QUESTION = {
     ),
     None: (
         *(": SAN paths", "Get-HealthFault", "repair speed (Get-StorageSubSystem)", ": updates"),
-        *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems"),
+        *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems", ": guest addresses"),
         *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),
         ": ISO files",

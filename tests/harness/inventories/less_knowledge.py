@@ -330,6 +330,7 @@ FAILURES: dict[str, Failure] = {
     "Get-VMDvdDrive": _of_vms("Get-VMDvdDrive", DvdDrives=[]),
     "Get-VMScsiController": _of_vms("Get-VMScsiController", ScsiControllers=0),
     ": Get-VMHostNumaNode": _of_hosts("Get-VMHostNumaNode", NumaNodes=[]),
+    ": guest addresses": _on_hosts("guest addresses", "vms", "IPAddresses"),
     ": guest systems": _on_hosts("guest systems", "vms", "GuestSystem"),
     ": ISO files": _on_hosts("ISO files", "vms.DvdDrives", "Exists"),
     "Get-VMSecurity": _of_vms("Get-VMSecurity", "TpmEnabled", "TpmGuardians"),

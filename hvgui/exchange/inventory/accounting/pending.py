@@ -1,0 +1,27 @@
+"""Marks what an inventory lacks only because the first reading of a followed cluster is still running."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+
+IS_PARTIAL = "isPartial"
+_STILL_TO_COME = (
+    *(Topic.NODE, Topic.VMS, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.QUORUM, Topic.WITNESS_STATE),
+    *(Topic.VOLUMES, Topic.CLUSTER_DISKS),
+)
+
+
+def with_pending(gaps: FactGaps, root: PsObject) -> FactGaps:
+    """Return the gaps of a partial inventory after one that leaves every question open."""
+    if not root.flag(IS_PARTIAL):
+        return gaps
+    marked = [FactGap(Topic.UNKNOWN_QUERY, GapCause.PENDING)]
+    for gap in gaps.gaps:
+        if gap.cause is GapCause.MISSING and gap.topic in _STILL_TO_COME:
+            marked.append(replace(gap, cause=GapCause.PENDING))
+        elif gap.topic not in (Topic.OTHER, Topic.UNKNOWN_QUERY):
+            marked.append(gap)
+    return replace(gaps, gaps=tuple(marked))

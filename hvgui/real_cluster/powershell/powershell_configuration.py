@@ -1,0 +1,206 @@
+"""Runs the collector beside the light readings, and hands over what it has read with the next of them."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import NamedTuple
+
+import msgspec
+import numpy as np
+
+from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind
+from hvgui.exchange.inventory.extent import ReadingExtent
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, node_key, vm_key
+from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.source import Connecting
+from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, known_names
+from hvgui.real_cluster.powershell.powershell_readings import Assembler
+from hvgui.real_cluster.powershell.powershell_samples import LightSamples
+from hvgui.real_cluster.powershell.powershell_vm_readings import VmReadingPlan
+
+STALL_MS = 20_000
+"""Each delivery is imported and recorded. So a later full reading only comes in parts if it stalls for so long."""
+_LONGEST_VM_READING_MS = 120_000
+_FILLED_BY_NODES = ("problems", "hosts", "vms")
+_log = logging.getLogger(__name__)
+
+
+class _ClosedError(Exception):
+    """Stops the collector."""
+
+
+class _Collected(NamedTuple):
+    began_ms: int
+    inventory: JsonObject
+    extent: ReadingExtent | None
+
+
+class SourceServices(NamedTuple):
+    """What the reader needs of its source."""
+
+    collector: Collector
+    clock: Callable[[], int]
+    post: Callable[[Callable[[], None]], None]
+    """Has the source's thread do something."""
+    on_error: Callable[[InventoryError], None]
+    closed: threading.Event
+    is_stepped: bool
+
+
+class ConfigurationReader:
+    """Belongs to the source's thread. Each run of the collector has a thread of its own, which only posts to that."""
+
+    def __init__(self, assembler: Assembler, source: SourceServices) -> None:
+        self.full_plan = FullReadingPlan()
+        self.vm_plan = VmReadingPlan(self.full_plan)
+        self.has_read_all = False
+        self.progress = Connecting("")
+        """Of the first full reading. Without a text, it's over."""
+        self._assembler, self._source = assembler, source
+        self._samples = LightSamples()
+        self._threads: list[threading.Thread] = []
+        self._read_nodes: set[str] = set()
+        self._of_vms: list[_Collected] = []
+        self._of_full_reading: _Collected | None = None
+        """All its parts that haven't been delivered yet, as one."""
+        self._due_ms = 0
+        self._unmeasured: _Collected | None = None
+        """A reading that was delivered before the counters had rates. It's repeated once they have."""
+
+    def begin_what_is_due(self, host: str) -> None:
+        """Start the collector for the readings that are due. `host` answers for the cluster."""
+        for options in self.vm_plan.begin():
+            self._start(host, options)
+        if (full_options := self.full_plan.begin(self._source.clock())) is not None:
+            if not self.has_read_all:
+                self._read_nodes.clear()
+                self._count_nodes()
+            self._start(host, full_options)
+
+    def readings_before(self, reading: LightReading) -> Iterator[FullReading]:
+        """Note a light reading, and yield what is to be delivered before it."""
+        self._samples.take(reading)
+        if self.has_read_all and reading.cluster_answers:
+            self.vm_plan.notice_news(reading, self._assembler.unknown_roles, self._assembler.names)
+        of_vms, self._of_vms = self._of_vms, []
+        for collected in filter(None, (self._due_part(reading), *of_vms)):
+            inventory = self._samples.added_to(collected.inventory, reading)
+            yield FullReading(collected.began_ms, msgspec.json.encode(inventory), collected.extent)
+
+    def join(self) -> None:
+        """Wait for the runs, which end once the source is closed."""
+        for thread in self._threads:
+            thread.join(timeout=3)
+
+    def _due_part(self, reading: LightReading) -> _Collected | None:
+        has_rates = not np.isnan(reading.loads.node_cpu_share).all()
+        due = None
+        if self._of_full_reading is not None and reading.time_ms >= self._due_ms:
+            due, self._of_full_reading, self._unmeasured = self._of_full_reading, None, None
+            if not has_rates and due.extent is None and "samples" not in due.inventory:
+                self._unmeasured = due
+        elif has_rates:
+            due, self._unmeasured = self._unmeasured, None
+        return due
+
+    def _start(self, host: str, options: CollectorOptions) -> None:
+        run = partial(self._run, host, options, self._source.clock())
+        if self._source.is_stepped:
+            run()
+            return
+        self._threads = [thread for thread in self._threads if thread.is_alive()]
+        self._threads.append(threading.Thread(target=run, name="hvgui-collector", daemon=True))
+        self._threads[-1].start()
+
+    # The thread of a run
+
+    def _run(self, host: str, options: CollectorOptions, began_ms: int) -> None:
+        try:
+            inventory = _decoded(self._source.collector(host, options, partial(self._hear, options, began_ms)))
+            self._source.post(partial(self._take_end, options, began_ms, inventory, known_names(inventory)))
+        except _ClosedError:
+            return
+        except Exception as error:  # noqa: BLE001 - without a result, no other reading would ever begin
+            self._source.post(partial(self._take_error, options, _worded(error)))
+
+    def _hear(self, options: CollectorOptions, began_ms: int, step: CollectorStep) -> None:
+        if self._source.closed.is_set():
+            raise _ClosedError
+        if options.only_vms and self._source.clock() - began_ms > _LONGEST_VM_READING_MS:
+            raise InventoryError(f"{options.only_node} hasn't answered.")
+        for kind, content in step.parts:
+            inventory = _decoded(content)
+            extent = None
+            if kind is not PartKind.CONFIGURATION:
+                extent = ReadingExtent(kind is PartKind.CLUSTER, tuple(map(node_key, entries_in(inventory, "hosts"))))
+            part = _Collected(began_ms, inventory, extent)
+            self._source.post(partial(self._take_part, part, known_names(inventory)))
+
+    # The source's thread again
+
+    def _take_part(self, part: _Collected, names: KnownNames) -> None:
+        self._of_full_reading = _joined(self._of_full_reading, part)
+        if self.has_read_all:
+            self._due_ms = self._source.clock() + STALL_MS
+        elif part.extent is None:
+            self.has_read_all, self.progress = True, Connecting("Reading the event logs and the history")
+        else:
+            self._read_nodes.update(part.extent.nodes)
+            self._count_nodes()
+        self._assembler.names = self._assembler.names.updated(names)
+
+    def _count_nodes(self) -> None:
+        done, whole = len(self._read_nodes), max(1, len(self._assembler.nodes))
+        self.progress = Connecting(f"Reading the settings: {done} of {whole} nodes", min(done / whole, 1.0))
+
+    def _take_end(self, options: CollectorOptions, began_ms: int, inventory: JsonObject, names: KnownNames) -> None:
+        self._assembler.names = self._assembler.names.updated(names)
+        if options.only_vms:
+            read_vms = tuple(map(vm_key, entries_in(inventory, "vms")))
+            self.vm_plan.end(options.only_node, read_vms)
+            if read_vms:
+                self._of_vms.append(_Collected(began_ms, inventory, ReadingExtent(vms=read_vms)))
+            return
+        self.full_plan.end(self._source.clock(), has_succeeded=True)
+        self._of_full_reading, self._due_ms = _Collected(began_ms, inventory, None), 0
+        self.has_read_all, self.progress = True, Connecting("")
+
+    def _take_error(self, options: CollectorOptions, error: InventoryError) -> None:
+        if options.only_vms:
+            _log.info("a full reading takes the place of that of single VMs: %s", error)
+            self.vm_plan.end(options.only_node, ())
+            return
+        self.full_plan.end(self._source.clock(), has_succeeded=False)
+        self.progress = Connecting("")
+        self._source.on_error(error)
+
+
+def _decoded(content: bytes) -> JsonObject:
+    try:
+        return msgspec.json.decode(content, type=dict)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        raise InventoryError("The collector has written a damaged inventory. Run it by hand on a node.") from None
+
+
+def _joined(earlier: _Collected | None, part: _Collected) -> _Collected:
+    if earlier is None or earlier.extent is None or part.extent is None or earlier.began_ms != part.began_ms:
+        return part
+    inventory = earlier.inventory | part.inventory
+    for section in _FILLED_BY_NODES:
+        inventory[section] = [*entries_in(earlier.inventory, section), *entries_in(part.inventory, section)]
+    extent = ReadingExtent(earlier.extent.cluster or part.extent.cluster, earlier.extent.nodes + part.extent.nodes)
+    return _Collected(part.began_ms, inventory, extent)
+
+
+def _worded(error: Exception) -> InventoryError:
+    if isinstance(error, InventoryError):
+        return error
+    if isinstance(error, OSError):
+        return InventoryError(f"Can't run the collector: {error.strerror or error}. Check the space for temporary files.")
+    _log.error("a full reading has failed", exc_info=error)
+    return InventoryError(f"The configuration wasn't read after an internal error ({type(error).__name__}: {error}).")

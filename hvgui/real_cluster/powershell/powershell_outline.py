@@ -1,0 +1,55 @@
+"""The inventory that a window opens with: what the first light reading tells, long before the collector has ended."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
+
+import msgspec
+
+from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
+from hvgui.exchange.inventory.extent import ReadingExtent
+from hvgui.exchange.inventory.format.powershell_json import clean_text
+from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
+from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.real_cluster.powershell.powershell_lines import Rows
+
+_ADDRESS = re.compile(r"[\d.]+|.*:.*")
+_OLDEST_FUNCTIONAL_LEVEL = 9
+"""That of Windows Server 2016. An older cluster isn't followed."""
+
+
+def full_cluster_name(entered: str, answer: Rows, nodes: Iterable[str]) -> str:
+    """Return the cluster's name, with its domain if it has told that. Empty: only the collector can tell."""
+    for row in answer.clusters or ():
+        return clean_text(f"{row.name}.{row.fqdn.partition('.')[2]}")
+    name = entered.partition(".")[0].upper()
+    if _ADDRESS.fullmatch(entered) or name in ("LOCALHOST", *map(str.upper, nodes)):
+        return ""
+    return name
+
+
+def outline_of(reading: LightReading, origin: ReadingOrigin, domain: str, roles: Mapping[str, str]) -> FullReading:
+    """Return the nodes and roles as an inventory that is marked as partial. `roles` has their names by VM."""
+    clustered = [(roles[vm.id], vm) for vm in reading.vms if vm.id in roles]
+    # Every light reading replaces these states.
+    inventory = {
+        "format": FORMAT_NAME,
+        "version": FORMAT_VERSION,
+        IS_PARTIAL: True,
+        "collected": datetime.fromtimestamp(reading.time_ms // 1000, UTC),
+        "utcOffsetMinutes": origin.utc_offset_minutes,
+        "cluster": {"Name": origin.cluster, "Domain": domain, "ClusterFunctionalLevel": _OLDEST_FUNCTIONAL_LEVEL},
+        "nodes": [{"Name": node.name, "State": "Up"} for node in reading.nodes],
+        "groups": [
+            {"Name": role, "GroupType": "VirtualMachine", "State": "Online", "OwnerNode": vm.node}
+            for role, vm in clustered
+        ],
+        "resources": [
+            {"Name": role, "ResourceType": "Virtual Machine", "OwnerGroup": role, "VmId": vm.id}
+            for role, vm in clustered
+        ],
+    }
+    return FullReading(reading.time_ms, msgspec.json.encode(inventory), ReadingExtent())
