@@ -108,6 +108,7 @@ HANDLED_IN = {
     "move_type": "keep clone",
     "is_replica": "",
     "protection": "export",
+    "reported": "export",
     "more_dvds": "",
     "local_files": "export",
     "tpm_guardians": "clone",

@@ -47,7 +47,7 @@ $Parts = @{
     )
     states = @(
         @{ Name = 'Summaries'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_SummaryInformation'; IsNeeded = $true
-            Columns = 'Name, ElementName, EnabledState, OtherEnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable' },
+            Columns = 'Name, ElementName, EnabledState, OtherEnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable, Heartbeat, UpTime' },
         @{ Name = 'Migrations'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_MigrationJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime, ErrorDescription, VirtualSystemName, DestinationHost' },
         @{ Name = 'Jobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'
@@ -59,7 +59,7 @@ $Parts = @{
             Columns = 'Name, AsynchronousTasks' }
     )
     clock = @(
-        @{ Name = 'Clocks'; Namespace = 'root/cimv2'; Class = 'Win32_OperatingSystem'; Columns = 'LocalDateTime' }
+        @{ Name = 'Clocks'; Namespace = 'root/cimv2'; Class = 'Win32_OperatingSystem'; Columns = 'LocalDateTime, CurrentTimeZone' }
     )
     loads = @(
         @{ Name = 'Processors'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_HvStats_HyperVHypervisorLogicalProcessor'
@@ -69,7 +69,7 @@ $Parts = @{
         @{ Name = 'Balancers'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_BalancerStats_HyperVDynamicMemoryBalancer'
             Columns = 'Name, AvailableMemory' },
         @{ Name = 'Disks'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_Counters_HyperVVirtualStorageDevice'
-            Columns = 'Name, ReadBytesPersec, WriteBytesPersec, ReadOperationsPerSec, WriteOperationsPerSec, Timestamp_PerfTime, Frequency_PerfTime' }
+            Columns = 'Name, ReadBytesPersec, WriteBytesPersec, ReadOperationsPerSec, WriteOperationsPerSec, Latency, Latency_Base, QueueLength, Timestamp_PerfTime, Frequency_PerfTime' }
     )
     traffic = @(
         @{ Name = 'Adapters'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_Tcpip_NetworkInterface'
@@ -80,7 +80,12 @@ $Parts = @{
             Columns = 'Name, TransferPassNumber, TransferpassDirtyPageCount, TransferPassIsblackout, MemoryWalkerBytesReadPersec, TCPTransportBytesSentPersec, SMBTransportBytesSent' }
     )
     domain = @(
-        @{ Name = 'Domains'; Namespace = 'root/cimv2'; Class = 'Win32_ComputerSystem'; Columns = 'Domain' }
+        @{ Name = 'Domains'; Namespace = 'root/cimv2'; Class = 'Win32_ComputerSystem'; Columns = 'Domain' },
+        @{ Name = 'Clusters'; Namespace = 'root/mscluster'; Class = 'MSCluster_Cluster'; Columns = 'Name' }
+    )
+    guests = @(
+        @{ Name = 'Addresses'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_GuestNetworkAdapterConfiguration'
+            Columns = 'InstanceID, IPAddresses' }
     )
     log = @(
         @{ Name = 'Blackouts'; Columns = 'TimeCreated, VmId, Seconds' }
@@ -148,6 +153,9 @@ $Answerer = {
                 }
                 elseif ($value -is [timespan]) {
                     $value = [long] $value.TotalMilliseconds
+                }
+                elseif ($value -is [array] -and $value[0] -is [string]) {
+                    $value = [string] ($value -join ' ')
                 }
                 elseif ($value -is [array]) {
                     $value = [string] ($value.InstanceID -join ' ')

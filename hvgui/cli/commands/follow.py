@@ -160,7 +160,8 @@ class _Following:
         self._as_json = as_json
         self._waiting: queue.Queue[list[str] | dict[str, object]] = queue.Queue(_MAX_WAITING_READINGS)
         self._left_out = self._told_left_out = 0
-        self._has_begun = False
+        self._has_begun = self._is_partial = False
+        self._told_progress = ""
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._session = FollowedSession(source, recording, listener=self._take)
         self._session.on_trouble = self._troubles.put
@@ -171,9 +172,16 @@ class _Following:
         end = time.monotonic() + seconds
         while not signals and (left_seconds := end - time.monotonic()) > 0:
             self._print_next(min(_POLL_SECONDS, left_seconds))
+        while not signals and self._records_first_settings():
+            self._print_next(_POLL_SECONDS)
         self.close()
         while self._print_next(0.0):
             pass
+
+    def _records_first_settings(self) -> bool:
+        """A recording without the settings would be of little use, so it's never cut short of them."""
+        status = self._session.following
+        return status.recording is not None and status.is_connected and bool(status.progress_text)
 
     def _connect(self, signals: list[int]) -> None:
         connected = self._session.connected
@@ -193,14 +201,19 @@ class _Following:
     def exit_code(self) -> int:
         """Return whether the cluster was answering and being recorded at the end."""
         status = self._session.following
+        if status.recording is not None and self._is_partial and status.why_settings_unread:
+            return FAILURE
         return SUCCESS if status.is_connected and not status.why_not_recording else FAILURE
 
     def _take(self, update: Update) -> None:
         from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
 
         follower, status = self._session.follower, self._session.following
-        first = () if self._has_begun else first_lines(update, follower, status)
-        self._has_begun = True
+        first = () if self._has_begun else tuple(first_lines(update, follower, status))
+        self._has_begun, self._is_partial = True, update.record.gaps.is_partial
+        if status.progress_text != self._told_progress:
+            self._told_progress = status.progress_text
+            first = (*first, f"{status.progress_text or 'The first full reading has ended'}.")
         try:
             if self._as_json:
                 self._waiting.put_nowait(reading_for_programs(update, follower, status))

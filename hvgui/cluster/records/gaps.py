@@ -177,6 +177,8 @@ class GapCause(enum.Enum):
     """The collector that wrote the file didn't ask for it. Answers stand, and name it under Not checked."""
     UNANSWERED = "unanswered"
     """A followed cluster has been asked, and the answer hasn't come yet."""
+    PENDING = "pending"
+    """The first full reading of a followed cluster hasn't got that far."""
 
 
 class FactGap(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -352,3 +354,8 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     checks: tuple[Check, ...] = ()
     """Those that the inventory had the facts for, from every node that answered."""
     last_known: tuple[LastKnown, ...] = ()
+
+    @property
+    def is_partial(self) -> bool:
+        """Return whether the first full reading of a followed cluster hadn't ended."""
+        return any(gap.cause is GapCause.PENDING for gap in self.gaps)

@@ -19,6 +19,7 @@ from collections.abc import Iterable
 
 import msgspec
 
+from hvgui.cluster.records.guest_report import NOTHING_REPORTED, GuestReport
 from hvgui.cluster.records.protection import NOT_READ, VmProtection
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
@@ -248,6 +249,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """As it was read. None: it wasn't, or the VM wasn't running with Dynamic Memory then."""
     unread_memory: UnreadMemory | None = None
     """Set while its memory is only assumed. No verdict then promises N-1 capacity."""
+    reported: GuestReport = NOTHING_REPORTED
 
     @property
     def discs(self) -> tuple[DvdImage, ...]:

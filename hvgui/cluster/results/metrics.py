@@ -202,10 +202,28 @@ class MeasuredDisks(msgspec.Struct, frozen=True, eq=False):
     bytes_per_second: Mapping[str, float]
     """By `disk_key`, like the following."""
     iops: Mapping[str, float] = {}
+    vm_latency_seconds: Mapping[VmId, float] = {}
 
     def of(self, vm: VmId) -> dict[Slot, float]:
         """Return the bytes per second that each disk of a VM reads and writes. NaN: it wasn't measured."""
         return {disk.slot: self.bytes_per_second.get(disk_key(disk.path), np.nan) for disk in self.disks.get(vm, ())}
+
+
+def disk_latency_seconds(sample: MetricsSample, vm: VmId) -> float | None:
+    """Return how long a VM's disk operations take on average. None: it wasn't measured, or isn't simulated."""
+    if sample.disks is None:
+        return None
+    if isinstance(sample.disks, MeasuredDisks):
+        return sample.disks.vm_latency_seconds.get(vm)
+    latencies = []
+    for disk in disks_in_use(sample.disks.disks.get(vm, ())):
+        if disk.volume is not None and disk.volume < len(sample.volume_latency_seconds):
+            latencies.append(float(sample.volume_latency_seconds[disk.volume]))
+        elif disk.lun is not None and disk.lun < len(sample.lun_latency_seconds):
+            latencies.append(float(sample.lun_latency_seconds[disk.lun]))
+    if not latencies or not all(seconds > 0 for seconds in latencies):
+        return None
+    return sum(latencies) / len(latencies)
 
 
 def disk_key(path: str) -> str:

@@ -255,7 +255,7 @@ def _is_entered(cluster: Cluster, what: Input | None, subject: Subject) -> bool:
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     """Return a clause that names the fact, such as `the quorum settings couldn't be read`."""
     names = _names(cluster, gap)
-    if gap.cause is GapCause.UNANSWERED:
+    if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
         return _unanswered_clause(cluster, gap, names)
     if gap.finding_kind in CHECK_OF_KIND:
         return CHECK_OF_KIND[gap.finding_kind].doubt.format(names=names)
@@ -291,6 +291,8 @@ def _clause_of_cause(cluster: Cluster, gap: FactGap) -> str:
 
 
 def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
+    if gap.cause is GapCause.PENDING:
+        return "the settings haven't all been read yet"
     if gap.topic is Topic.NODE:
         return f"{names} doesn't answer" if len(gap.nodes) == 1 else f"{names} don't answer"
     if gap.topic is Topic.NODE_STATES:
@@ -308,8 +310,8 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
 
 def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     """Return a sentence on how to read or enter the fact."""
-    if gap.cause is GapCause.UNANSWERED:
-        is_silent = gap.topic in (Topic.NODE, Topic.NODE_STATES)
+    if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
+        is_silent = gap.cause is GapCause.UNANSWERED and gap.topic in (Topic.NODE, Topic.NODE_STATES)
         return "Check the network, WinRM and your rights there." if is_silent else "Wait for the next full reading."
     if gap.topic in _REMEDIES:
         return _REMEDIES[gap.topic]

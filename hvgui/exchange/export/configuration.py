@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.guest_report import NOTHING_REPORTED
 from hvgui.cluster.records.protection import NOT_READ
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
@@ -300,6 +301,7 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
         starts_again=False,
         fails_back_to=None,
         protection=NOT_READ,
+        reported=NOTHING_REPORTED,
         local_files=(),
     )
 

@@ -18,10 +18,12 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.records.gaps import BadState, GapCause, Topic
+from hvgui.cluster.records.guest_report import guest_addresses
 from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
 from hvgui.cluster.rules.guests import system_of
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
+from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
@@ -119,6 +121,8 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         "collected": _collected(root),
         "problems": [],
     }
+    if root.flag(IS_PARTIAL):
+        told[IS_PARTIAL] = True
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         told["utcOffsetMinutes"] = round(offset)
@@ -427,6 +431,11 @@ def _guest_system(_names: ReplacedNames, text: str) -> str | None:
     return system_of(Guest(text)).name or None
 
 
+def _guest_address(names: ReplacedNames, text: str) -> str | None:
+    """A guest can report any text in place of an address."""
+    return next(map(names.address, guest_addresses([text])), None)
+
+
 def _memory_status(_names: ReplacedNames, text: str) -> str:
     if not text or any(text == status.value for status in ReportedMemoryStatus):
         return text
@@ -537,6 +546,7 @@ _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(("parentpaths", "missingparent"), _path),
     **dict.fromkeys(("primaryservername", "replicaservername"), _computer),
     **dict.fromkeys(("certificatethumbprint", "thumbprint"), _named("certificate")),
+    "ipaddresses": _guest_address,
     "subnet": ReplacedNames.subnet,
     **dict.fromkeys(("macaddress", "macaddressminimum"), ReplacedNames.mac),
     "smbiosbiosversion": _named("firmware"),
@@ -605,6 +615,7 @@ _TECHNICAL = word_set(
     allocatedsize healthstatus operationalstatus virtualdiskrepairqueuedepth isassumed slotnumber mediatype bustype
     usage footprintonpool provisioningtype resiliencysettingname numberofdatacopies physicaldiskredundancy
     faultdomainawareness jobstate bytestotal bytesprocessed percentcomplete drive isrebuild
+    totaliops totalbytespersecond trunkvlanids privatevlanids
     start seconds cpupercent availablememory assignedmemory readiops writeiops readbytespersecond writebytespersecond
     networkbytespersecond stepseconds peak percentile95 hostreserve creationtime
     """

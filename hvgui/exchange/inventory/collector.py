@@ -25,6 +25,9 @@ SCRIPT_NAME = "Collect-HvguiInventory.ps1"
 USUAL_SAMPLE_SECONDS = 10
 LONGEST_SAMPLE_SECONDS = 3_600
 """A sample is one average, so a longer one would hide the busy hours. The script has the same limit."""
+_SILENT_MINUTES = 3
+_FILE_NAME = "inventory.json"
+_PART = re.compile(r"Part (?P<number>\d{1,6}): (?P<kind>cluster|node|configuration)")
 _LOOK_SECONDS = 0.1
 _LONGEST_NAME = 255
 _COMPUTER = re.compile(r"[^\W_][\w.-]*|[0-9a-fA-F:]+", re.UNICODE)
@@ -106,14 +109,36 @@ class CollectorOptions(msgspec.Struct, frozen=True):
     """How long it measures the load. With 0, it doesn't."""
     reads_history: bool = True
     """Whether it reads the performance history, the past live migrations and the patch nights."""
+    in_parts: bool = False
+    """Whether the cluster and each node come as soon as they are read, and a silent node is given up sooner."""
+    only_node: str = ""
+    only_vms: tuple[str, ...] = ()
+    """The IDs of VMs on `only_node`, if nothing else is to be read."""
 
     def arguments(self) -> list[str]:
-        """Return the script's arguments for the options that aren't its defaults."""
-        sample = [] if self.sample_seconds == USUAL_SAMPLE_SECONDS else ["-SampleSeconds", str(self.sample_seconds)]
-        return sample if self.reads_history else [*sample, "-WithoutHistory"]
+        """Return the script's arguments for the options that aren't its defaults. Raises InventoryError."""
+        if self.only_vms:
+            return ["-OnlyNode", checked_name(self.only_node), "-OnlyVms", ",".join(map(checked_name, self.only_vms))]
+        arguments = []
+        if self.sample_seconds != USUAL_SAMPLE_SECONDS:
+            arguments += ["-SampleSeconds", str(self.sample_seconds)]
+        if not self.reads_history:
+            arguments.append("-WithoutHistory")
+        if self.in_parts:
+            arguments += ["-InParts", "-NodeMinutes", str(_SILENT_MINUTES)]
+        return arguments
 
 
 USUAL_OPTIONS = CollectorOptions()
+
+
+class PartKind(enum.Enum):
+    """What the collector hands over before its end."""
+
+    CLUSTER = "cluster"
+    NODE = "node"
+    CONFIGURATION = "configuration"
+    """Everything but the logs and the history."""
 
 
 class CollectorStep(msgspec.Struct, frozen=True):
@@ -122,6 +147,8 @@ class CollectorStep(msgspec.Struct, frozen=True):
     done: int
     whole: int
     text: str
+    parts: tuple[tuple[PartKind, bytes], ...] = ()
+    """The inventories that it has written since the step before."""
 
 
 Told = Callable[[CollectorStep], None]
@@ -154,7 +181,7 @@ def collect(cluster: str, path: Path, told: Told, options: CollectorOptions = US
     name = checked_name(cluster)
     command = powershell_command(name, options)
     with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
-        written = Path(folder) / "inventory.json"
+        written = Path(folder) / _FILE_NAME
         arguments = [*command, "-File", str(shipped_file(f"collector/{SCRIPT_NAME}"))]
         arguments += ["-Cluster", name, "-OutFile", str(written), "-Force", *options.arguments()]
         code, said = _run(arguments, Path(folder), told)
@@ -227,10 +254,17 @@ def start_process(
 def _follow(process: subprocess.Popen[bytes], output: Path, told: Told) -> None:
     """Report the progress until the collector has ended."""
     step, is_over = CollectorStep(0, 0, ""), False
+    told_parts = 0
     while not is_over:
         is_over = process.poll() is not None
-        step = _latest(_text(output).splitlines(), step)
-        told(step)
+        lines = _text(output).splitlines()
+        step = _latest(lines, step)
+        parts = []
+        for announced in list(filter(None, map(_PART.fullmatch, lines)))[told_parts:]:
+            content = output.with_name(f"{_FILE_NAME}.{announced['number']}").read_bytes()
+            parts.append((PartKind(announced["kind"]), content))
+        told_parts += len(parts)
+        told(msgspec.structs.replace(step, parts=tuple(parts)))
         if not is_over:
             time.sleep(_LOOK_SECONDS)
 
@@ -293,5 +327,9 @@ def _meaningful(said: str) -> Iterator[str]:
     """Return the lines of PowerShell's error output that are meant for people."""
     for line in said.splitlines():
         text = line.strip()
-        if text and not text.startswith(("At ", "+ ", "#<", "<Objs", "Collecting ")) and not _PROGRESS.match(line):
+        if (
+            text
+            and not text.startswith(("At ", "+ ", "#<", "<Objs", "Collecting ", "Part "))
+            and not _PROGRESS.match(line)
+        ):
             yield text[:300]

@@ -31,6 +31,7 @@ from hvgui.exchange.inventory.accounting.faults import reported_faults
 from hvgui.exchange.inventory.accounting.gaps import inventory_gaps, problem_finding
 from hvgui.exchange.inventory.accounting.last_known import with_last_known
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.accounting.pending import with_pending
 from hvgui.exchange.inventory.comparing.facts import gaps_of
 from hvgui.exchange.inventory.comparing.summary import readings_of
 from hvgui.exchange.inventory.format.powershell_json import (
@@ -154,7 +155,7 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     cluster = Cluster(record)
     lacking, faults = inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts)
     not_known = FactGaps(lacking, faults, is_recorded=True, checks=possible_checks(parts))
-    not_known = with_last_known(not_known, cluster, parts, findings)
+    not_known = with_pending(with_last_known(not_known, cluster, parts, findings), root)
     found = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")

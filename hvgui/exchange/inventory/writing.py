@@ -41,6 +41,7 @@ from hvgui.exchange.inventory.sections.failover import (
     settings_of_cluster,
     settings_of_host,
 )
+from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
 from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_offers_table, parent_table
 from hvgui.exchange.inventory.sections.network import host_networks_table
@@ -432,6 +433,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **devices_table(vm),
         **host_needs_table(vm),
         **vm_hardware_table(vm),
+        **guest_report_table(vm.reported),
         **({"GuestIsDomainController": True} if vm.guest.is_domain_controller else {}),
         **({"GuestIsDomainController": False} if vm.guest.is_no_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),
@@ -475,6 +477,7 @@ def _vm_adapters(cluster: Cluster, vm: VirtualMachine) -> list[Value]:
             "MacAddress": adapter.mac.replace("-", ""),
             "SwitchName": switch_name(cluster, adapter),
             "VlanId": adapter.vlan,
+            **({} if adapter.vlan else special_vlans_table(vm.reported)),
             "IsLegacy": adapter.legacy,
             **({} if adapter.protected else {"ClusterMonitored": False}),
             **({"DynamicMacAddressEnabled": False} if adapter.static_mac else {}),

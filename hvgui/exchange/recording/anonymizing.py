@@ -140,6 +140,7 @@ class _Texts:
             **dict.fromkeys(("node", "nodes", "owner", "owners", "target", "NodeReading.name"), named("nodes")),
             **dict.fromkeys(("volume", "volumes", "VolumeReading.name"), named("volumes")),
             "cluster": lambda text: replaced_name(names, "cluster", text.partition(".")[0]),
+            "addresses": names.address,
             "key": lambda text: hashlib.blake2b(text.encode(), digest_size=8, key=salt).hexdigest(),
             "wmi_class": lambda text: text,
             "error": lambda _text: REMOVED_MESSAGE,

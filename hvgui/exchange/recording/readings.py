@@ -15,6 +15,7 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -77,6 +78,10 @@ class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether its role has failed, and the cluster isn't restarting it."""
     is_last_known: bool = False
     """Whether nobody has answered for it, so that this is what an earlier reading said. Set by `completed`."""
+    heartbeat: GuestHeartbeat | None = None
+    started_ms: int | None = None
+    """Since when it has been running on its node."""
+    addresses: tuple[str, ...] | None = None
 
 
 class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -194,3 +199,5 @@ class LightReading(msgspec.Struct, frozen=True, eq=False):
     """Recordings keep only the sums of each VM."""
     unanswered: tuple[UnansweredQuery, ...] = ()
     """Recordings keep each once, as a happening."""
+    vm_latency_seconds: dict[str, float] = {}
+    """How long a disk operation has taken on average, by VM. It isn't recorded."""

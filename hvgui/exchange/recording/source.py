@@ -51,7 +51,7 @@ class ConnectionTrouble(msgspec.Struct, frozen=True):
 
 
 class Connecting(msgspec.Struct, frozen=True):
-    """The progress of the first readings."""
+    """The progress of the first readings, which go on after the window has opened. Without a text, they are over."""
 
     text: str
     fraction: float | None = None

@@ -45,6 +45,8 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     gaps = [gap for gap in open_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED]
     on_unread_nodes = {vm for gap in gaps if gap.topic is Topic.NODE for vm in gap.vms}
+    # One finding stands for all that the first reading hasn't reached.
+    gaps = [gap for gap in gaps if gap.cause is not GapCause.PENDING or gap.topic is Topic.UNKNOWN_QUERY]
     has_pool_finding = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in cluster.gaps.faults)
     for gap in gaps:
         if gap.topic is Topic.MISSING_PARENTS:

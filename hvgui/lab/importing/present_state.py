@@ -42,7 +42,7 @@ def with_reading(
         _node(node, by_name.get(node.name.casefold()), reading.time_ms, in_ns, quarantine_ns) for node in record.nodes
     )
     next_ids = count(max((record.last_vm_id, *(vm.id for vm in record.vms))) + 1)
-    vms, new_vms = _vms(record, nodes, reading, id_of_vm or (lambda _: VmId(next(next_ids))))
+    vms, new_vms = _vms(record, nodes, reading, id_of_vm or (lambda _: VmId(next(next_ids))), in_ns)
     volumes = {volume.name.casefold(): volume for volume in reading.volumes}
     node_ids = {node.name.casefold(): node.id for node in nodes}
     present = replace(
@@ -93,7 +93,11 @@ def _node(node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[i
 
 
 def _vms(
-    record: ClusterRecord, nodes: tuple[Node, ...], reading: LightReading, id_of_vm: Callable[[str], VmId]
+    record: ClusterRecord,
+    nodes: tuple[Node, ...],
+    reading: LightReading,
+    id_of_vm: Callable[[str], VmId],
+    in_ns: Callable[[int], int],
 ) -> tuple[tuple[VirtualMachine, ...], tuple[VmId, ...]]:
     """Return all VMs, and those that the full reading doesn't have."""
     by_name = {node.name.casefold(): node for node in nodes}
@@ -105,8 +109,10 @@ def _vms(
         if vm is None and owner is not None:
             memory = GuestMemory(MemorySettings(assigned_bytes or _ASSUMED_BYTES))
             vm = VirtualMachine(id_of_vm(read.id), read.name or read.id, read.id, owner.id, VmState.OFF, 1, memory)
+            vm = replace(vm, guest=replace(vm.guest, is_system_assumed=True))
             new_vms.append(vm.id)
         if vm is not None:
+            vm = _with_guest(vm, read, in_ns)
             vms.append(vm if owner is None else _vm(vm, read, owner, assigned_bytes))
     answering = {node.name.casefold() for node in reading.nodes if node.silence is None and reading.cluster_answers}
     by_id = {node.id: node for node in nodes}
@@ -115,6 +121,16 @@ def _vms(
         if owner.name.casefold() not in answering:
             vms.append(_vm(vm, VmReading(vm.guid, "", owner.name, is_left_failed=vm.is_failed), owner, 0))
     return tuple(sorted(vms, key=lambda vm: vm.id)), tuple(new_vms)
+
+
+def _with_guest(vm: VirtualMachine, read: VmReading, in_ns: Callable[[int], int]) -> VirtualMachine:
+    """The addresses of a full reading stay useful. Its heartbeat would pass for the present one."""
+    reported = replace(vm.reported, heartbeat=read.heartbeat)
+    if read.started_ms is not None:
+        reported = replace(reported, started_ns=in_ns(read.started_ms))
+    if read.addresses is not None:
+        reported = replace(reported, addresses=read.addresses)
+    return replace(vm, reported=reported)
 
 
 def _vm(vm: VirtualMachine, read: VmReading, owner: Node, assigned_bytes: int) -> VirtualMachine:

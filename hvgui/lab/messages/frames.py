@@ -56,6 +56,8 @@ class FollowingStatus(msgspec.Struct, frozen=True):
     local_time: LocalTime = LocalTime()
     about_clock: str = ""
     """Sentences for a while after this computer's clock was set."""
+    why_settings_unread: str = ""
+    """Why the last full reading has failed, and the remedy."""
 
 
 class RecordedSpan(msgspec.Struct, frozen=True):

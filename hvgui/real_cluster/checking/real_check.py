@@ -35,7 +35,7 @@ from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
 from hvgui.real_cluster.checking.single_round import SingleRound, StartScript
 from hvgui.real_cluster.powershell.powershell_lines import Part
-from hvgui.real_cluster.powershell.powershell_names import known_names
+from hvgui.real_cluster.powershell.powershell_names import collected_sections, known_names
 from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
 from hvgui.real_cluster.powershell.powershell_queries import CLUSTER_PARTS
 from hvgui.real_cluster.powershell.powershell_troubles import RPC_REMEDY
@@ -99,7 +99,7 @@ def _watch_checks(cluster: str, asked: SingleRound) -> Iterator[ConnectionCheck]
 
 
 def _inventory_checks(cluster: str, asked: SingleRound, inventory: bytes, seconds: float) -> Iterator[ConnectionCheck]:
-    names = known_names(inventory)
+    names = known_names(collected_sections(inventory))
     root = inventory_root(inventory)
     yield from collector_checks(cluster, root, seconds)
     yield from reading_comparisons(cluster, asked.reading(names), root)

@@ -27,7 +27,7 @@ class ConfigurationWatch:
 
     def changes(self, record: ClusterRecord, time_ms: int) -> list[SeenChange]:
         """Note the cluster of a full reading, and return what has changed."""
-        if not record.readings.by_date:
+        if not record.readings.by_date or record.gaps.is_partial:
             return []
         before, facts = self._facts, record.readings.by_date[-1].details().facts
         seen = list(self._disk_changes(record, facts, time_ms))

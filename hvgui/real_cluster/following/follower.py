@@ -83,6 +83,8 @@ class Follower:
         self.configuration = ClusterRecord()
         """The import of what is known."""
         self.last: Update | None = None
+        self.gets_new_vms = False
+        """Whether the source reads each new VM by itself, so that none needs a full reading."""
         self._forecaster = forecaster
         self._changes = ChangeWatch()
         self._failed_queries = FailedQueryWatch()
@@ -221,7 +223,11 @@ class Follower:
 
     def _has_new_gap(self, record: ClusterRecord) -> bool:
         """A gap that a full reading hasn't closed must not ask for one after the other."""
+        if record.gaps.is_partial:
+            return False
         gaps = {gap for gap in record.gaps.gaps if gap.cause is GapCause.UNANSWERED and gap.topic in _READ_FULLY}
+        if self.gets_new_vms:
+            gaps = {gap for gap in gaps if gap.topic is not Topic.VM_DISKS}
         asked, self._asked_for = self._asked_for, set(gaps)
         return not gaps <= asked
 

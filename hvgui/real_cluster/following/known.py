@@ -15,16 +15,30 @@ class KnownCluster(msgspec.Struct, frozen=True, eq=False):
 
     configuration: FullReading | None = None
     states: LightReading | None = None
+    vm_readings: tuple[FullReading, ...] = ()
+    """Those of single VMs that are newer than the last reading of everything."""
 
 
 def merged(known: KnownCluster, reading: FullReading | LightReading) -> KnownCluster:
     """Return what is known after a light reading, or one of a VM, a node or everything. Raises InventoryError."""
     if isinstance(reading, LightReading):
         return replace(known, states=completed(reading, known.states))
-    inventory = reading.inventory
-    if known.configuration is not None:
-        existing_vms: set[str] = set()
-        if known.states is not None:
-            existing_vms = {vm.id for vm in known.states.vms}
-        inventory = merged_inventory(known.configuration.inventory, inventory, reading.extent, existing_vms)
-    return replace(known, configuration=replace(reading, inventory=inventory, extent=None))
+    if known.configuration is None:
+        return replace(known, configuration=replace(reading, extent=None))
+    existing_vms: set[str] = set()
+    if known.states is not None:
+        existing_vms = {vm.id for vm in known.states.vms}
+    # A long reading may have passed a VM before a step changed it.
+    newer = tuple(of_vms for of_vms in known.vm_readings if of_vms.time_ms > reading.time_ms)
+    inventory = known.configuration.inventory
+    for part in (reading, *newer):
+        inventory = merged_inventory(inventory, part.inventory, part.extent, existing_vms)
+    vm_readings = known.vm_readings
+    if reading.extent is None:
+        vm_readings = newer
+    elif reading.extent.vms:
+        vm_readings += (reading,)
+    # The parts of a reading share its beginning, and a recording needs each result after the one before.
+    time_ms = max(reading.time_ms, known.configuration.time_ms + 1)
+    configuration = replace(reading, time_ms=time_ms, inventory=inventory, extent=None)
+    return replace(known, configuration=configuration, vm_readings=vm_readings)

@@ -14,7 +14,7 @@ from hvgui.exchange.recording.readings import LightReading, LoadColumn
 
 def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) -> MetricsSample:
     """Return the sample of a completed reading, whose states `record` has."""
-    loads = reading.loads
+    loads, latencies = reading.loads, reading.vm_latency_seconds
     nodes = _RowsById({node.name.casefold(): node.id for node in record.nodes}, [node.name for node in reading.nodes])
     vms = _RowsById({vm.guid.casefold(): vm.id for vm in record.vms}, [vm.id for vm in reading.vms])
     installed = nodes.unknown()
@@ -79,6 +79,7 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
             {vm.id: vm.disks for vm in record.vms},
             {key: disk.bytes_per_second for key, disk in rates.items()},
             {key: disk.iops for key, disk in rates.items()},
+            {vm.id: latencies[guid] for vm in record.vms if (guid := vm.guid.lower()) in latencies},
         ),
         vm_copy_bytes_per_second=vms.unknown(),
     )

@@ -40,6 +40,7 @@ from hvgui.exchange.recording.source import (
     ReadingOrigin,
     ReadingSource,
     SourceMessage,
+    TroubleKind,
     VmSource,
 )
 from hvgui.exchange.recording.step_records import StepRecord
@@ -101,7 +102,7 @@ class FollowedSession(ClusterSession):
         name = source.origin.cluster if source is not None else ""
         super().__init__(recording if isinstance(recording, Path) else Path(name), name, is_read_only=True)
         self.connected: Future[None] = Future()
-        """Done after the first full and light reading. It may hold a LabError with the cause and the remedy."""
+        """Done after the first light reading. It may hold a LabError with the cause and the remedy."""
         self.on_trouble: Callable[[str], object] = lambda _: None
         """Called on the session's thread with each new sentence on why readings don't come or aren't recorded."""
         self.on_update: Callable[[Update], object] = lambda _: None
@@ -308,6 +309,7 @@ class FollowedSession(ClusterSession):
         clock = WindowClock(first_ms, clocks)
         forecaster = FixedForecasts(self._calculate, lambda: self._is_closed)
         self._follower, self.name = Follower(clock, self._ids, forecaster), origin.cluster
+        self._follower.gets_new_vms = isinstance(self._source, VmSource)
         self._learning = Learning(self._follower, self._calculate)
         self._status = replace(
             self._status, cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time
@@ -331,6 +333,8 @@ class FollowedSession(ClusterSession):
                 self._status = replace(self._status, progress_text=message.text, progress_fraction=message.fraction)
             case ConnectionTrouble(is_final=True):
                 self._fail(message.sentence)
+            case ConnectionTrouble(kind=TroubleKind.FULL_READING):
+                self._status = replace(self._status, trouble=message.sentence, why_settings_unread=message.sentence)
             case ConnectionTrouble():
                 self._status = replace(self._status, trouble=message.sentence)
             case ClockSet():
@@ -360,6 +364,8 @@ class FollowedSession(ClusterSession):
         record = import_full_reading(full).record if history is None else history.result()
         follower.known = known  # Not before the import, which may refuse the reading.
         follower.take_full(record, read.time_ms, read.extent)
+        if read.extent is None:
+            self._status = replace(self._status, why_settings_unread="")
         if self._learning is not None:
             self._learning.after_full_reading()
         if self._recorder is not None:
@@ -411,6 +417,8 @@ class FollowedSession(ClusterSession):
             self._recorder = None
             why = f"The name {self.name} now leads to another cluster, {difference}. Connect again."
             self._status = replace(self._status, why_not_recording=why)
+        elif not self._identity.id and full.extent is None:
+            self._identity = ClusterIdentity.of(full)  # An outline doesn't have the cluster's ID.
 
     def _take_jump(self, jump_ms: int) -> None:
         if self._clock is None:

@@ -18,7 +18,7 @@ from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, nod
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.source import Connecting
 from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, known_names
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, collected_sections, known_names
 from hvgui.real_cluster.powershell.powershell_readings import Assembler
 from hvgui.real_cluster.powershell.powershell_samples import LightSamples
 from hvgui.real_cluster.powershell.powershell_vm_readings import VmReadingPlan
@@ -121,7 +121,9 @@ class ConfigurationReader:
 
     def _run(self, host: str, options: CollectorOptions, began_ms: int) -> None:
         try:
-            inventory = _decoded(self._source.collector(host, options, partial(self._hear, options, began_ms)))
+            inventory = collected_sections(
+                self._source.collector(host, options, partial(self._hear, options, began_ms))
+            )
             self._source.post(partial(self._take_end, options, began_ms, inventory, known_names(inventory)))
         except _ClosedError:
             return
@@ -134,7 +136,7 @@ class ConfigurationReader:
         if options.only_vms and self._source.clock() - began_ms > _LONGEST_VM_READING_MS:
             raise InventoryError(f"{options.only_node} hasn't answered.")
         for kind, content in step.parts:
-            inventory = _decoded(content)
+            inventory = collected_sections(content)
             extent = None
             if kind is not PartKind.CONFIGURATION:
                 extent = ReadingExtent(kind is PartKind.CLUSTER, tuple(map(node_key, entries_in(inventory, "hosts"))))
@@ -180,13 +182,6 @@ class ConfigurationReader:
         self._source.on_error(error)
 
 
-def _decoded(content: bytes) -> JsonObject:
-    try:
-        return msgspec.json.decode(content, type=dict)
-    except (msgspec.DecodeError, UnicodeDecodeError):
-        raise InventoryError("The collector has written a damaged inventory. Run it by hand on a node.") from None
-
-
 def _joined(earlier: _Collected | None, part: _Collected) -> _Collected:
     if earlier is None or earlier.extent is None or part.extent is None or earlier.began_ms != part.began_ms:
         return part
@@ -201,6 +196,8 @@ def _worded(error: Exception) -> InventoryError:
     if isinstance(error, InventoryError):
         return error
     if isinstance(error, OSError):
-        return InventoryError(f"Can't run the collector: {error.strerror or error}. Check the space for temporary files.")
+        return InventoryError(
+            f"Can't run the collector: {error.strerror or error}. Check the space for temporary files."
+        )
     _log.error("a full reading has failed", exc_info=error)
     return InventoryError(f"The configuration wasn't read after an internal error ({type(error).__name__}: {error}).")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from math import nan
+from math import isnan, nan
 from typing import TypeVar
 
 from hvgui.cluster.values.units import MIB
@@ -15,6 +15,8 @@ from hvgui.real_cluster.powershell.powershell_names import disk_family, instance
 _LONGEST_SECONDS = 180
 """An average over more time doesn't describe the present."""
 _PROCESSOR_TICKS_PER_SECOND = 10_000_000
+_LONGEST_QUEUE = 10_000
+"""The raw counter may be a length, or a running total of ticks. A larger value is taken for a total."""
 _TOTAL = "_Total"
 _Row = TypeVar("_Row", ProcessorRow, DiskCountersRow, AdapterRow)
 
@@ -26,6 +28,7 @@ class NodeCounters:
         self.cpu_share = self.free_bytes = self.sent_bytes_per_second = self.received_bytes_per_second = nan
         self.disks: tuple[DiskLoad, ...] = ()
         self._disks_by_family: dict[str, DiskLoad] = {}
+        self._waits_by_family: dict[str, list[tuple[float, float]]] = {}
         self.logical_processors = 0
         self._vm_cpu_shares: dict[str, float] = {}
         self._loads = self._traffic = Rows()
@@ -38,6 +41,9 @@ class NodeCounters:
         self._vm_cpu_shares = _vm_cpu_shares(before.virtual_processors, rows.virtual_processors)
         self.free_bytes = _free_bytes(rows.balancers or ())
         self.disks = tuple(filter(None, (_disk_load(old, new) for old, new in _pairs(before.disks, rows.disks))))
+        self._waits_by_family = {}
+        for old, new in _pairs(before.disks, rows.disks):
+            self._waits_by_family.setdefault(disk_family(new.name), []).append(_waits(old, new))
         self._disks_by_family = {}
         for disk in self.disks:
             family = disk_family(disk.path)
@@ -58,6 +64,14 @@ class NodeCounters:
     def cpu_share_of(self, vm_name: str) -> float:
         """Return how busy a VM's own processors are. Counters go by name, so VMs of one name have NaN."""
         return self._vm_cpu_shares.get(instance_key(vm_name), nan)
+
+    def latency_seconds_of(self, families: Iterable[str]) -> float:
+        """Return how long the operations on a VM's disks have taken on average. NaN if there were none."""
+        waits = [wait for family in families for wait in self._waits_by_family.get(family, [(nan, nan)])]
+        operations = sum(count for _, count in waits)
+        if not operations > 0:
+            return nan
+        return sum(seconds for seconds, _ in waits) / operations
 
     def traffic_of(self, families: Iterable[str]) -> tuple[float, float]:
         """Return the bytes and operations per second of a VM's disks. A sum without one of them would be too low."""
@@ -130,6 +144,20 @@ def _disk_load(old: DiskCountersRow, new: DiskCountersRow) -> DiskLoad | None:
     operations = _wrapped_growth(old.reads, new.reads) + _wrapped_growth(old.writes, new.writes)
     load = DiskLoad(new.name, moved_bytes / seconds, operations / seconds)
     return load if load.bytes_per_second >= 0 and load.iops >= 0 else None
+
+
+def _waits(old: DiskCountersRow, new: DiskCountersRow) -> tuple[float, float]:
+    """Return the seconds that a disk's operations have taken together, and their number.
+
+    The sum has 32 bits. Behind a long queue it can go all the way around, and an overloaded disk would seem fast.
+    """
+    queued_ticks = max(old.queue, new.queue) * (new.ticks - old.ticks)
+    if new.queue > _LONGEST_QUEUE:
+        queued_ticks = new.queue - old.queue
+    if isnan(_seconds(old, new)) or queued_ticks >= 2**31:
+        return nan, nan
+    seconds = _wrapped_growth(old.latency_ticks, new.latency_ticks) / new.ticks_per_second
+    return seconds, _wrapped_growth(old.timed_operations, new.timed_operations)
 
 
 def _adapter_rates(old: AdapterRow, new: AdapterRow) -> tuple[float, float]:

@@ -54,7 +54,7 @@ class FullReadingPlan:
             return None
         self._is_wanted, self._is_urgent, self._began_ms = False, False, now_ms
         self._with_history = self._history_ms is None or abs(now_ms - self._history_ms) >= _HISTORY_EVERY_MS
-        return CollectorOptions(reads_history=self._with_history)
+        return CollectorOptions(sample_seconds=0, reads_history=self._with_history, in_parts=True)
 
     def end(self, now_ms: int, *, has_succeeded: bool) -> None:
         """Note that the reading in progress is over."""

@@ -27,6 +27,7 @@ _DENIED_IDS = ("AccessDenied,", "System.UnauthorizedAccessException,")
 
 Milliseconds = Annotated[int, msgspec.Meta(ge=-(2**50), le=2**50)]
 Megabytes = Annotated[int, msgspec.Meta(ge=0, le=2**40)]
+OffsetMinutes = Annotated[int, msgspec.Meta(gt=-1_440, lt=1_440)]
 Percent = Annotated[int, msgspec.Meta(ge=-(2**31), le=2**31)]
 
 
@@ -42,6 +43,7 @@ class Part(enum.Enum):
     TRAFFIC = "traffic"
     DOMAIN = "domain"
     LOG = "log"
+    GUESTS = "guests"
 
 
 class ScriptQuestion(msgspec.Struct, frozen=True):
@@ -119,6 +121,8 @@ class SummaryRow(_WmiRow, frozen=True):
     memory_megabytes: Megabytes | None = field(default=None, name="MemoryUsage")
     memory_available_percent: Percent | None = field(default=None, name="MemoryAvailable")
     number_of_processors: int = 0
+    heartbeat: int = 0
+    uptime_ms: int | None = field(default=None, name="UpTime")
     other_enabled_state: str = ""
 
 
@@ -148,6 +152,22 @@ class ClockRow(_WmiRow, frozen=True):
     """Win32_OperatingSystem."""
 
     time_ms: Milliseconds = field(name="LocalDateTime")
+    utc_offset_minutes: OffsetMinutes | None = field(default=None, name="CurrentTimeZone")
+
+
+class ClusterNameRow(_WmiRow, frozen=True):
+    """MSCluster_Cluster."""
+
+    name: str
+
+
+class GuestAdapterRow(_WmiRow, frozen=True):
+    """Msvm_GuestNetworkAdapterConfiguration."""
+
+    id: str = field(name="InstanceID")
+    """It has the VM's ID between two backslashes."""
+    addresses: str = field(default="", name="IPAddresses")
+    """With spaces between them. The guest can report any text."""
 
 
 class ProcessorRow(_WmiRow, frozen=True):
@@ -175,6 +195,9 @@ class DiskCountersRow(_WmiRow, frozen=True):
     writes: float | None = field(default=None, name="WriteOperationsPerSec")
     ticks: float = field(default=0, name="Timestamp_PerfTime")
     ticks_per_second: float = field(default=0, name="Frequency_PerfTime")
+    latency_ticks: float | None = field(default=None, name="Latency")
+    timed_operations: float | None = field(default=None, name="Latency_Base")
+    queue: float = field(default=0, name="QueueLength")
 
 
 class AdapterRow(_WmiRow, frozen=True):
@@ -228,6 +251,8 @@ class Rows(_WmiRow, frozen=True):
     roles: tuple[RoleRow, ...] | None = None
     resources: tuple[ResourceRow, ...] | None = None
     volumes: tuple[VolumeRow, ...] | None = None
+    clusters: tuple[ClusterNameRow, ...] | None = None
+    addresses: tuple[GuestAdapterRow, ...] | None = None
     partitions: tuple[PartitionRow, ...] | None = None
     summaries: tuple[SummaryRow, ...] | None = None
     migrations: tuple[JobRow, ...] | None = None

@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
+from hvgui.exchange.inventory.merging.entries import JsonObject
 from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.exchange.recording.readings import disk_key
 
@@ -27,13 +29,28 @@ class KnownNames(msgspec.Struct, frozen=True):
     """By the volume's folder, as it's spelled."""
     witness: str = ""
 
+    def updated(self, read: KnownNames) -> KnownNames:
+        """Return the names after a reading of any extent."""
+        disks_of_vm = self.disks_of_vm | read.disks_of_vm
+        if not read.cluster:
+            return replace(self, vm_of_role=self.vm_of_role | read.vm_of_role, disks_of_vm=disks_of_vm)
+        # A role may have been created and read alone since this reading began.
+        listed = set(read.vm_of_role.values())
+        newer = {role: vm for role, vm in self.vm_of_role.items() if vm not in listed}
+        return replace(read, vm_of_role=newer | read.vm_of_role, disks_of_vm=disks_of_vm)
 
-def known_names(inventory: bytes) -> KnownNames:
-    """Return the names in the collector's file. Raises InventoryError if it isn't JSON."""
+
+def collected_sections(content: bytes) -> JsonObject:
+    """Return what the collector has written. Raises InventoryError if it isn't JSON."""
     try:
-        root = PsObject(msgspec.json.decode(inventory, type=dict), "", Findings())
+        return msgspec.json.decode(content, type=dict)
     except (msgspec.DecodeError, UnicodeDecodeError):
         raise InventoryError("The collector has written a damaged inventory. Run it by hand on a node.") from None
+
+
+def known_names(inventory: JsonObject) -> KnownNames:
+    """Return the names in what the collector has written."""
+    root = PsObject(inventory, "", Findings())
     roles = {
         one.text("OwnerGroup").casefold(): guid_in(one.text("VmId"))
         for one in root.objects("resources")
@@ -60,6 +77,11 @@ def known_names(inventory: bytes) -> KnownNames:
         {folder: resource for folder, resource in volumes.items() if folder},
         root.child("quorum").text("QuorumResource").casefold(),
     )
+
+
+def usual_role_names(vm_name: str) -> tuple[str, str]:
+    """Return what the cluster and VMM call the role of a VM, case-folded."""
+    return vm_name.casefold(), f"scvmm {vm_name.casefold()} resources"
 
 
 def folder_of(path: str) -> str:

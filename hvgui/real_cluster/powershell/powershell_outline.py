@@ -21,19 +21,21 @@ _OLDEST_FUNCTIONAL_LEVEL = 9
 """That of Windows Server 2016. An older cluster isn't followed."""
 
 
-def full_cluster_name(entered: str, answer: Rows, nodes: Iterable[str]) -> str:
-    """Return the cluster's name, with its domain if it has told that. Empty: only the collector can tell."""
-    for row in answer.clusters or ():
-        return clean_text(f"{row.name}.{row.fqdn.partition('.')[2]}")
+def name_of_cluster(entered: str, identity: Rows, nodes: Iterable[str]) -> str:
+    """Return the cluster's own name. Empty: only the collector can tell."""
+    if identity.clusters:
+        return clean_text(identity.clusters[0].name)
     name = entered.partition(".")[0].upper()
     if _ADDRESS.fullmatch(entered) or name in ("LOCALHOST", *map(str.upper, nodes)):
         return ""
     return name
 
 
-def outline_of(reading: LightReading, origin: ReadingOrigin, domain: str, roles: Mapping[str, str]) -> FullReading:
+def outline_of(reading: LightReading, origin: ReadingOrigin, identity: Rows, roles: Mapping[str, str]) -> FullReading:
     """Return the nodes and roles as an inventory that is marked as partial. `roles` has their names by VM."""
     clustered = [(roles[vm.id], vm) for vm in reading.vms if vm.id in roles]
+    # Nodes without a domain name their workgroup here, which has no period.
+    domain = next((row.domain for row in identity.domains or () if "." in row.domain), "")
     # Every light reading replaces these states.
     inventory = {
         "format": FORMAT_NAME,

@@ -27,6 +27,7 @@ WATCH_QUERIES = {
     "Nodes": WatchQuery(Part.CLUSTER, "MSCluster_Node", "States of nodes", "the cluster"),
     "Roles": WatchQuery(Part.CLUSTER, "MSCluster_ResourceGroup", "Roles", "the states and owners of roles"),
     "Domains": WatchQuery(Part.DOMAIN, "Win32_ComputerSystem", "Domain", "nodes that only answer to their full names"),
+    "Clusters": WatchQuery(Part.DOMAIN, "MSCluster_Cluster", "Name", "the cluster's name before its settings are read"),
     "Resources": WatchQuery(Part.STORAGE, "MSCluster_Resource", "Resources", "the states of volumes and the witness"),
     "Volumes": WatchQuery(Part.STORAGE, "MSCluster_ClusterSharedVolume", "Volumes", "the states and space of volumes"),
     "Partitions": WatchQuery(Part.STORAGE, "MSCluster_DiskPartition", "Partitions", "the free space of volumes"),
@@ -34,6 +35,9 @@ WATCH_QUERIES = {
     "Migrations": WatchQuery(Part.STATES, "Msvm_MigrationJob", "Migrations", "migrations from this node"),
     "Jobs": WatchQuery(Part.STATES, "Msvm_ConcreteJob", "Jobs", "starts, checkpoints and merges in progress"),
     "JobOwners": WatchQuery(Part.JOB_OWNERS, "Msvm_SummaryInformation", "VMs of jobs", "which VM a job belongs to"),
+    "Addresses": WatchQuery(
+        Part.GUESTS, "Msvm_GuestNetworkAdapterConfiguration", "IP addresses", "the IP addresses of its VMs"
+    ),
     "Clocks": WatchQuery(Part.CLOCK, "Win32_OperatingSystem", "Clock", "exactly when a job began"),
     "Processors": WatchQuery(
         Part.LOADS,

@@ -22,6 +22,7 @@ _INTERVALS_MS = {
     Part.LOADS: 2 * ROUND_MS,
     Part.TRAFFIC: 2 * ROUND_MS,
     Part.CLOCK: 600_000,
+    Part.GUESTS: 60_000,
     Part.DOMAIN: 600_000,
 }
 _SLOWDOWN = 5

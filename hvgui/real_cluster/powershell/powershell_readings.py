@@ -8,6 +8,7 @@ from math import isnan, nan
 from typing import NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -27,9 +28,10 @@ from hvgui.exchange.recording.readings import (
 )
 from hvgui.real_cluster.powershell.powershell_counters import NodeCounters
 from hvgui.real_cluster.powershell.powershell_failures import unanswered_queries
+from hvgui.real_cluster.powershell.powershell_guests import GuestWatch
 from hvgui.real_cluster.powershell.powershell_jobs import NodeJobs
 from hvgui.real_cluster.powershell.powershell_lines import NodeRow, Part, RoleRow, Rows, SummaryRow
-from hvgui.real_cluster.powershell.powershell_names import KnownNames
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, usual_role_names
 from hvgui.real_cluster.powershell.powershell_questions import ROUND_MS, Heard, ScriptQuestions
 from hvgui.real_cluster.powershell.powershell_states import (
     ROLE_FAILED,
@@ -61,8 +63,14 @@ class Assembler:
         self.names = KnownNames()
         self.nodes: tuple[str, ...] = ()
         """The nodes that the cluster has named last."""
-        self.unknown_roles: set[str] = set()
-        """The roles of the last reading that the latest full reading lacks."""
+        self.unknown_roles: dict[str, str] = {}
+        """The roles of the last reading that the collector hasn't read, with their owners."""
+        self.role_names: dict[str, str] = {}
+        """Those of the last reading, by VM."""
+        self.identity = Rows()
+        """The answer with the cluster's name and domain."""
+        self.utc_offset_minutes: int | None = None
+        self._guests = GuestWatch()
         self._questions = questions
         self._jobs: dict[str, NodeJobs] = {}
         self._counters: defaultdict[str, NodeCounters] = defaultdict(NodeCounters)
@@ -99,6 +107,13 @@ class Assembler:
                 self._take_cluster(heard)
             case Part.STORAGE:
                 self._storage = heard
+            case Part.DOMAIN:
+                self.identity = heard.rows
+            case _:
+                self._take_of_node(node, heard)
+
+    def _take_of_node(self, node: str, heard: Heard) -> None:
+        match heard.part:
             case Part.STATES:
                 self._listings[node] = {
                     vm: _Listing(node, clean_text(row.element_name), row, heard.asked_ms)
@@ -110,6 +125,9 @@ class Assembler:
                 self.jobs_of(node).take_owners(heard)
             case Part.CLOCK:
                 self.jobs_of(node).take_clock(heard)
+                self.utc_offset_minutes = next((clock.utc_offset_minutes for clock in heard.rows.clocks or ()), None)
+            case Part.GUESTS:
+                self._guests.take_addresses(heard)
             case Part.LOADS:
                 self._counters[node].take_loads(heard.rows)
             case Part.TRAFFIC:
@@ -150,7 +168,15 @@ class Assembler:
             logged,
             tuple(disk for counters in measured.values() for disk in counters.disks),
             unanswered=self._unanswered(spelled),
+            vm_latency_seconds=self._latencies(vms, measured),
         )
+
+    def _latencies(self, vms: Iterable[VmReading], measured: Mapping[str, NodeCounters]) -> dict[str, float]:
+        latencies = {}
+        for vm in vms:
+            if vm.node in measured:
+                latencies[vm.id] = measured[vm.node].latency_seconds_of(self.names.disks_of_vm.get(vm.id, ()))
+        return {vm: seconds for vm, seconds in latencies.items() if not isnan(seconds)}
 
     def _unanswered(self, spelled: Mapping[str, str]) -> tuple[UnansweredQuery, ...]:
         queries: list[UnansweredQuery] = []
@@ -164,6 +190,11 @@ class Assembler:
                 return  # Another node has answered a later question meanwhile.
             self._roles_before = {role.name: role.state for role in self._cluster.rows.roles or ()}
         self._cluster = heard
+        if gone := self._roles_before.keys() - {role.name for role in heard.rows.roles or ()}:
+            # Another VM may get the name of a role that is gone.
+            gone = set(map(str.casefold, gone))
+            left = {role: vm for role, vm in self.names.vm_of_role.items() if role not in gone}
+            self.names = replace(self.names, vm_of_role=left)
         self.nodes = tuple(dict.fromkeys(row.name for row in heard.rows.nodes or ()))
 
     def _recent_rows(self, heard: Heard | None, now_ms: int) -> Rows | None:
@@ -192,8 +223,21 @@ class Assembler:
         """Return the roles by the IDs of their VMs."""
         rows = {row.name.casefold(): row for row in (cluster.roles or () if cluster else ())}
         vm_of_role = self.names.vm_of_role
-        self.unknown_roles = rows.keys() - vm_of_role.keys()
-        return {vm_of_role[name]: row for name, row in rows.items() if name in vm_of_role}
+        self.unknown_roles = {name: row.owner_node for name, row in rows.items() if name not in vm_of_role}
+        if not self.names.cluster:
+            vm_of_role = self._vms_by_usual_role_name()
+        roles = {vm_of_role[name]: row for name, row in rows.items() if name in vm_of_role}
+        self.role_names = {vm: row.name for vm, row in roles.items()}
+        return roles
+
+    def _vms_by_usual_role_name(self) -> dict[str, str]:
+        """Until the collector has read the roles. Without its role, a failed VM would seem to be merely off."""
+        namesakes: defaultdict[str, set[str]] = defaultdict(set)
+        for listings in self._listings.values():
+            for vm, listing in listings.items():
+                for role in usual_role_names(listing.name):
+                    namesakes[role].add(vm)
+        return {role: min(vms) for role, vms in namesakes.items() if len(vms) == 1}
 
     def _vms(
         self, nodes: tuple[NodeReading, ...], roles: Mapping[str, RoleRow], migrating: Mapping[str, str]
@@ -225,6 +269,8 @@ class Assembler:
             # A role that the cluster is still restarting passes through Failed.
             is_left_failed = state is VmState.CRITICAL and role is not None and role.state == role_before == ROLE_FAILED
             vms.append(VmReading(vm, listing.name if listing else "", node_name, state, is_queued, is_left_failed))
+            if listing is not None:
+                vms[-1] = self._guests.described(vms[-1], listing.summary, listing.asked_ms)
             summaries.append(summary)
         silent = {node.name for node in nodes if node.silence is not None}
         kept = {vm: known for vm, known in self._before.items() if known[0] in silent}

@@ -15,6 +15,8 @@ _WAIT_SHARE = 0.8
 """Of its interval, for which a round waits for answers. A later answer counts in the next reading."""
 FIRST_WAIT_MS = 20_000
 """A new PowerShell has to load its modules and to connect, and no node is to seem silent because of that."""
+STRAGGLER_MS = 6_000
+"""The very first reading opens the window. It only waits so long after the last node that has listed its VMs."""
 _HOSTS_PER_ROUND = 3
 
 
@@ -71,6 +73,8 @@ class Rounds:
         self._has_news = True
         before = self.assembler.cluster_nodes
         self.assembler.take(heard)
+        if heard.part is Part.STATES and heard.failure is None and self._read_ms == 0 and self._ends_ms is not None:
+            self._ends_ms = min(now_ms + STRAGGLER_MS, self._began_ms + FIRST_WAIT_MS)
         if heard.part is Part.CLUSTER:
             self.cluster_failure = heard.failure
             if heard.failure is None and self._ends_ms is not None and before != self.assembler.cluster_nodes:
@@ -103,7 +107,7 @@ class Rounds:
             self._ask_next_host(now_ms)
         self._ask(self.host, Part.CLUSTER, now_ms, is_fast=bool(self._moving), at_once=self._is_first)
         self._ask(self.host, Part.STORAGE, now_ms)
-        if self.addresses.needs_domain:
+        if self.addresses.needs_domain or self._read_ms == 0:
             self._ask(self.host, Part.DOMAIN, now_ms)
         self._ask_nodes(now_ms)
 
@@ -114,12 +118,14 @@ class Rounds:
             name for node in nodes for job in jobs_of(node).unlogged(now_ms).values() for name in (node, job.target)
         }
         for node in nodes:
-            last = self.questions.last(node, Part.STATES)
             self._ask(node, Part.STATES, now_ms, is_fast=node in self._moving)
+        for node in nodes:
+            last = self.questions.last(node, Part.STATES)
             if last is not None and last.failure is not None and not last.failure.is_denied:
                 continue  # One question is enough to find out when it's back.
             self._ask(node, Part.CLOCK, now_ms)
             self._ask(node, Part.LOADS, now_ms)
+            self._ask(node, Part.GUESTS, now_ms)
             self._ask(node, Part.TRAFFIC, now_ms, is_fast=node in self._moving)
             if jobs_of(node).lacks_owners:
                 self._ask(node, Part.JOB_OWNERS, now_ms)

@@ -15,8 +15,6 @@ from functools import partial
 from msgspec.structs import replace
 
 from hvgui.exchange.inventory.collector import (
-    CollectorOptions,
-    CollectorStep,
     ScriptError,
     checked_name,
     console_text,
@@ -24,13 +22,14 @@ from hvgui.exchange.inventory.collector import (
     script_error,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import LightReading
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
-from hvgui.exchange.recording.steady_clock import SteadyClock, jump_of
+from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.real_cluster.powershell import powershell_troubles as troubles
-from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan, collected_inventory
+from hvgui.real_cluster.powershell.powershell_configuration import ConfigurationReader, SourceServices
+from hvgui.real_cluster.powershell.powershell_full_readings import Collector, collected_inventory
 from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, known_names
+from hvgui.real_cluster.powershell.powershell_outline import name_of_cluster, outline_of
 from hvgui.real_cluster.powershell.powershell_process import OnOutput, RunningScript, ScriptProcess
 from hvgui.real_cluster.powershell.powershell_questions import Heard
 from hvgui.real_cluster.powershell.powershell_rounds import Rounds
@@ -45,10 +44,6 @@ _STABLE_MS = 300_000
 _OLDEST_MAJOR_VERSION = 10
 _KEPT_OUTPUT_BYTES = 8_000
 _log = logging.getLogger(__name__)
-
-
-class _ClosedError(Exception):
-    """Stops the collector."""
 
 
 def _start_in_windows_powershell(cluster: str, on_output: OnOutput) -> ScriptProcess:
@@ -83,14 +78,17 @@ class PowerShellSource:
         self._name = cluster_name.strip()
         self._origin = ReadingOrigin(self._name)
         self._start_script = start_script or partial(_start_in_windows_powershell, self._name)
-        self._collector, self._clock, self._is_stepped = collector, clock or SteadyClock(), is_stepped
+        self._clock, self._is_stepped = clock or SteadyClock(), is_stepped
         self._deliver: Callable[[SourceMessage], None] = lambda _: None
         self._inbox: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
         self._closed = threading.Event()
         self._thread: threading.Thread | None = None
-        self._collecting: threading.Thread | None = None
         self._rounds = Rounds(self._name, self._send)
-        self._plan = FullReadingPlan()
+        services = SourceServices(
+            collector, self._clock, self._inbox.put, self._take_collector_error, self._closed, is_stepped
+        )
+        self._configuration = ConfigurationReader(self._rounds.assembler, services)
+        self._told_progress = Connecting(f"Connecting to {self._name}")
         self._script: RunningScript | None = None
         self._script_number = 0
         """Tells the lines of the present script from those of an earlier one."""
@@ -101,7 +99,8 @@ class PowerShellSource:
         self._is_reached = False
         """Whether the cluster has answered its newest question."""
         self._has_full_reading = False
-        self._requested_roles: set[str] = set()
+        """Whether one has been delivered, if only an outline. The window is open from then on."""
+        self._is_probed = False
 
     @property
     def origin(self) -> ReadingOrigin:
@@ -122,7 +121,11 @@ class PowerShellSource:
 
     def read_fully(self, *, is_urgent: bool = False) -> None:
         """See ReadingSource.read_fully."""
-        self._inbox.put(partial(self._plan.request, is_urgent=is_urgent))
+        self._inbox.put(partial(self._configuration.full_plan.request, is_urgent=is_urgent))
+
+    def read_vm(self, node: str, vm: str) -> None:
+        """See VmSource.read_vm."""
+        self._inbox.put(partial(self._configuration.vm_plan.request, node, vm, is_urgent=True))
 
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""
@@ -157,7 +160,7 @@ class PowerShellSource:
     def _run(self) -> None:
         try:
             while not self._closed.is_set():
-                is_reading = self._has_full_reading and self._script is not None
+                is_reading = self._is_probed and self._script is not None
                 wait_ms = self._rounds.next_ms - self._clock() if is_reading else 1_000
                 self.work(min(max(wait_ms, 10), 1_000) / 1_000)
         finally:
@@ -165,8 +168,7 @@ class PowerShellSource:
 
     def _end(self) -> None:
         self._end_script()
-        if self._collecting is not None:
-            self._collecting.join(timeout=3)
+        self._configuration.join()
 
     def _begin(self) -> None:
         try:
@@ -174,7 +176,7 @@ class PowerShellSource:
         except InventoryError as error:
             self._report(ConnectionTrouble(TroubleKind.NOT_FOUND, str(error)))
         else:
-            self._deliver(Connecting(f"Connecting to {self._name}"))
+            self._deliver(self._told_progress)
 
     def _report(self, trouble: ConnectionTrouble) -> None:
         """Deliver a trouble. Before the first reading, the user is waiting for an answer, so the source gives up."""
@@ -196,27 +198,21 @@ class PowerShellSource:
 
     def _read(self) -> None:
         now_ms = self._clock()
-        if self._is_reached and (options := self._plan.begin(now_ms)) is not None:
-            self._begin_full_reading(options, now_ms)
+        if self._is_reached:
+            self._configuration.begin_what_is_due(self._rounds.addresses.address_of(self._rounds.host))
         if self._script is None:
             return
-        if not self._has_full_reading:
-            if not self._is_reached:
-                self._rounds.probe(now_ms)
+        if not self._is_probed:
+            self._rounds.probe(now_ms)
         elif (reading := self._rounds.work(now_ms)) is not None:
             self._take_light_reading(reading)
 
     def _take_light_reading(self, reading: LightReading) -> None:
         self._is_reached = reading.cluster_answers
+        self._deliver_configuration(reading)
         self._deliver(reading)
         if not reading.cluster_answers:
             self._report(troubles.lost(self._origin.cluster, self._rounds.cluster_failure))
-            return
-        # Only the collector finds out which VM a role has. It's asked once for each, because it may not find one.
-        unknown_roles = self._rounds.assembler.unknown_roles
-        if unknown_roles - self._requested_roles:
-            self._plan.request()
-        self._requested_roles = unknown_roles
 
     # The script
 
@@ -267,7 +263,7 @@ class PowerShellSource:
                 return
             line = Answer(line.ask, failures={"": QueryFailure(message=f"PowerShell's answer {line.fault}")})
         heard = self._rounds.take(line, self._clock())
-        if heard is not None and heard.part is Part.CLUSTER and not self._has_full_reading:
+        if heard is not None and heard.part is Part.CLUSTER and not self._is_probed:
             self._take_probe(heard)
 
     def _take_probe(self, heard: Heard) -> None:
@@ -276,7 +272,7 @@ class PowerShellSource:
         elif any(0 < node.major_version < _OLDEST_MAJOR_VERSION for node in heard.rows.nodes or ()):
             self._report(troubles.too_old(self._name))
         else:
-            self._is_reached = True
+            self._is_reached = self._is_probed = True
 
     def _lose_script(self, trouble: ConnectionTrouble) -> None:
         now_ms = self._clock()
@@ -297,56 +293,32 @@ class PowerShellSource:
 
     # The collector
 
-    def _begin_full_reading(self, options: CollectorOptions, now_ms: int) -> None:
+    def _deliver_configuration(self, reading: LightReading) -> None:
         if not self._has_full_reading:
-            self._deliver(Connecting(f"Reading the configuration of {self._name}"))
-        collect = partial(self._collect, self._rounds.host, options, now_ms)
-        if self._is_stepped:
-            collect()
-        else:
-            self._collecting = threading.Thread(target=collect, name="hvgui-collector", daemon=True)
-            self._collecting.start()
+            self._open_with(reading)
+        if self._has_full_reading:
+            for full in self._configuration.readings_before(reading):
+                self._deliver(full)
+        if self._configuration.progress != self._told_progress:
+            self._told_progress = self._configuration.progress
+            self._deliver(self._told_progress)
 
-    def _collect(self, host: str, options: CollectorOptions, began_ms: int) -> None:
-        """Run the collector. This has a thread of its own, so it only posts to the inbox."""
-        last_step = CollectorStep(0, 0, "")
-
-        def told(step: CollectorStep) -> None:
-            nonlocal last_step
-            if self._closed.is_set():
-                raise _ClosedError
-            if step != last_step:
-                last_step = step
-                self._inbox.put(partial(self._take_progress, step))
-
-        try:
-            inventory = self._collector(host, options, told)
-            self._inbox.put(partial(self._take_full_reading, FullReading(began_ms, inventory), known_names(inventory)))
-        except _ClosedError:
+    def _open_with(self, reading: LightReading) -> None:
+        """Deliver an outline as soon as the cluster's name is known, because the name selects its recording."""
+        assembler = self._rounds.assembler
+        name = assembler.names.cluster or name_of_cluster(self._name, assembler.identity, assembler.nodes)
+        if not (name or self._configuration.has_read_all) or not reading.cluster_answers:
             return
-        except OSError as error:
-            message = f"Can't run the collector: {error.strerror or error}. Check the space for temporary files."
-            self._inbox.put(partial(self._take_collector_error, InventoryError(message)))
-        except InventoryError as error:
-            self._inbox.put(partial(self._take_collector_error, error))
-        except Exception as error:  # noqa: BLE001 - without a result, connecting would never end
-            _log.exception("a full reading has failed")
-            message = f"The configuration wasn't read after an internal error ({type(error).__name__}: {error})."
-            self._inbox.put(partial(self._take_collector_error, InventoryError(message)))
-
-    def _take_progress(self, step: CollectorStep) -> None:
-        if not self._has_full_reading:
-            self._deliver(Connecting(step.text, step.done / step.whole if step.whole else None))
-
-    def _take_full_reading(self, reading: FullReading, names: KnownNames) -> None:
-        self._plan.end(self._clock(), has_succeeded=True)
-        self._rounds.assembler.names = names
-        if not self._has_full_reading:
-            self._origin = ReadingOrigin(names.cluster or self._name, utc_offset_minutes=names.utc_offset_minutes)
+        offset_minutes = assembler.utc_offset_minutes
+        if self._configuration.has_read_all:
+            offset_minutes = assembler.names.utc_offset_minutes
+        elif offset_minutes is None:
+            offset_minutes = computer_offset_minutes(reading.time_ms)
+        self._origin = ReadingOrigin(name or self._name, utc_offset_minutes=offset_minutes)
         self._has_full_reading = True
-        self._deliver(reading)
+        if not self._configuration.has_read_all:
+            self._deliver(outline_of(reading, self._origin, assembler.identity, assembler.role_names))
 
     def _take_collector_error(self, error: InventoryError) -> None:
-        self._plan.end(self._clock(), has_succeeded=False)
         trouble = troubles.trouble_of(error, TroubleKind.FULL_READING)
         self._report(replace(trouble, kind=TroubleKind.FULL_READING) if self._has_full_reading else trouble)

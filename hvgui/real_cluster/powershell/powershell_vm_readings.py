@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from hvgui.exchange.inventory.collector import CollectorOptions
 from hvgui.exchange.recording.readings import LightReading, VmReading
 from hvgui.real_cluster.powershell.powershell_full_readings import FullReadingPlan
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, is_role_of
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, usual_role_names
 
 _MAX_NODES_AT_ONCE = 4
 _MAX_NEW_VMS = 20
@@ -69,4 +69,4 @@ def _candidates(role: str, owner: str, reading: LightReading, names: KnownNames)
     """Return the VMs that a role may belong to."""
     with_role = set(names.vm_of_role.values())
     vms = [vm for vm in reading.vms if vm.node.casefold() == owner.casefold() and vm.id not in with_role]
-    return [vm for vm in vms if is_role_of(role, vm.name)] or vms
+    return [vm for vm in vms if role in usual_role_names(vm.name)] or vms

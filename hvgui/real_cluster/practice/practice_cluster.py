@@ -10,10 +10,11 @@ from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disks_in_use
+from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disk_latency_seconds, disks_in_use
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
@@ -58,6 +59,8 @@ class SimulatedCluster:
         self._silenced: set[str] = set()
         self._noticed: dict[NodeId, Node] = {}
         """Each node as the cluster knows it, which is a few heartbeats behind when it fails."""
+        self._started_ms: dict[VmId, int | None] = {}
+        """None: the VM was last seen stopped."""
         self._vm_readings: dict[VmId, VmReading] = {}
         self._note_changes()
 
@@ -165,6 +168,8 @@ class SimulatedCluster:
         vms = [vm for vm in members if vm.owner in answering or (has_roles and vm.highly_available)]
         queued = {task.vm for task in cluster.tasks.values() if task.state is TaskState.QUEUED and has_roles}
         sample = metrics_sample(self.world)
+        running = [vm for vm in vms if vm.owner in answering and vm.is_running]
+        latencies = {vm.guid.lower(): disk_latency_seconds(sample, vm.id) for vm in running}
         has_witness = has_roles and model_of(cluster).has_witness
         return LightReading(
             self.now_ms,
@@ -176,7 +181,8 @@ class SimulatedCluster:
             witness_is_online=not has_lost_witness(cluster) if has_witness else None,
             jobs=self._jobs.listed(answering),
             logged=self._jobs.take_logged(answering),
-            disks=_disk_loads(sample, [vm for vm in vms if vm.owner in answering and vm.is_running]),
+            disks=_disk_loads(sample, running),
+            vm_latency_seconds={vm: seconds for vm, seconds in latencies.items() if seconds is not None},
         )
 
     def _seems_online(self, vm: VirtualMachine) -> bool:
@@ -188,9 +194,22 @@ class SimulatedCluster:
         node = self._noticed[vm.owner]
         name, state = (vm.name, vm.state) if answers else ("", self._role_state(vm, node))
         reading = VmReading(vm.guid.lower(), name, node.name, state, is_queued, vm.is_failed)
+        if answers and vm.is_running:
+            reading = self._with_guest(reading, vm)
+        elif not vm.state.holds_memory:
+            self._started_ms[vm.id] = None
         if reading != self._vm_readings.get(vm.id):
             self._vm_readings[vm.id] = reading
         return self._vm_readings[vm.id]
+
+    def _with_guest(self, reading: VmReading, vm: VirtualMachine) -> VmReading:
+        """The simulation has no addresses and no past, so they are made up."""
+        made_up_ms = self.now_ms - (3 + vm.id % 20) * 86_400_000
+        self._started_ms[vm.id] = self._started_ms.get(vm.id, made_up_ms) or self.now_ms
+        reading = replace(reading, started_ms=self._started_ms[vm.id])
+        if not vm.guest.integration_components:
+            return replace(reading, heartbeat=GuestHeartbeat.NO_CONTACT, addresses=())
+        return replace(reading, heartbeat=GuestHeartbeat.OK, addresses=(f"10.20.{vm.id // 200}.{10 + vm.id % 200}",))
 
     def _role_state(self, vm: VirtualMachine, node: Node) -> VmState | None:
         """A role is online, offline or failed. That of an isolated node is unmonitored."""

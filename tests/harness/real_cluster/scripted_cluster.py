@@ -121,13 +121,19 @@ def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
         table = tables(question.computer, query.wmi_class)
         if isinstance(table, list):
             rows[query.name] = [
-                {name: row[name] for name in query.columns if row.get(name) is not None} for row in table
+                {name: _plain(row[name]) for name in query.columns if row.get(name) is not None} for row in table
             ]
             continue
         failures[query.name] = table
         if query.is_needed or table.get("category") == "ConnectionError":
             break
     return {"ask": question.ask, "rows": rows, "failures": failures, "took": dict.fromkeys((*rows, *failures), 20)}
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, list):
+        return " ".join(value)
+    return value
 
 
 def stand_in_powershell(folder: Path) -> list[str]:
@@ -267,7 +273,21 @@ class ScriptedCluster:
         """Stand in for the collector."""
         self.collected.append((self.simulated.now_ms, host, options))
         told(CollectorStep(1, 4, "HV01 (1 of 4): 12 VMs"))
-        return self.simulated.full_reading().inventory
+        inventory = self.simulated.full_reading().inventory
+        if options.only_vms:
+            return _only_vms(inventory, options.only_node, options.only_vms)
+        return inventory
+
+
+def _only_vms(inventory: bytes, node: str, ids: tuple[str, ...]) -> bytes:
+    """Return what the collector writes with -OnlyVms."""
+    whole = json.loads(inventory)
+    part = {name: whole[name] for name in ("format", "version", "collected")}
+    part["vms"] = [vm for vm in whole["vms"] if vm["Id"].lower() in ids and vm["ComputerName"] == node]
+    part["resources"] = [resource for resource in whole["resources"] if resource.get("VmId", "").lower() in ids]
+    roles = {resource["OwnerGroup"] for resource in part["resources"]}
+    part["groups"] = [group for group in whole["groups"] if group["Name"] in roles]
+    return json.dumps(part).encode()
 
 
 class _WatchedSource(PowerShellSource):

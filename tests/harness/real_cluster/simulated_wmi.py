@@ -11,6 +11,7 @@ from collections.abc import Callable
 from math import isnan
 from typing import Any
 
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -28,6 +29,7 @@ UNREACHABLE = {"id": "HRESULT 0x80338126,GetCimInstanceCommand", "category": "Co
 DENIED = {"id": "HRESULT 0x80041003,GetCimInstanceCommand", "category": "NotSpecified", "message": "Accès refusé"}
 UNKNOWN_NAME = {"id": "HRESULT 0x80070035,GetCimInstanceCommand", "category": "NotSpecified", "message": "Unbekannt."}
 RAW = "Win32_PerfRawData_"
+DISK_LATENCY_MS = 2
 _TICKS_PER_MS = 10_000
 _NO_DYNAMIC_MEMORY = 2**31 - 1
 _NODE_STATES = {NodeState.UP: 0, NodeState.DOWN: 1, NodeState.ISOLATED: 1, NodeState.PAUSED: 2, NodeState.JOINING: 3}
@@ -127,6 +129,8 @@ class SimulatedWmi:
 
     def _cluster_rows(self, wmi_class: str) -> list[Row]:
         truth = self.truth
+        if wmi_class == "MSCluster_Cluster":
+            return [{"Name": self.simulated.world.cluster.name}]
         if wmi_class == "MSCluster_Node":
             return [
                 {
@@ -187,7 +191,13 @@ class SimulatedWmi:
         return {
             "Win32_ComputerSystem": [{"Domain": "practice.example"}],
             "Log": self._log[node],
-            "Win32_OperatingSystem": [{"LocalDateTime": self.truth.time_ms + self._ahead_ms(node)}],
+            "Msvm_GuestNetworkAdapterConfiguration": [_guest_adapter(vm) for vm in self.truth.vms if vm.node == node],
+            "Win32_OperatingSystem": [
+                {
+                    "LocalDateTime": self.truth.time_ms + self._ahead_ms(node),
+                    "CurrentTimeZone": self.simulated.utc_offset_minutes,
+                }
+            ],
         }[wmi_class]
 
     def _summary(self, row: int, vm: VmReading, jobs: list[JobReading]) -> Row:
@@ -201,6 +211,9 @@ class SimulatedWmi:
             "AsynchronousTasks": " ".join(job.key for job in jobs if job.vm == vm.id and not job.state.has_ended)
             or None,
         }
+        if vm.started_ms is not None:
+            summary["UpTime"] = self.truth.time_ms - vm.started_ms
+            summary["Heartbeat"] = 2 if vm.heartbeat is GuestHeartbeat.OK else 12
         assigned, demand = float(loads.vm_assigned_bytes[row]), float(loads.vm_demand_bytes[row])
         if assigned > 0:
             available = _NO_DYNAMIC_MEMORY if isnan(demand) else round(100 - 100 * demand / assigned)
@@ -289,6 +302,11 @@ def _role(vm: VmReading, name: str, move: JobReading | None) -> Row:
     }
 
 
+def _guest_adapter(vm: VmReading) -> Row:
+    addresses = ["fe80::215:5dff:fe00:101", *(vm.addresses or ())]
+    return {"InstanceID": f"Microsoft:GuestNetwork\\{vm.id.upper()}\\0", "IPAddresses": addresses}
+
+
 def _disk(path: str, moved_bytes: float, operations: float) -> Row:
     return {
         "Name": _instance(path.replace("\\", "-")),
@@ -296,6 +314,8 @@ def _disk(path: str, moved_bytes: float, operations: float) -> Row:
         "WriteBytesPersec": round(0.25 * moved_bytes),
         "ReadOperationsPerSec": round(operations) % 2**32,
         "WriteOperationsPerSec": 7,
+        "Latency": round(operations) * DISK_LATENCY_MS * _TICKS_PER_MS % 2**32,
+        "Latency_Base": round(operations) % 2**32,
     }
 
 

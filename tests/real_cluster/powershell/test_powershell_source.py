@@ -48,7 +48,9 @@ def vm_on(node: NodeId):
 
 def assert_true(cluster: ScriptedCluster, reading: LightReading) -> None:
     truth = cluster.wmi.truth
-    assert (reading.nodes, set(reading.vms), len(reading.vms)) == (truth.nodes, set(truth.vms), len(truth.vms))
+    assert (reading.nodes, len(reading.vms)) == (truth.nodes, len(truth.vms))
+    # Addresses are only read once a minute.
+    assert {replace(vm, addresses=None) for vm in reading.vms} == {replace(vm, addresses=None) for vm in truth.vms}
 
 
 def pauses_ms(cluster: ScriptedCluster, computer: str, part: Part) -> list[int]:
@@ -63,11 +65,11 @@ def silences(reading: LightReading) -> list[Silence | None]:
 # Readings
 
 
-def test_connecting_reports_progress_then_a_full_and_a_light_reading(cluster: ScriptedCluster) -> None:
+def test_collector_that_ends_before_the_first_light_reading_needs_no_outline(cluster: ScriptedCluster) -> None:
     assert cluster.source.origin.cluster == "practice"
     reading = cluster.start()
-    assert [type(message) for message in cluster.messages] == [Connecting] * 3 + [FullReading, LightReading]
-    assert cluster.messages[2] == Connecting("HV01 (1 of 4): 12 VMs", 0.25)
+    assert [type(message) for message in cluster.messages] == [Connecting, FullReading, Connecting, LightReading]
+    assert cluster.messages[2] == Connecting("")
     assert cluster.source.origin.cluster == "PRACTICE"
     assert_true(cluster, reading)
     assert (reading.volumes, reading.witness_is_online) == (cluster.wmi.truth.volumes, True)
@@ -148,7 +150,9 @@ def test_account_that_only_sees_roles_gets_them_and_is_rarely_refused(cluster: S
     cluster.pass_seconds(130)
     reading = cluster.read()
     assert silences(reading) == [Silence.DENIED] * 3
-    assert set(reading.vms) == {replace(vm, name="") for vm in cluster.wmi.truth.vms}
+    assert set(reading.vms) == {
+        replace(vm, name="", heartbeat=None, started_ms=None, addresses=None) for vm in cluster.wmi.truth.vms
+    }
     assert np.isnan(reading.loads.vm_cpu_share).all()
     assert set(pauses_ms(cluster, "HV01", Part.STATES)) == {60_000}
 
@@ -248,7 +252,7 @@ def test_only_a_waiting_step_shortens_the_rest_after_a_full_reading(is_urgent, h
     assert plan.begin(due_ms + 600_000) is None
 
 
-def test_new_role_leads_to_one_full_reading(cluster: ScriptedCluster) -> None:
+def test_new_role_without_a_vm_leads_to_one_full_reading(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.garble = lambda _, line: line.replace(b'"Roles":[', b'"Roles":[{"Name":"New","State":0},')
     cluster.pass_seconds(120)
@@ -422,13 +426,15 @@ def test_powershell_that_does_not_start_is_explained(name: str, program: str, ki
 
 
 def test_closing_ends_the_script_and_a_running_collector() -> None:
+    has_begun = threading.Event()
+
     def endless_collector(_host, _options, told) -> bytes:
+        has_begun.set()
         while True:
             told(CollectorStep(1, 2, "HV1"))
 
     answer = '{"ask":1,"rows":{"Nodes":[{"Name":"HV1"}],"Roles":[]}}'
-    source, messages = threaded(f"input(); print({answer!r}, flush=True); input()", collector=endless_collector)
+    source, _ = threaded(f"input(); print({answer!r}, flush=True); sys.stdin.read()", collector=endless_collector)
     with closing(source):
-        while messages.get(timeout=60) != Connecting("HV1", 0.5):
-            pass
+        assert has_begun.wait(60)
     assert [thread.name for thread in threading.enumerate() if thread.name.startswith("hvgui-")] == []

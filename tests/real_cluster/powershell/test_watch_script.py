@@ -65,7 +65,7 @@ TYPES = {
 ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|took|sessions|running)\[[$\w.]+\]|\$worker\.RunspacePool")
 """Its own variables and tables. `${C:\\file}` or a property of a WMI object would be something else."""
 OUTSIDE_THE_EXTRACT = {
-    "Win32_OperatingSystem": "LocalDateTime",
+    "Win32_OperatingSystem": "LocalDateTime CurrentTimeZone",
     "Win32_PerfRawData_Tcpip_NetworkInterface": (
         "Name BytesSentPersec BytesReceivedPersec Timestamp_PerfTime Frequency_PerfTime"
     ),
@@ -148,6 +148,9 @@ def test_script_keeps_to_windows_powershell() -> None:
 def test_every_class_and_property_exists(release: str) -> None:
     namespaces = json.loads((Path(__file__).parents[2] / "data" / "wmi-classes.json").read_bytes())[release]
     namespaces["root/cimv2"] |= {name: text.split() for name, text in OUTSIDE_THE_EXTRACT.items()}
+    # From Microsoft's references of the two providers.
+    namespaces["root/virtualization/v2"]["Msvm_GuestNetworkAdapterConfiguration"] = ["InstanceID", "IPAddresses"]
+    namespaces["root/mscluster"]["MSCluster_Cluster"] = ["Name"]
     queries = [query for query in ALL_QUERIES if query.namespace]
     assert len(queries) == TEXT.count(" Class = ") > 10
     for query in queries:

@@ -31,7 +31,14 @@ from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states, 
 from hvgui.exchange.inventory.sections.host_needs import guardians_of
 from hvgui.exchange.inventory.sections.quorum import WitnessState
 
-_CAUSES = (GapCause.FAILED, GapCause.MISSING, GapCause.UNCLEAR, GapCause.UNANSWERED, GapCause.NOT_ASKED)
+_CAUSES = (
+    GapCause.FAILED,
+    GapCause.MISSING,
+    GapCause.UNCLEAR,
+    GapCause.UNANSWERED,
+    GapCause.PENDING,
+    GapCause.NOT_ASKED,
+)
 """If a topic has several, the first of them is told."""
 _NODE_DETAILS = {
     Topic.DOMAINS: ("ComputerSystem", ("Domain",)),

@@ -236,7 +236,7 @@ class _Guest:
         return _steady(0.0, _NONE) if total is None else _steady(total, self._sampled)
 
     def _iops(self) -> _Level:
-        return self._measured_or_none("VHD.IOPS.Total", 1.0, "ReadIops", "WriteIops")
+        return self._measured_or_none("VHD.IOPS.Total", 1.0, "ReadIops", "WriteIops", "TotalIops")
 
     def _network(self) -> _Level:
         return self._measured_or_none("VMNetworkAdapter.Bandwidth.Total", 1.0 / 8.0, "NetworkBytesPerSecond")
@@ -244,7 +244,9 @@ class _Guest:
     def _with_disk_operations(self, load: Load) -> Load:
         """Return the load with the size of its disk operations and the share of reads, where they were measured."""
         iops = self._iops()
-        traffic = self._measured_or_none("VHD.Throughput.Total", 1.0, "ReadBytesPerSecond", "WriteBytesPerSecond")
+        traffic = self._measured_or_none(
+            "VHD.Throughput.Total", 1.0, "ReadBytesPerSecond", "WriteBytesPerSecond", "TotalBytesPerSecond"
+        )
         if iops.values.any() and traffic.values.any() and len(iops.values) == len(traffic.values):
             size = float(traffic.values.mean() / max(_LEAST_IOPS, iops.values.mean()))
             load = replace(load, disk_bytes_per_io=float(round(min(_LARGEST_IO_BYTES, max(_SMALLEST_IO_BYTES, size)))))

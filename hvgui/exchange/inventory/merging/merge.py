@@ -14,6 +14,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.rules.gap_topics import TOPICS, About
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.last_known import IS_LAST_KNOWN, LAST_READ, WHY_NOT_READ
+from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.enumerations import VM_STATES
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, as_list, clean_text
@@ -110,6 +111,10 @@ class _InventoryMerge:
         if self._extent.cluster:
             return self._old | self._new
         sections = dict(self._old)
+        if self._new.get(IS_PARTIAL):
+            # The outline of a new connection only adds nodes, and that all else is about to be read again.
+            members = members_of(self._new) | members_of(self._old)
+            return {**sections, IS_PARTIAL: True, "nodes": [*members.values()]}
         for section in ("groups", "resources"):
             if roles := entries_in(self._new, section):
                 by_name = {name_key(entry): entry for entry in (*entries_in(self._old, section), *roles)}

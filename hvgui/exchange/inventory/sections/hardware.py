@@ -18,6 +18,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.enumerations import CONTROLLERS
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, Value
+from hvgui.exchange.inventory.sections.guest_reports import guest_report_of
 
 _MAX_SCSI_CONTROLLERS = 4
 _LAST_LOCATION = 63
@@ -72,8 +73,11 @@ def _with_details(vm: VirtualMachine, entry: PsObject, failed_queries: set[str])
     controllers = entry.count("ScsiControllers", most=_MAX_SCSI_CONTROLLERS)
     if controllers is not None and not has_failed("Get-VMScsiController"):
         vm = replace(vm, scsi_controllers=controllers, are_controllers_read=True)
+    reported = guest_report_of(vm, entry)
+    if has_failed("Get-VMNetworkAdapter"):
+        reported = replace(reported, are_vlans_read=False)
     allows_nesting = entry.child("Processor").flag("ExposeVirtualizationExtensions")
-    return replace(vm, allows_nesting=allows_nesting, memory_status=_memory_status(vm, entry))
+    return replace(vm, allows_nesting=allows_nesting, memory_status=_memory_status(vm, entry), reported=reported)
 
 
 def _dvd_slots(entry: PsObject) -> tuple[Slot, ...] | None:

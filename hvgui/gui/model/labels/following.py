@@ -43,6 +43,8 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
         last = bridge.cluster.calendar.date_and_time(status.local_time.at(status.read_ns or 0))
         sentences.append(tr("From {first} to {last}.", first=first, last=last))
         return FollowingText(kind_text(status), " ".join(sentences), "")
+    if status.progress_text:
+        sentences.append(f"{status.progress_text}.")
     sentences.append(tr("Last reading {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
     if status.recorded_from_ns is not None and not status.why_not_recording:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
@@ -50,7 +52,9 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
         sentences.append(since if days < 2 else tr("The last {span} are recorded.", span=span_text(days)))
     lost = "" if status.is_connected else tr("No connection. You see the last known state, and hvgui keeps trying.")
     not_recorded = tr("Not recording: {why}", why=status.why_not_recording) if status.why_not_recording else ""
-    trouble = " ".join(filter(None, (lost, status.trouble, not_recorded, status.about_clock)))
+    trouble = " ".join(
+        filter(None, (lost, status.trouble or status.why_settings_unread, not_recorded, status.about_clock))
+    )
     return FollowingText(kind_text(status), " ".join(sentences), trouble)
 
 

@@ -1,0 +1,54 @@
+"""What a real VM has reported for people to look up. No simulation and no verdict depends on it."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+from collections.abc import Iterable
+from ipaddress import ip_address
+
+import msgspec
+
+_MAX_ADDRESSES = 64
+
+
+class GuestHeartbeat(enum.Enum):
+    """Whether a running guest answers its host."""
+
+    OK = "ok"
+    APPLICATION_CRITICAL = "application critical"
+    ERROR = "error"
+    NO_CONTACT = "no contact"
+    """It has never answered, or doesn't have the service."""
+    LOST = "lost"
+    DISABLED = "disabled"
+
+
+class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """None: that wasn't read."""
+
+    addresses: tuple[str, ...] | None = None
+    """Empty: the guest has reported none."""
+    heartbeat: GuestHeartbeat | None = None
+    uptime_seconds: int | None = None
+    """When the inventory was read."""
+    started_ns: int | None = None
+    """By the last light reading. It only fits the clock of the followed cluster, and not that of a lab."""
+    are_vlans_read: bool = False
+    trunk_vlans: tuple[tuple[int, int], ...] = ()
+    """Of all its adapters, as ranges from the first to the last ID, like the next."""
+    private_vlans: tuple[tuple[int, int], ...] = ()
+
+
+NOTHING_REPORTED = GuestReport()
+
+
+def guest_addresses(texts: Iterable[str]) -> tuple[str, ...]:
+    """Return the IP addresses among a guest's texts, IPv4 first, without the link-local one of every IPv6 adapter."""
+    by_version: dict[int, dict[str, None]] = {4: {}, 6: {}}
+    for text in texts:
+        with contextlib.suppress(ValueError):
+            address = ip_address(text.strip().partition("%")[0])
+            if address.version == 4 or not address.is_link_local:
+                by_version[address.version][str(address)] = None
+    return (*by_version[4], *by_version[6])[:_MAX_ADDRESSES]
