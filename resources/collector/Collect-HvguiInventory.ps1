@@ -534,11 +534,13 @@ function Add-HyperVHost {
         'VirtualMachineMigrationEnabled', 'MaximumVirtualMachineMigrations', 'MaximumStorageMigrations',
         'VirtualMachineMigrationPerformanceOption', 'VirtualMachineMigrationAuthenticationType', 'UseAnyNetworkForMigration',
         'MacAddressMinimum')
-    $Table['NumaNodes'] = Invoke-Question ($Node + ': Get-VMHostNumaNode') {
-        foreach ($numaNode in @(Hyper-V\Get-VMHostNumaNode -ComputerName (Get-Address $Node))) {
-            $fields = Get-Fields $numaNode @('MemoryTotal')
-            $fields['LogicalProcessors'] = @($numaNode.ProcessorsAvailability).Count
-            $fields
+    if (Get-Command -Name Hyper-V\Get-VMHostNumaNode -ErrorAction SilentlyContinue) {
+        $Table['NumaNodes'] = Invoke-Question ($Node + ': Get-VMHostNumaNode') {
+            foreach ($numaNode in @(Hyper-V\Get-VMHostNumaNode -ComputerName (Get-Address $Node))) {
+                $fields = Get-Fields $numaNode @('MemoryTotal')
+                $fields['LogicalProcessors'] = @($numaNode.ProcessorsAvailability).Count
+                $fields
+            }
         }
     }
     $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
@@ -1078,6 +1080,7 @@ function Get-VmContext {
         HasPartitions = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)
         HasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
         HasFibreChannel = [bool] (Get-Command -Name Hyper-V\Get-VMFibreChannelHba -ErrorAction SilentlyContinue)
+        HasControllers = [bool] (Get-Command -Name Hyper-V\Get-VMScsiController -ErrorAction SilentlyContinue)
         BackupTimes = Get-BackupTimes $Node
         GuestSystems = Get-GuestSystems $Node
         GuestAddresses = Get-GuestAddresses $Node
@@ -1090,7 +1093,9 @@ function Add-VmDevices {
     $Table['DvdDrives'] = @(foreach ($disc in (Get-VmParts $Node 'Hyper-V\Get-VMDvdDrive' $Vm)) {
         Get-Fields $disc @('Path', 'ControllerType', 'ControllerNumber', 'ControllerLocation')
     })
-    $Table['ScsiControllers'] = (Get-VmParts $Node 'Hyper-V\Get-VMScsiController' $Vm).Count
+    if ($Context['HasControllers']) {
+        $Table['ScsiControllers'] = (Get-VmParts $Node 'Hyper-V\Get-VMScsiController' $Vm).Count
+    }
     $Table['NetworkAdapters'] = @(foreach ($adapter in (Get-VmParts $Node 'Hyper-V\Get-VMNetworkAdapter' $Vm)) { Get-VmAdapterTable $adapter })
     if ($Context['HasTpms'] -and $Vm.Generation -eq 2) {
         Add-VirtualTpm $Node $Vm $Table

@@ -34,6 +34,7 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """When the inventory was read."""
     started_ns: int | None = None
     """By the last light reading. It only fits the clock of the followed cluster, and not that of a lab."""
+    are_checkpoints_read: bool = False
     are_vlans_read: bool = False
     trunk_vlans: tuple[tuple[int, int], ...] = ()
     """Of all its adapters, as ranges from the first to the last ID, like the next."""

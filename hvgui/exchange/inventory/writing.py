@@ -461,7 +461,9 @@ def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
         for one in shown(vm.snapshots)
     ]
     return (
-        {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed} if listed or vm.protection.chains else {}
+        {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed}
+        if listed or vm.protection.chains or vm.reported.are_checkpoints_read
+        else {}
     )
 
 

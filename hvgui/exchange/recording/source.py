@@ -92,3 +92,6 @@ class VmSource(Protocol):
 
     def read_vm(self, node: str, vm: str) -> None:
         """Ask for a reading of the VM with this ID, which begins after this call."""
+
+    def address_of(self, node: str) -> str:
+        """Return the name under which this computer reaches a node, and so its VMs."""

@@ -43,9 +43,10 @@ from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
 from hvgui.gui.model.labels.storage import mpio_rows, path_text
-from hvgui.gui.model.labels.vms import guest_system, identity_rows, node_name, uptime, vm_status
+from hvgui.gui.model.labels.vms import identity_rows, node_name, vm_status
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
+from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.vm_columns import clients_of, storage_of
 from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
@@ -97,14 +98,15 @@ def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
 
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
     cluster, protection = cluster_view.cluster, (*protection_rows(vm), *tpm_rows(cluster_view.cluster, vm))
+    facts = tuple((tr(fact.title), fact.of(cluster_view, vm).text or "–") for fact in VM_FACTS.values())
     return (
+        (tr("At a glance"), facts),
         *([(tr("Protection"), protection)] if protection else []),
         (tr("Failover"), (*failover_rows(cluster_view, vm), *site_rows(cluster, vm), *vm_resiliency_rows(cluster, vm))),
         (
             tr("General"),
             (
                 (tr("State"), vm_status(cluster, vm)),
-                (tr("Uptime"), uptime(cluster_view, vm) or "–"),
                 (tr("Owner node"), node_name(cluster, vm.owner)),
                 (tr("Highly available"), _yes(vm.highly_available)),
                 (tr("Tags"), ", ".join(vm.tags) or tr("None")),
@@ -177,7 +179,6 @@ def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
             ),
         ),
         (tr("Processor compatibility"), _yes(vm.processor_compatibility)),
-        (tr("Guest operating system"), guest_system(vm.guest)),
         (tr("CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
         (tr("Memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
         (

@@ -15,7 +15,9 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.model.fact_search import fact_found_by, fits_fact
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
@@ -28,7 +30,7 @@ MAX_SEARCHES = 500
 
 FIELDS = ("name", "node", "state", "site", "tag")
 """The fields in the order of `ClusterView.haystack`."""
-_TERM = re.compile(rf'(?<!\S)({"|".join(FIELDS)}):(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
+_TERM = re.compile(rf'(?<!\S)({"|".join((*FIELDS, *VM_FACTS))}):(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
 
 
 class TreeFolder(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -233,9 +235,16 @@ class GatheredVms:
         if refresh.replaced or refresh.removed_vms:
             self._found.clear()
         for ref, found in self._found.items():
-            fitting = self._fitting(ref, refresh.vms)
-            if fitting != found & refresh.vms:
-                self._found[ref] = (found - refresh.vms) | fitting
+            changed = refresh.vms
+            if refresh.metrics and ref.kind is Kind.SEARCH and self._filter_of(ref).is_live:
+                changed = set(self._cluster_view.cluster.vms)
+            fitting = self._fitting(ref, changed)
+            if fitting != found & changed:
+                self._found[ref] = (found - changed) | fitting
+
+    def _filter_of(self, ref: Ref) -> SearchFilter:
+        search = self._cluster_view.folders.searches.get(ref.number)
+        return SearchFilter.read(search.text if search is not None else "")
 
     def forget(self) -> None:
         """Forget the results after folders or searches were changed."""
@@ -244,9 +253,8 @@ class GatheredVms:
     def _fitting(self, ref: Ref, among: Iterable[VmId]) -> frozenset[VmId]:
         view, folders = self._cluster_view, self._cluster_view.folders
         if ref.kind is Kind.SEARCH:
-            search = folders.searches.get(ref.number)
-            wanted = SearchFilter.read(search.text if search is not None else "")
-            return frozenset(vm for vm in among if wanted.fits_vm(view.haystack(vm))) if wanted else frozenset()
+            wanted = self._filter_of(ref)
+            return frozenset(vm for vm in among if wanted.fits_vm(view, vm)) if wanted else frozenset()
         vms, folder_of, within = view.cluster.vms, folders.folder_of, folders.within(ref.number)
         return frozenset(vm for vm in among if folder_of(vms[vm]) in within)
 
@@ -255,7 +263,7 @@ class SearchFilter(msgspec.Struct, frozen=True):
     """A parsed filter. All of its terms must match."""
 
     anywhere: str = ""
-    """Words that may match the name, node, state, site or tags."""
+    """Words that may match the name, node, state, site or tags, or an address, a VLAN or a guest system."""
     terms: tuple[tuple[str, str], ...] = ()
     """Fields with their text."""
 
@@ -269,15 +277,28 @@ class SearchFilter(msgspec.Struct, frozen=True):
     def __bool__(self) -> bool:
         return bool(self.anywhere or self.terms)
 
-    def fits_vm(self, haystack: str) -> bool:
-        """Return whether a VM matches, given its text from `ClusterView.haystack`."""
-        if self.anywhere not in haystack:
+    @property
+    def is_live(self) -> bool:
+        """Whether its results change with the measurements."""
+        return any(field in VM_FACTS and VM_FACTS[field].is_live for field, _ in self.terms)
+
+    def fits_vm(self, view: ClusterView, vm: VmId) -> bool:
+        """Return whether a VM matches."""
+        haystack = view.haystack(vm)
+        if self.anywhere not in haystack and not fact_found_by(view.cluster.vms[vm], self.anywhere):
             return False
         if not self.terms:
             return True
         name, node, state, site, *tags = haystack.split("\n")
         words = {"name": (name,), "node": (node,), "state": (state,), "site": (site,), "tag": tags}
-        return all(any(text in one for one in words[field]) for field, text in self.terms)
+        for field, text in self.terms:
+            if field in VM_FACTS:
+                fits = fits_fact(view, view.cluster.vms[vm], field, text)
+            else:
+                fits = any(text in word for word in words[field])
+            if not fits:
+                return False
+        return True
 
     def fits_node(self, name: str, state: str, site: str = "") -> bool:
         """Return whether a node itself matches, regardless of its VMs. `site`: its site and rack."""

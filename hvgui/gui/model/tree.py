@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from collections.abc import Iterator
-from functools import lru_cache
+from functools import lru_cache, partial
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import San
@@ -157,8 +157,11 @@ class Inventory:
         return bisect_left(siblings, order(vm), key=lambda key: order(ref_of(key).vm))
 
     def filter_differs(self, refresh: Refresh) -> bool:
-        """Return whether a changed state or owner affects which VMs match the filter."""
-        return bool(refresh.nodes) or any(self._passes(vm) != self._passing.get(vm) for vm in refresh.vms)
+        """Return whether a changed state, owner or measurement affects which VMs match the filter."""
+        changed = refresh.vms
+        if refresh.metrics and self._wanted.is_live:
+            changed = set(self._cluster_view.cluster.vms)
+        return bool(refresh.nodes) or any(self._passes(vm) != self._passing.get(vm) for vm in changed)
 
     def searches_differ(self) -> bool:
         """Return whether the results of a saved search differ from those shown."""
@@ -282,11 +285,11 @@ class Inventory:
     def _each_passes(self, vms: list[VmId]) -> Iterator[bool]:
         if self._cluster_view.folders.folders:
             return map(self._passes, vms)
-        return map(self._wanted.fits_vm, map(self._cluster_view.haystack, vms))
+        return map(partial(self._wanted.fits_vm, self._cluster_view), vms)
 
     def _passes(self, vm: VmId) -> bool:
         """Return whether a VM or the name of an enclosing folder matches the filter."""
-        if self._wanted.fits_vm(self._cluster_view.haystack(vm)):
+        if self._wanted.fits_vm(self._cluster_view, vm):
             return True
         folders = self._cluster_view.folders
         number = folders.folder_of(self._cluster_view.cluster.vms[vm]) if folders.folders else 0

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import lru_cache
 from typing import Any
 
 from PySide6.QtCore import QMimeData, QObject
 
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, record_of, vm_ref
 from hvgui.gui.style.translate import counted
 from hvgui.gui.tables.table_model import TableKind, TableModel
@@ -15,6 +17,7 @@ from hvgui.gui.tables.tree_model import vms_as_mime
 
 Scope = Callable[[ClusterView], Iterable[Ref]]
 _VM = Kind.VM
+_parsed = lru_cache(maxsize=1)(SearchFilter.read)
 _REFRESHES_A_SORT = 4
 """If a table is sorted by changing measurements, it is sorted again after this number of samples (2.4 s)."""
 
@@ -54,11 +57,11 @@ class RecordTable(TableModel):
 
     def passes(self, row: Ref) -> bool:
         """Apply the filter as the tree does. Nodes also match by their VMs."""
-        haystack = self._cluster_view.haystack
+        wanted = _parsed(self._filter)
         if row.kind is Kind.VM:
-            return self._filter in haystack(row.vm)
+            return wanted.fits_vm(self._cluster_view, row.vm)
         vms = self._cluster_view.cluster.vms_on(row.node) if row.kind is Kind.NODE else ()
-        return any(self._filter in haystack(vm) for vm in vms) or super().passes(row)
+        return any(wanted.fits_vm(self._cluster_view, vm) for vm in vms) or super().passes(row)
 
     def show_scope(self, scope: Scope, filter_text: str = "") -> None:
         """Show the objects that a function returns, filtered. A hidden table does this once it is shown."""
@@ -94,6 +97,7 @@ class RecordTable(TableModel):
         if (
             refresh.replaced
             or refresh.removed_vms
+            or (refresh.metrics and _parsed(self._filter).is_live)
             or ((refresh.nodes or refresh.things) and not self._has_same_vms_by_name())
             or any(self.row_of(ref) is None for ref in changed)
         ):

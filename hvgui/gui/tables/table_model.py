@@ -18,6 +18,7 @@ from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelInde
 from PySide6.QtGui import QColor, QStandardItemModel
 
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_tips import plain_tip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Cell
@@ -248,8 +249,13 @@ class TableModel(QStandardItemModel):
             return cell.icon
         if role == _FOREGROUND:
             return QColor(getattr(colors(), cell.tint)) if cell.tint else None
-        tip = self.columns[index.column()].tip if role == _TOOL_TIP else None
-        return cell.text if tip is None else tip(self.world, self.record(self.row_at(index)))
+        return self._tip(index, cell) if role == _TOOL_TIP else cell.text
+
+    def _tip(self, index: Index, cell: Cell) -> str:
+        tip = self.columns[index.column()].tip
+        if tip is None:
+            return plain_tip(cell.text)
+        return tip(self.world, self.record(self.row_at(index)))
 
     def cell(self, index: Index) -> Cell | None:
         """Return the cell at an index, or None if there is no such row."""

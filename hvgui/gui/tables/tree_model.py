@@ -322,7 +322,7 @@ class TreeModel(QStandardItemModel):
             self._rearrange()
         if self._inventory.searches_differ():
             self._rearrange()
-        if self.filter_text and (refresh.vms or refresh.nodes) and self._inventory.filter_differs(refresh):
+        if self.filter_text and self._inventory.filter_differs(refresh):
             self._rearrange()
         self._notify_changed(refresh)
 

@@ -12,18 +12,17 @@ from hvgui.gui.model.labels.releases import version_text
 from hvgui.gui.model.labels.states import MEMORY_STATES, metric_value, percent, size_or_dash
 from hvgui.gui.model.labels.vms import (
     conflict_in_short,
-    guest_system,
     is_last_known,
     is_pending,
     node_name,
     shows_unmonitored,
-    uptime,
     vm_activity,
     vm_icon,
     vm_status,
 )
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree import name_key
+from hvgui.gui.model.vm_facts import VM_FACTS, FactValue
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
 
@@ -61,13 +60,27 @@ def _pressure(view: ClusterView, vm: VirtualMachine) -> float | None:
     return None if demand is None or demand < 0 else pressure(demand, vm.assigned_bytes)
 
 
-def _running(view: ClusterView, vm: VirtualMachine) -> tuple[ClusterView, VirtualMachine] | None:
-    return (view, vm) if vm.state.holds_memory else None
+def _fact_column(column_id: str, field: str, width: int, explanation: str = "", *, shown: bool = False) -> Column:
+    fact = VM_FACTS[field]
+    return Column(
+        column_id,
+        fact.title,
+        fact.of,
+        width,
+        lambda value: value.text,
+        _fact_order,
+        numeric=fact.unit is not None,
+        live=fact.is_live,
+        shown=shown,
+        tint=lambda view, vm: fact.of(view, vm).tint,
+        explanation=explanation,
+    )
 
 
-def _since_ns(running: tuple[ClusterView, VirtualMachine]) -> int:
-    """Sort VMs that have been running longest last."""
-    return -running[0].running_since_ns.get(running[1].id, 0)
+def _fact_order(value: FactValue) -> tuple[float, object]:
+    if value.amount is None:
+        return -1.0, name_key(value.text)
+    return value.amount, ()
 
 
 def storage_of(view: ClusterView, vm: VirtualMachine) -> str:
@@ -143,7 +156,13 @@ VM_TABLE = TableKind(
             shown=False,
             explanation="Memory demand as a percentage of assigned memory. At 100 %, both are equal.",
         ),
-        LiveNumber("uptime", "Uptime", _running, 13, lambda running: uptime(*running), _since_ns),
+        _fact_column("uptime", "uptime", 18, "On a real cluster, a live migration can reset it.", shown=True),
+        _fact_column("ip", "ip", 18, "What the guest reports through its integration services.", shown=True),
+        _fact_column("heartbeat", "heartbeat", 18, "Whether the guest answers its host."),
+        _fact_column("vlan", "vlan", 12),
+        _fact_column("checkpoints", "checkpoints", 12),
+        _fact_column("iops", "iops", 10, "Disk operations per second."),
+        _fact_column("latency", "latency", 12, "How long a disk operation takes on average."),
         Number("vcpus", "Virtual processors", lambda _, vm: vm.vcpus, 16, shown=False),
         Number(
             "startup", "Startup memory", lambda _, vm: vm.memory.settings.startup_bytes, 14, format_bytes, shown=False
@@ -153,7 +172,7 @@ VM_TABLE = TableKind(
         Column("switch", "Virtual switch", lambda view, vm: connections_of(view.cluster, vm), 22, shown=False),
         Column("clients", "Clients", lambda _, vm: clients_of(vm), 22, shown=False),
         Column("priority", "Priority", lambda _, vm: vm, 10, priority_of, lambda vm: int(vm.priority), shown=False),
-        Column("guest", "Guest operating system", lambda _, vm: guest_system(vm.guest), 22, shown=False),
+        _fact_column("guest", "os", 22),
         Number("generation", "Generation", lambda _, vm: vm.generation, 11, shown=False),
         Column(
             "version",

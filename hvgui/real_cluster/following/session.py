@@ -176,6 +176,12 @@ class FollowedSession(ClusterSession):
         if self._source is not None:
             self._source.read_fully(is_urgent=is_urgent)
 
+    def address_of(self, node: str) -> str:
+        """Return the name under which this computer reaches a node."""
+        if isinstance(self._source, VmSource):
+            return self._source.address_of(node)
+        return node
+
     def close(self, timeout_seconds: float = 5.0) -> None:
         """Stop following, and close the recording. A second call has no effect."""
         if self._is_closed:

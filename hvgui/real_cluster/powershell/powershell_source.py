@@ -127,6 +127,10 @@ class PowerShellSource:
         """See VmSource.read_vm."""
         self._inbox.put(partial(self._configuration.vm_plan.request, node, vm, is_urgent=True))
 
+    def address_of(self, node: str) -> str:
+        """See VmSource.address_of."""
+        return self._rounds.addresses.address_of(node)
+
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""
         self._closed.set()

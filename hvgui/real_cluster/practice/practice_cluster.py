@@ -152,6 +152,7 @@ class SimulatedCluster:
 
     def _as_listed(self, vm: VirtualMachine) -> VirtualMachine:
         dated = (replace(one, created=one.created or self._moment(one.taken_ns).isoformat()) for one in vm.snapshots)
+        vm = replace(vm, reported=replace(vm.reported, are_checkpoints_read=True))
         return replace(vm, state=VmState.RUNNING if self._seems_online(vm) else vm.state, snapshots=tuple(dated))
 
     def _sample_table(self, node: NodeId) -> Value:

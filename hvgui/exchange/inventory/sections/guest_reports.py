@@ -28,6 +28,7 @@ def guest_report_of(vm: VirtualMachine, listed: PsObject) -> GuestReport:
     adapters = list(entry.quiet_objects("NetworkAdapters"))
     has_every_vlan = all(adapter.count("VlanId", most=HIGHEST_VLAN) is not None for adapter in adapters)
     report = GuestReport(
+        are_checkpoints_read=entry.has("Checkpoints"),
         are_vlans_read=entry.has("NetworkAdapters") and has_every_vlan,
         trunk_vlans=_vlan_ranges(adapters, "TrunkVlanIds"),
         private_vlans=_vlan_ranges(adapters, "PrivateVlanIds"),

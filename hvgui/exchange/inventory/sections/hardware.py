@@ -74,8 +74,10 @@ def _with_details(vm: VirtualMachine, entry: PsObject, failed_queries: set[str])
     if controllers is not None and not has_failed("Get-VMScsiController"):
         vm = replace(vm, scsi_controllers=controllers, are_controllers_read=True)
     reported = guest_report_of(vm, entry)
-    if has_failed("Get-VMNetworkAdapter"):
+    if has_failed("Get-VMNetworkAdapter") or has_failed("adapters"):
         reported = replace(reported, are_vlans_read=False)
+    if has_failed("Get-VMSnapshot") or has_failed("checkpoints"):
+        reported = replace(reported, are_checkpoints_read=False)
     allows_nesting = entry.child("Processor").flag("ExposeVirtualizationExtensions")
     return replace(vm, allows_nesting=allows_nesting, memory_status=_memory_status(vm, entry), reported=reported)
 

@@ -205,7 +205,7 @@ class PictureMaker:
     def _is_dimmed(self, vm: VirtualMachine) -> bool:
         if self.marked_volume is not None and all(disk.volume != self.marked_volume for disk in vm.disks):
             return True
-        return bool(self.filter) and not self.filter.fits_vm(self._view.haystack(vm.id))
+        return bool(self.filter) and not self.filter.fits_vm(self._view, vm.id)
 
     def _volume(self, volume: Volume, state: str, tone: str) -> VolumeCard:
         tone = "" if tone == "good" else tone

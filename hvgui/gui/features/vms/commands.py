@@ -203,6 +203,24 @@ def _not_one(context: CommandContext) -> str:
     return tr("Select one virtual machine.") if len(context.vms()) > 1 else ""
 
 
+def _why_no_connection(context: CommandContext) -> str:
+    from hvgui.gui.features.vms.vmconnect import why_no_connection  # noqa: PLC0415  a lab never needs it
+
+    return why_no_connection(context)
+
+
+_CONNECT_TO_REAL_VM = Command(
+    "vm.connect",
+    "Connect...",
+    VM_MENU,
+    VM,
+    "device-desktop",
+    run=calls("features.vms.vmconnect:start_vmconnect"),
+    reason=_why_no_connection,
+    changes=False,
+    explanation="Opens the virtual machine's screen in Windows' Virtual Machine Connection.",
+)
+
 CONSOLE_COMMANDS = (
     Command(
         "vm.connect",
@@ -214,6 +232,6 @@ CONSOLE_COMMANDS = (
         reason=_not_one,
         changes=False,
         explanation="Opens the console with the virtual machine's screen and the video that a client plays from it.",
-        followed=False,
+        followed=_CONNECT_TO_REAL_VM,
     ),
 )

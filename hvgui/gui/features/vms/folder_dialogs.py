@@ -136,7 +136,7 @@ def _search_dialog(context: CommandContext, view: ClusterView, ref: Ref, name: s
 
     def found() -> str:
         wanted = SearchFilter.read(words.value)
-        number = sum(wanted.fits_vm(view.haystack(vm)) for vm in view.cluster.vms) if wanted else 0
+        number = sum(wanted.fits_vm(view, vm) for vm in view.cluster.vms) if wanted else 0
         return counted(
             number, "{count} virtual machine currently matches.", "{count} virtual machines currently match."
         )

@@ -212,17 +212,6 @@ def elapsed(cluster_view: ClusterView, task: Task) -> str:
     return format_seconds(max(0.0, in_seconds(end - task.started_ns)))
 
 
-def uptime(cluster_view: ClusterView, vm: VirtualMachine) -> str:
-    """Return how long a VM has been running. For a made-up one that ran from the start, that is a minimum."""
-    if not vm.state.holds_memory:
-        return ""
-    since = cluster_view.running_since_ns.get(vm.id)
-    if since is None and (cluster_view.time_ns == 0 or is_imported(cluster_view.cluster)):
-        return "–"
-    span = format_seconds(max(0.0, in_seconds(cluster_view.time_ns - (since or 0))))
-    return span if since is not None else tr("more than {span}", span=span)
-
-
 def ref_name(cluster: Cluster, ref: Ref) -> str:
     """Return an object's name, or an empty string if it no longer exists."""
     if ref.kind is Kind.CLUSTER:

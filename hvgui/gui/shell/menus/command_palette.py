@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
+from itertools import islice
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
@@ -23,9 +24,12 @@ from hvgui.cluster.rules.switches import every_switch
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, missing_feature_reason, verdict
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.fact_search import fact_found_by
+from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, exists, node_ref, place_ref, san_ref, switch_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.tree_text import cell_icon
+from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.help.spelling import Vocabulary
 from hvgui.gui.shell.menus.all_commands import COMMANDS
@@ -57,6 +61,7 @@ _MOVES = {
     int(Qt.Key.Key_PageUp): -10,
 }
 
+_IS_EXACT = re.compile(r"\d\.\d|\w:\S|^vlan ?\d", re.IGNORECASE)
 _WORD = re.compile(r"\w+")
 
 _RUN = 4
@@ -154,7 +159,8 @@ class PaletteModel(QAbstractListModel):
             )
             return
         found, pages = self._matches(wanted), self._pages(wanted)
-        is_found = any(rank[0] < Closeness.LETTERS for rank, _ in found)
+        # An address or a number that differs a little is another one, and no typo.
+        is_found = _IS_EXACT.search(wanted) or any(rank[0] < Closeness.LETTERS for rank, _ in found)
         meant = wanted if is_found else self._corrected(wanted)
         if meant.casefold() != wanted.casefold():
             close = [((_CORRECTED, *rank), row) for rank, row in self._matches(meant) if rank[0] < Closeness.LETTERS]
@@ -166,6 +172,7 @@ class PaletteModel(QAbstractListModel):
     def _matches(self, wanted: str) -> list[Ranked]:
         return [
             *self._objects(wanted),
+            *self._vms_by_facts(wanted),
             *self._vm_group(wanted),
             *filter(None, (_matched(wanted, entry) for entry in self._all)),
         ]
@@ -220,6 +227,25 @@ class PaletteModel(QAbstractListModel):
             for place, (name, ref) in enumerate(self._finder.find(wanted))
             if exists(view.cluster, ref)
         ]
+
+    def _vms_by_facts(self, wanted: str) -> list[Ranked]:
+        """Find VMs by an address, a VLAN, a guest system or the terms of the filter, and show what has matched."""
+        view, search = self._view, SearchFilter.read(wanted)
+        if view is None or len(wanted.strip()) < _MIN_LETTERS:
+            return []
+        vms = list(view.cluster.vms.values())
+        if not search.terms:
+            vms = [vm for vm in vms if fact_found_by(vm, search.anywhere)]
+        # 10.0.0.1 comes before 10.0.0.12.
+        vms.sort(key=lambda vm: search.anywhere not in (vm.reported.addresses or ()))
+        rows: list[Ranked] = []
+        for vm in islice((vm for vm in vms if search.fits_vm(view, vm.id)), MAX_FOUND):
+            fields = {fact_found_by(vm, search.anywhere), *(field for field, _ in search.terms)}
+            facts = (f"{tr(fact.title)}: {fact.of(view, vm).text}" for key, fact in VM_FACTS.items() if key in fields)
+            ref, title = vm_ref(vm.id), tr("Go to {name}", name=vm.name)
+            entry = ObjectEntry(title, ref, cell_icon(view, ref), shortcut="; ".join(facts))
+            rows.append(((Closeness.WORDS + 0.5, False, len(rows)), entry))
+        return rows
 
     def _vm_group(self, wanted: str) -> list[Ranked]:
         """Find the tree's group of VMs by any of its names."""

@@ -22,7 +22,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
-    "vm.connect": ("console", "video"),
+    "vm.connect": ("console", "video", "vmconnect"),
     "vm.turn-off": ("power off",),
     "vm.reset": ("reboot", "restart"),
     "node.crash": ("crash", "failover", "fail node", "kill", "outage", "power failure", "blue screen"),

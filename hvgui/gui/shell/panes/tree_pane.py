@@ -59,7 +59,9 @@ class FilterLine(QLineEdit):
         self.setToolTip(
             tr(
                 "Finds objects by name, node, state, site or tag.\nTo search only one of these, add name:, node:, "
-                'state:, site: or tag: before the text,\nfor example state:off node:HV02 tag:sql or site:"Rack 2".'
+                'state:, site: or tag: before the text,\nfor example state:off node:HV02 tag:sql or site:"Rack 2".\n'
+                "VMs also have ip:, vlan:, os:, heartbeat:, uptime:, checkpoints:, iops: and latency:,\n"
+                "for example vlan:20 uptime:>30d or latency:>25ms."
             )
         )
 

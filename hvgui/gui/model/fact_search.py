@@ -1,0 +1,61 @@
+"""Matches the facts of a VM with what is typed in the filter or the palette. That text is case-folded."""
+
+from __future__ import annotations
+
+import operator
+import re
+from typing import TYPE_CHECKING
+
+from hvgui.gui.model.vm_facts import VM_FACTS, FactValue, is_in_vlan
+
+if TYPE_CHECKING:
+    from hvgui.cluster.records.vms import VirtualMachine
+    from hvgui.gui.model.cluster_view import ClusterView
+
+_COMPARISON = re.compile(r"(?P<sign>[<>]=?|=|)(?P<number>[0-9]{1,12}(\.[0-9]+)?)(?P<unit>ms|s|min|h|d|)")
+_SIGNS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+_UNIT_SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3_600, "d": 86_400}
+_VLAN = re.compile(r"[0-9]{1,4}")
+_WHOLE_IPV4 = re.compile(r"[0-9]+(\.[0-9]+){3}")
+_MIN_SYSTEM_LETTERS = 4
+
+
+def fits_fact(view: ClusterView, vm: VirtualMachine, field: str, wanted: str) -> bool:
+    """Return whether a VM matches a term such as `vlan:20` or `latency:>25`."""
+    if field == "vlan" and _VLAN.fullmatch(wanted):
+        return is_in_vlan(vm, int(wanted))
+    if field == "ip" and _WHOLE_IPV4.fullmatch(wanted):
+        return vm.is_running and wanted in (vm.reported.addresses or ())
+    fact = VM_FACTS[field]
+    value = fact.of(view, vm)
+    if field == "os" and vm.guest.is_system_assumed:
+        return value.text.casefold().startswith(wanted)  # The rest names the system that is only simulated.
+    if fact.unit is not None and (comparison := _COMPARISON.fullmatch(wanted)):
+        unit = _UNIT_SECONDS.get(comparison["unit"], fact.unit)
+        return _compares(value, comparison["sign"], float(comparison["number"]), unit)
+    return wanted in value.text.casefold()
+
+
+def _compares(value: FactValue, sign: str, number: float, unit: float) -> bool:
+    if value.amount is None or (value.is_at_least and not sign.startswith(">")):
+        return False
+    if sign in _SIGNS:
+        return bool(_SIGNS[sign](value.amount / unit, number))
+    return number <= value.amount / unit < number + 1
+
+
+def fact_found_by(vm: VirtualMachine, words: str) -> str:
+    """Return the field of the fact that words without a field match, or nothing.
+
+    They mostly are part of a name, and "01" or "server" must not find every VM by its address or its system.
+    """
+    is_address = "." in words or ":" in words
+    if is_address and vm.is_running and any(words in address for address in vm.reported.addresses or ()):
+        return "ip"
+    if len(words) < _MIN_SYSTEM_LETTERS:
+        return ""
+    if words.startswith("vlan") and _VLAN.fullmatch(vlan := words.removeprefix("vlan").strip()):
+        return "vlan" if is_in_vlan(vm, int(vlan)) else ""
+    system = vm.guest.system.casefold()
+    is_named = system.startswith(words) or (" " in words and words in system)
+    return "os" if is_named and not vm.guest.is_system_assumed else ""
