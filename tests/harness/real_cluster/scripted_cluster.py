@@ -309,3 +309,21 @@ class _WatchedSource(PowerShellSource):
             deliver(message)
 
         super().start(keep_and_deliver)
+
+
+class AsSteppedSource:
+    """The PowerShellSource, which makes its next reading when the story asks for one."""
+
+    def __init__(self, scripted: ScriptedCluster) -> None:
+        self._scripted, self.simulated = scripted, scripted.simulated
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._scripted.source, name)
+
+    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
+        self._scripted.source.start(deliver)
+        self._scripted.read()
+
+    def read(self, seconds: float) -> None:
+        self.simulated.advance(seconds)
+        self._scripted.read()

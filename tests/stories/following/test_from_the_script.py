@@ -15,14 +15,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.recording.source import SourceMessage
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from scripted_cluster import RealScript, ScriptedCluster, small_record
+from scripted_cluster import AsSteppedSource, RealScript, ScriptedCluster, small_record
 
 pytestmark = needs_powershell
 HV01, HV02, HV03 = map(NodeId, range(3))
@@ -35,24 +34,6 @@ def scripted(tmp_path: Path) -> Iterator[ScriptedCluster]:
         yield ScriptedCluster(SimulatedCluster(small_record()), script)
 
 
-class _AsSteppedSource:
-    """The PowerShellSource, which makes its next reading when the story asks for one."""
-
-    def __init__(self, scripted: ScriptedCluster) -> None:
-        self._scripted, self.simulated = scripted, scripted.simulated
-
-    def __getattr__(self, name: str) -> object:
-        return getattr(self._scripted.source, name)
-
-    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
-        self._scripted.source.start(deliver)
-        self._scripted.read()
-
-    def read(self, seconds: float) -> None:
-        self.simulated.advance(seconds)
-        self._scripted.read()
-
-
 def _states(cluster: Cluster) -> dict[str, object]:
     nodes = {node.name: (node.state, node.drain) for node in cluster.nodes.values()}
     return nodes | {vm.guid.lower(): (vm.name, vm.state, cluster.nodes[vm.owner].name) for vm in cluster.vms.values()}
@@ -62,7 +43,7 @@ def _states(cluster: Cluster) -> dict[str, object]:
 def test_window_and_replay_equal_the_simulation_after_a_migration_a_drain_a_silence_and_a_crash(
     qtbot: QtBot, scripted: ScriptedCluster, follow: Callable[..., FollowedWindow]
 ) -> None:
-    followed, simulated = follow(_AsSteppedSource(scripted)), scripted.simulated
+    followed, simulated = follow(AsSteppedSource(scripted)), scripted.simulated
     truth, seen = simulated.world.cluster, {}
 
     def read() -> None:
