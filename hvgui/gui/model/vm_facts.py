@@ -123,10 +123,16 @@ def _uptime(view: ClusterView, vm: VirtualMachine) -> FactValue:
         return FactValue(format_seconds(seconds), seconds)
     if (read_seconds := vm.reported.uptime_seconds) is not None:
         return FactValue(tr("{span} when read", span=format_seconds(read_seconds)), read_seconds)
-    seconds = in_seconds(view.time_ns - view.watched_since_ns)
-    if seconds > 0:
-        return FactValue(tr("more than {span}", span=format_seconds(seconds)), seconds, is_at_least=True)
-    return _unknown() if is_imported(view.cluster) else FactValue("–")
+    if is_imported(view.cluster):
+        return _unknown()
+    return _time_in_lab(in_seconds(view.time_ns))
+
+
+def _time_in_lab(seconds: float) -> FactValue:
+    """The uptime of a made-up VM that has been running from the start."""
+    if seconds == 0:
+        return FactValue("–")
+    return FactValue(tr("more than {span}", span=format_seconds(seconds)), seconds, is_at_least=True)
 
 
 def _checkpoints(view: ClusterView, vm: VirtualMachine) -> FactValue:

@@ -20,6 +20,7 @@ from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReadi
 from hvgui.lab.importing.ongoing_failure import without_silence_of
 
 _ASSUMED_BYTES = 2 * GIB
+_NS_PER_MS = 1_000_000
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)
 
 
@@ -102,6 +103,8 @@ def _vms(
     """Return all VMs, and those that the full reading doesn't have."""
     by_name = {node.name.casefold(): node for node in nodes}
     unlisted = {vm.guid.lower(): vm for vm in record.vms}
+    # A VM may have started before the clock's zero, where `in_ns` ends.
+    epoch_ns = in_ns(reading.time_ms) - reading.time_ms * _NS_PER_MS
     vms, new_vms = [], []
     for read, assigned in zip(reading.vms, reading.loads.vm_assigned_bytes.tolist(), strict=True):
         vm, owner = unlisted.pop(read.id, None), by_name.get(read.node.casefold())
@@ -112,7 +115,7 @@ def _vms(
             vm = replace(vm, guest=replace(vm.guest, is_system_assumed=True))
             new_vms.append(vm.id)
         if vm is not None:
-            vm = _with_guest(vm, read, in_ns)
+            vm = _with_guest(vm, read, epoch_ns)
             vms.append(vm if owner is None else _vm(vm, read, owner, assigned_bytes))
     answering = {node.name.casefold() for node in reading.nodes if node.silence is None and reading.cluster_answers}
     by_id = {node.id: node for node in nodes}
@@ -123,11 +126,11 @@ def _vms(
     return tuple(sorted(vms, key=lambda vm: vm.id)), tuple(new_vms)
 
 
-def _with_guest(vm: VirtualMachine, read: VmReading, in_ns: Callable[[int], int]) -> VirtualMachine:
+def _with_guest(vm: VirtualMachine, read: VmReading, epoch_ns: int) -> VirtualMachine:
     """The addresses of a full reading stay useful. Its heartbeat would pass for the present one."""
     reported = replace(vm.reported, heartbeat=read.heartbeat)
     if read.started_ms is not None:
-        reported = replace(reported, started_ns=in_ns(read.started_ms))
+        reported = replace(reported, started_ns=epoch_ns + read.started_ms * _NS_PER_MS)
     if read.addresses is not None:
         reported = replace(reported, addresses=read.addresses)
     return replace(vm, reported=reported)

@@ -69,7 +69,7 @@ def _unread(request: Request, cluster: Cluster) -> Iterator[Problem]:
     if vm is None:
         return
     # All settings are assumed for a VM that only light readings have seen.
-    is_new = any(gap.cause is GapCause.UNANSWERED and vm.id in gap.vms for gap in cluster.gaps.gaps)
+    is_new = any(gap.cause in (GapCause.UNANSWERED, GapCause.PENDING) and vm.id in gap.vms for gap in cluster.gaps.gaps)
     if is_new or not has_id(vm) or is_unread(kind_for(request).settings_topics, cluster.gaps.gaps, vm.owner, vm.id):
         yield Problem("unread", f"The settings of {vm.name} haven't been read.", "Wait until they are.")
 

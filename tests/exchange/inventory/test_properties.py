@@ -15,7 +15,8 @@ from less_knowledge import FAILURES
 SCRIPT = COLLECTOR.read_text(encoding="utf-8")
 OF_THE_COLLECTOR = {path for path, row in properties().items() if not row.by_hand}
 _PLACES = (
-    r"(?:Invoke-Question|Add-(?:Answers|Problem|(?:Part)?Failure)|Get-ByObject|Get-VmParts \$Node) (\([^()]*\)|'[^']*')",
+    r"(?:Invoke-Question|Add-(?:Answers|Problem|(?:Part)?Failure)|Get-ByObject|Get-VmParts \$Node) "
+    r"(\([^()]*\)|'[^']*')",
     r"\$place = (.*'.*)",
     r"; Part = ('[^']*')",
 )

@@ -4,8 +4,8 @@ from drawn_text import drawn_text
 from followed_failures import FailingCluster
 from hvgui import Lab
 from hvgui.gui.details.properties import properties
-from hvgui.gui.model.labels.vms import uptime
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.following.rehearsing import RehearsalPage
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
@@ -18,7 +18,8 @@ def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follo
     followed = follow(SteppedSource(FailingCluster()))
     followed.read(120, every=20)
     view, vm = followed.panes.cluster_view, followed.cluster.vms[min(followed.cluster.vms_on(2))]
-    assert (uptime(view, vm), _letters(view, (vm, vm.disks[0]))) == ("–", "Not read")
+    assert VM_FACTS["uptime"].of(view, vm).amount > 86_400, "It isn't the time since connecting."
+    assert _letters(view, (vm, vm.disks[0])) == "Not read"
 
     followed.simulated.apply(CrashNode(2))
     followed.read(60)
