@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from itertools import count
-from math import isnan
+from math import ceil, isnan, nan
 
 from msgspec.structs import replace
 
@@ -52,12 +53,33 @@ def with_reading(
         vms=vms,
         volumes=tuple(_volume(volume, volumes.get(volume.name.casefold()), node_ids) for volume in record.volumes),
     )
+    if record.gaps.is_partial:
+        present = _with_measured_memory(present, reading)
     present = _with_witness(_without_rules_on_removed(present, record), reading.witness_is_online)
     gaps = tuple(_gaps(present, reading, by_name, new_vms, is_pool_stale=is_pool_stale))
     if record.gaps.last_known:
         # Old settings still hold, and the light reading knows better which nodes are silent and which VMs they have.
         present = _without_unlisted_vms(without_silence_of(present, node_ids.values()), reading)
     return replace(present, gaps=replace(present.gaps, gaps=(*gaps, *present.gaps.gaps))) if gaps else present
+
+
+def _with_measured_memory(record: ClusterRecord, reading: LightReading) -> ClusterRecord:
+    """Size the nodes that haven't been read yet by their counters. With the assumed size, they would seem full."""
+    pending = (gap for gap in record.gaps.gaps if gap.cause is GapCause.PENDING)
+    unread = {node for gap in pending if gap.topic is Topic.NODE for node in gap.nodes}
+    names = (node.name.casefold() for node in reading.nodes)
+    free_by_name = dict(zip(names, reading.loads.node_free_bytes.tolist(), strict=True))
+    assigned_bytes = Counter[NodeId]()
+    for vm in record.vms:
+        assigned_bytes[vm.owner] += vm.assigned_bytes
+    nodes = {node.id: node for node in record.nodes}
+    for node in map(nodes.__getitem__, unread):
+        used_bytes = assigned_bytes[node.id] + node.root_reserve_bytes
+        installed_bytes = used_bytes + free_by_name.get(node.name.casefold(), nan)
+        if isnan(installed_bytes):
+            installed_bytes = max(node.memory_bytes, 2 * used_bytes)
+        nodes[node.id] = replace(node, memory_bytes=ceil(installed_bytes / GIB) * GIB)
+    return replace(record, nodes=tuple(nodes.values()))
 
 
 def _without_unlisted_vms(record: ClusterRecord, reading: LightReading) -> ClusterRecord:

@@ -87,6 +87,7 @@ def test_states_come_first_and_no_verdict_before_the_last_node(connect) -> None:
     assert [bool(followed.session.follower.read_vm_ms(node)) for node in ("HV01", "HV02")] == [True, False]
     for cluster in partial:
         assert states(cluster) == states(Cluster(RECORD))
+        assert [node.memory_bytes for node in cluster.nodes.values()] == pytest.approx([256 * GIB] * 3, rel=0.05)
         assert all(doubts(cluster, question) for question in Question)
     followed.real.hand_over_all()
     assert doubts(followed.read(), Question.FAILOVER) == ()
