@@ -49,6 +49,8 @@ _QUICK_PHASES = {
 
 MORE_THAN_NOW = 1.1
 """For the upper end of the range, the guest's load is a tenth above its current or usual load, whichever is higher."""
+_SMALL_SPREAD_SECONDS = 10.0
+"""If the guest's writes add less than this to a migration, a third estimate isn't worth its time."""
 _MAX_FLOWS = 100
 
 
@@ -409,7 +411,12 @@ def seconds_left(
     if bytes_per_second <= 0.0:
         return None, None
     shortest = _run_ahead(copy, flow_left_bytes, bytes_per_second, 0.0)
-    return shortest, _run_ahead(copy, flow_left_bytes, bytes_per_second, MORE_THAN_NOW * max(pace, 1.0))
+    longest = _run_ahead(copy, flow_left_bytes, bytes_per_second, MORE_THAN_NOW * max(pace, 1.0))
+    if shortest is None or longest is None or longest - shortest < _SMALL_SPREAD_SECONDS:
+        return shortest, longest
+    # A busier guest can end sooner, because its passes stop shrinking earlier.
+    as_now = _run_ahead(copy, flow_left_bytes, bytes_per_second, pace)
+    return shortest, max(longest, as_now or 0.0)
 
 
 def _run_ahead(copy: Precopy, left_bytes: float, bytes_per_second: float, pace: float) -> float | None:

@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
+from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId
 
 KEPT = 100
@@ -39,6 +40,7 @@ class TaskKind(enum.Enum):
     APPLY_SNAPSHOT = "apply-snapshot"
     STORAGE_MIGRATION = "move-storage"
     EXPAND_DISK = "expand-disk"
+    MEMORY_RESTART = "restart-with-memory"
 
     @property
     def is_migration(self) -> bool:
@@ -145,6 +147,17 @@ class AddedDisks(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 NO_ADDED_DISKS = AddedDisks()
 
 
+class ImportOrigin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What an import or a copy was made from."""
+
+    name: str
+    guid: str
+    vm: VmId | None = None
+    """The original, if it's a VM of this cluster and not an export."""
+    is_generalized: bool = False
+    """Whether the new guest gets an identity of its own."""
+
+
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One task. `message` describes its progress, or why it finished as it did."""
 
@@ -166,10 +179,22 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     message: str = ""
     result: MigrationResult | None = None
     added_disks: AddedDisks | None = None
+    new_memory: MemorySettings | None = None
+    """The settings that a restart applies, unless that was canceled."""
+    origin: ImportOrigin | None = None
+
+    @property
+    def is_start(self) -> bool:
+        """Return whether it's starting its VM on request, which the second half of a restart also does."""
+        if self.kind is TaskKind.MEMORY_RESTART:
+            return self.phase is not Phase.SHUTTING_DOWN
+        return self.kind is TaskKind.START
 
     @property
     def can_cancel(self) -> bool:
         """Return whether the task can be canceled. For a live migration, that is until the switchover pause."""
+        if self.new_memory is not None:
+            return self.phase is Phase.SHUTTING_DOWN
         cancellable = (Phase.QUEUED, Phase.SETUP, Phase.COPYING, Phase.CREATING_DISKS, Phase.COPYING_FILES)
         if self.phase in (Phase.FORMATTING, Phase.EXPANDING):
             return True

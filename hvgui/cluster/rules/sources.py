@@ -97,6 +97,12 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
 
 
+def has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM was imported without disks, whatever the lab has added since."""
+    origin, size_bytes = _as_imported(cluster, Input.DISK_SIZES, vm)
+    return origin not in (None, ENTERED) and not size_bytes
+
+
 def is_tried(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> bool:
     """Return whether an input was changed only to try something, so that it says nothing about the real cluster."""
     if origin_of(cluster, what, subject) != ENTERED:

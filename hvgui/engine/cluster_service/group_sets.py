@@ -6,7 +6,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.failover import GroupSet, StartupSetting
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
@@ -103,7 +102,7 @@ def _has_started(world: World, group_set: GroupSet) -> bool:
 def _is_to_start(world: World, vm: VirtualMachine) -> bool:
     """Return whether a VM is about to start, after a failure or on request."""
     task = None if vm.task is None else world.cluster.tasks[vm.task]
-    return (vm.is_awaited and not _finds_no_node(world, vm)) or (task is not None and task.kind is TaskKind.START)
+    return (vm.is_awaited and not _finds_no_node(world, vm)) or (task is not None and task.is_start)
 
 
 def _finds_no_node(world: World, vm: VirtualMachine) -> bool:

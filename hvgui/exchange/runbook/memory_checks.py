@@ -14,11 +14,14 @@ from hvgui.exchange.runbook.checks import left_if
 from hvgui.requests.checks.memory_checks import is_resized_while_running
 from hvgui.requests.core.powershell import get_vm, stop_if
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 
 
-@VM_NEEDS.register(SetMemory, ResizeVm)
-def _can_have_the_sizes(request: SetMemory | ResizeVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    if isinstance(request, SetMemory):
+@VM_NEEDS.register(SetMemory, RestartWithMemory, ResizeVm)
+def _can_have_the_sizes(
+    request: SetMemory | RestartWithMemory | ResizeVm, cluster: Cluster, vm: VirtualMachine
+) -> Iterator[str]:
+    if isinstance(request, SetMemory | RestartWithMemory):
         settings = request.settings
     else:
         settings = with_vm_size(vm, request.memory_bytes).memory.settings

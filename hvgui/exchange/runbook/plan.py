@@ -180,6 +180,8 @@ class Runbook(msgspec.Struct, frozen=True):
     """Clauses on the drives whose warning stops the preflight."""
     preflight: tuple[str, ...] = ()
     """The checks before the first step, as PowerShell."""
+    unfinished: tuple[str, ...] = ()
+    """The titles of the requests that are only left out because they are still in progress."""
 
     @property
     def origin(self) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import format_seconds, one_line
@@ -146,9 +147,19 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     ):
         yield ""
         yield ".EXAMPLE"
-        yield f"powershell -ExecutionPolicy Bypass -File {_said(name)} {option}"
+        yield f"powershell -ExecutionPolicy Bypass -File {_as_argument(name)} {option}"
         yield f"This {what}."
     yield "#>"
+
+
+def _as_argument(file_name: str) -> str:
+    """Double quotes work both in PowerShell and at the command prompt, but only single ones keep a $ as text."""
+    name = _said(file_name)
+    if re.fullmatch(r"[\w.-]+", name):
+        return name
+    if re.fullmatch(r"[\w. ()-]+", name):
+        return f'"{name}"'
+    return quoted(name)
 
 
 def _begin_by(step: RunbookStep) -> str:

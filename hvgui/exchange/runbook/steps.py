@@ -127,6 +127,7 @@ from hvgui.requests.vms.lifecycle import (
     VmRequest,
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetDomainController, SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, RenameSnapshot, TakeSnapshot
 
@@ -149,13 +150,13 @@ LEAVES_NO_TRACE: tuple[type[Request], ...] = (
 NO_STEPS = frozenset(kind.__struct_config__.tag for kind in (*ONLY_SIMULATED, *LEAVES_NO_TRACE))
 """The names of both kinds."""
 
-_ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm, ResizeVm)
+_ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm, ResizeVm, RestartWithMemory)
 _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
 
 
 _ON_ANY_NODE = (
     *(SetFailoverPolicy, SetMoveType, SetMemory, SetProcessors, ResizeVm, SetNotes, ShutDownVm, SaveVm),
-    *(TakeSnapshot, DeleteSnapshot, RenameSnapshot, ExpandDisk),
+    *(TakeSnapshot, DeleteSnapshot, RenameSnapshot, ExpandDisk, RestartWithMemory),
 )
 """Requests that do the same wherever their VM is, so their steps go on if it has moved since the reading."""
 
@@ -352,7 +353,7 @@ def _role_has_moved(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Clust
 
 
 @_STATES_AFTER.register(*_ENDS_ONLINE, *_ENDS_OFFLINE)
-def _role_has_state(request: VmRequest | ResizeVm, cluster: Cluster) -> Iterator[str]:
+def _role_has_state(request: VmRequest | ResizeVm | RestartWithMemory, cluster: Cluster) -> Iterator[str]:
     if (vm := _clustered(request, cluster)) is not None:
         yield checks.vm_is(cluster, vm.id, "Online" if isinstance(request, _ENDS_ONLINE) else "Offline")
 

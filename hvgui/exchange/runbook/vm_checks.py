@@ -56,6 +56,7 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport
 from hvgui.requests.vms.import_script import home_folder
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import (
     CHECKPOINTS_IN_POWERSHELL,
     IN_BIOS,
@@ -78,6 +79,7 @@ _STATES = {
 _LEADS_TO: dict[type[Request], VmState] = {
     **dict.fromkeys((lifecycle.StartVm, lifecycle.ResumeVm, lifecycle.ResetVm, ResizeVm), VmState.RUNNING),
     **dict.fromkeys((lifecycle.ShutDownVm, lifecycle.TurnOffVm, lifecycle.DeleteSavedState), VmState.OFF),
+    RestartWithMemory: VmState.RUNNING,
     lifecycle.PauseVm: VmState.PAUSED,
     lifecycle.SaveVm: VmState.SAVED,
 }

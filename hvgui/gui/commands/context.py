@@ -6,6 +6,8 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, Protocol
 
+from PySide6.QtCore import QPoint
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Task, TaskKind
@@ -75,6 +77,9 @@ class Window(Protocol):
 
     def open_menu(self) -> None:
         """Open the context menu of the focused object."""
+
+    def open_menu_of(self, ref: Ref, place: QPoint) -> None:
+        """Select an object that a dialog shows, and open its context menu at a place on the screen."""
 
     def open_menu_in_tree(self) -> None:
         """Open the context menu of the object that is selected in the tree."""

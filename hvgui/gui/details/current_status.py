@@ -312,7 +312,7 @@ def _task_text(cluster_view: ClusterView, task: Task) -> str:
     if task.message and (task.state is TaskState.QUEUED or not has_passes(task)):
         return sentence(task.message)
     if task.phase is Phase.COPYING and progress is not None:
-        words = "Pass {number}: {left}. Clients stay connected."
+        words = "Pass {number}: {left}. The VM keeps running meanwhile."
         return tr(words, number=max(1, progress.pass_number), left=pass_text(progress))
     if task.kind in (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT) and task.phase is Phase.SAVING:
         return tr("New data goes to differencing disks from now on.")
@@ -322,6 +322,7 @@ def _task_text(cluster_view: ClusterView, task: Task) -> str:
 _RUNNING_TITLES = {
     TaskKind.START: "{vm} is starting on {node}",
     TaskKind.SHUT_DOWN: "{vm} is shutting down",
+    TaskKind.MEMORY_RESTART: "{vm} is restarting to change its memory",
     TaskKind.SAVE: "{vm} is being saved",
 }
 _MEANINGS = {

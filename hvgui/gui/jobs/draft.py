@@ -30,8 +30,6 @@ class Draft:
 
     requests: tuple[Request, ...] = ()
     """What the main button sends, in this order."""
-    then: tuple[Request, ...] = ()
-    """Each of these is sent when the `requests` for its VM have succeeded, such as a change that needs the VM off."""
     checks: tuple[CheckedRequest, ...] = ()
     """Everything that was checked, including what is refused and therefore isn't among the requests."""
     obstacle: str = ""
@@ -44,11 +42,6 @@ class Draft:
     """What the confirmation of a real step proposes in its field."""
 
     @property
-    def all_requests(self) -> tuple[Request, ...]:
-        """The requests in the order in which they are sent."""
-        return self.requests + self.then
-
-    @property
     def problems(self) -> tuple[Problem, ...]:
         """The problems of all checks."""
         return tuple(problem for check in self.checks for problem in check.problems)
@@ -57,7 +50,7 @@ class Draft:
         """Return the PowerShell that does the same."""
         if self.obstacle:
             return ()
-        return tuple(request.powershell(cluster) for request in self.all_requests)
+        return tuple(request.powershell(cluster) for request in self.requests)
 
     def what_was_checked(self, cluster: Cluster) -> Detail:
         """Return the link that lists the job's conditions, each with its worst state."""

@@ -21,6 +21,7 @@ JOB_TASK_KINDS = frozenset(
         TaskKind.EXPAND_DISK,
         TaskKind.IMPORT,
         TaskKind.CLONE,
+        TaskKind.MEMORY_RESTART,
     }
 )
 """The tasks that a job can be made from."""
@@ -40,7 +41,7 @@ def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
 
 
 def has_job(bridge: Bridge, task: Task) -> bool:
-    """Return whether a task opens in a job's dialog. A shutdown only does if it's a part of a job."""
+    """Return whether a task opens in a job's dialog. A start only does if it's a part of a job."""
     return task.kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
 
 
@@ -49,7 +50,7 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | None:
     task = bridge.task_log.latest(vm, JOB_TASK_KINDS)
     if task is not None and not task.state.has_ended:
         return task
-    # A change of memory has no task of its own.
+    # A change of memory without a restart has no task.
     kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and vm in job.vms]
     job: Job[Any] | None = max(kept_jobs, key=_began_ns, default=None)
     if job is None:

@@ -150,19 +150,17 @@ class Job(QObject, Generic[D]):
     def begin(self, draft: D) -> None:
         """Leave the draft behind. The venue calls this as it sends the requests."""
         self.draft = draft
-        first_parts = [self._part_for(request, is_held_back=False) for request in draft.requests]
-        later_parts = [self._part_for(request, is_held_back=True) for request in draft.then]
-        self.parts = (*first_parts, *later_parts)
+        self.parts = tuple(map(self._part_for, draft.requests))
         self.began_ns = self.bridge.time_ns
         self.forecast.hold(self.now_seconds)
         self.update()
 
-    def _part_for(self, request: Request, *, is_held_back: bool) -> JobPart:
+    def _part_for(self, request: Request) -> JobPart:
         vm: VmId | None = getattr(request, "vm", None)
         name = ""
         if vm is not None:
             name = vm_name(self.cluster, vm)
-        return JobPart(request, vm, name, is_held_back=is_held_back)
+        return JobPart(request, vm, name)
 
     def adopt(self, task: Task) -> None:
         """Follow a task that was started elsewhere, such as by a drag, a drain or another administrator."""

@@ -46,7 +46,7 @@ class LabVenue(Venue):
 
     def _send_and_start_clock(self) -> Iterator[None]:
         for part in self._job.parts:
-            if part.phase is JobPhase.SENT and not part.is_held_back:
+            if part.phase is JobPhase.SENT:
                 self._send(part)
                 yield
         if not self._bridge.pace.playing:
@@ -56,7 +56,6 @@ class LabVenue(Venue):
     def _send(self, part: JobPart) -> None:
         if part.request is None:
             return
-        part.is_held_back = False
         try:
             answer = self._bridge.ask(part.request, self._undo_step)
         except RuntimeError as error:  # The lab is being closed.
@@ -104,7 +103,6 @@ class LabVenue(Venue):
             task = self._current_task(part)
             if task is not None and task is not part.task:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))
-        self._release_held_parts()
 
     def _current_task(self, part: JobPart) -> Task | None:
         receipt = self._receipts.get(part)
@@ -118,23 +116,6 @@ class LabVenue(Venue):
         if task is not None and (task.ended_ns or 0) > self._bridge.time_ns:
             return None
         return task
-
-    def _release_held_parts(self) -> None:
-        """Send the draft's `then` for each VM whose first requests have succeeded."""
-        held_parts = [part for part in self._job.parts if part.is_held_back]
-        if not held_parts:
-            return
-        first_parts = self._job.parts[: len(self._job.draft.requests)]
-        busy_vms = {part.vm for part in first_parts if part.phase.is_active}
-        unready_vms = {part.vm for part in first_parts if part.phase is not JobPhase.DONE}
-        for part in held_parts:
-            if part.vm in busy_vms:
-                continue
-            if part.vm in unready_vms or part.vm not in self._bridge.cluster.vms:
-                why = tr("{vm} wasn't changed, because the step before didn't succeed.", vm=part.vm_name)
-                part.give_up(JobPhase.CANCELED, why)
-            else:
-                self._send(part)
 
     # Undo, redo and branches
 

@@ -30,8 +30,6 @@ class JobPart:
     """The last that was seen of the task."""
     refusal: str = ""
     """Why it has ended without being carried out."""
-    is_held_back: bool = False
-    """Whether it still waits for the earlier parts of its VM."""
 
     @property
     def done_share(self) -> float:
@@ -61,7 +59,6 @@ class JobPart:
         self.phase = phase
         self.refusal = why
         self.task = None
-        self.is_held_back = False
 
 
 def _identity(task: Task) -> tuple[object, ...]:

@@ -55,11 +55,7 @@ class RealVenue(Venue):
     # Sending
 
     def run_in_lab(self) -> None:
-        draft = self._job.draft
-        if draft.then:
-            self._bridge.hand_to_lab(WantedRehearsal(stages=(draft.requests, draft.then)))
-        else:
-            self._bridge.hand_to_lab(WantedRehearsal(draft.requests))
+        self._bridge.hand_to_lab(WantedRehearsal(self._job.draft.requests))
 
     def ask_for_real_step(self) -> None:
         if self._why_not_real():
@@ -132,7 +128,7 @@ class RealVenue(Venue):
         reason: str = self._job.why_not_send() or draft.why_only_in_lab
         if reason:
             return reason
-        return why_not_together(draft.all_requests, self._bridge.cluster)
+        return why_not_together(draft.requests, self._bridge.cluster)
 
     def cancel_offer(self, text: str, why_not: str) -> Offer | None:
         if self._bridge.gate is None:

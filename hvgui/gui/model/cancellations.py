@@ -9,9 +9,18 @@ from hvgui.requests.migration.storage_migration import CancelStorageMigration
 from hvgui.requests.storage.disks import CancelAddDisks
 from hvgui.requests.storage.expand_disk import CancelExpandDisk
 from hvgui.requests.vms.import_and_clone import CancelImport
+from hvgui.requests.vms.memory_restart import CancelMemoryChange
 from hvgui.requests.vms.snapshots import CancelSnapshot
 
-_KINDS = (CancelMigration, CancelStorageMigration, CancelSnapshot, CancelAddDisks, CancelExpandDisk, CancelImport)
+_KINDS = (
+    CancelMigration,
+    CancelStorageMigration,
+    CancelSnapshot,
+    CancelAddDisks,
+    CancelExpandDisk,
+    CancelImport,
+    CancelMemoryChange,
+)
 
 
 def cancellation_of(task: Task) -> Request | None:

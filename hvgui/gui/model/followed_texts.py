@@ -103,8 +103,6 @@ FOLLOWED_TEXTS = {
     "No client lost its connection.": "",
     "The remaining VMs have {count} client.": "",
     "The remaining VMs have {count} clients.": "",
-    "Copying memory, {rest} left. Clients stay connected.": "Copying memory, {rest} left.",
-    "Copying changed memory, {rest} left. Clients stay connected.": "Copying changed memory, {rest} left.",
     "Shows the data sent in each pass and the effect on clients.": (
         "Shows the latest migration of the VM as it was measured, beside its forecast."
     ),

@@ -28,6 +28,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Submission
@@ -115,7 +116,7 @@ _STEPS = (
         "Lets a VM's memory follow its demand.",
         "vm.memory",
         _vm_with_dynamic_memory,
-        (SetMemory,),
+        (SetMemory, RestartWithMemory),
     ),
     Suggestion(
         "tour",

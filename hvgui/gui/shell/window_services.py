@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QObject, Qt, Signal
+from PySide6.QtCore import QObject, QPoint, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
 
@@ -253,6 +253,12 @@ class WindowServices(QObject):
             place = focus.rect().center()
             reason = QContextMenuEvent.Reason.Keyboard
             QApplication.sendEvent(focus, QContextMenuEvent(reason, place, focus.mapToGlobal(place)))
+
+    def open_menu_of(self, ref: Ref, place: QPoint) -> None:
+        """Select an object that a dialog shows, and open its context menu at a place on the screen."""
+        self.reveal(ref)
+        if self._window.panes is not None and self._window.context.refs == (ref,):
+            self._window.panes.menu_wanted.emit(place)
 
     def open_menu_in_tree(self) -> None:
         """Open the context menu of the object that is selected in the tree."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from PySide6.QtCore import QEvent, QRect, QSize
+from PySide6.QtCore import QEvent, QRect, QSize, Qt
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QFrame, QWidget
+from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
@@ -20,6 +20,24 @@ SIZE = QSize(960, 648)
 FORM_WIDTH = 340
 _FORM_MARGIN = 24
 _REDRAW_MS = 100
+
+
+class PictureArea(QScrollArea):
+    """Scrolls a picture that findings or details leave too little room. Or the dialog would grow, and buttons move."""
+
+    def __init__(self, picture: QWidget | None = None) -> None:
+        super().__init__()
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        if picture is not None:
+            self.show_picture(picture)
+
+    def show_picture(self, picture: QWidget) -> None:
+        """Show it on the background of the answer."""
+        self.setWidget(picture)
+        self.viewport().setAutoFillBackground(False)
+        picture.setAutoFillBackground(False)
 
 
 class GraphDialog(SecondaryWindow):

@@ -124,6 +124,8 @@ def target_row(cluster: Cluster, target: Target) -> TargetRow:
     free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(target.node))))
     if doubt_on_free_memory(cluster, target.node):
         free = tr("not read")
+    if not cluster.nodes[target.node].is_up:
+        free = ""
     why, spoken = why_html(cluster, target), why_text(cluster, target)
     return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)
 

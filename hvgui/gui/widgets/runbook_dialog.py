@@ -8,7 +8,7 @@ from pathlib import Path
 
 import platformdirs
 
-from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
@@ -23,6 +23,7 @@ from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
 from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
+from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.batch.runbook_making.replay import Watcher
@@ -73,6 +74,7 @@ class RunbookPage(WorkPage):
             rows = {step.number: _row(step) for step in self._found.steps}
             self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
             self.add_rows((self.steps,))
+            self._warn_of_unfinished(self._found.unfinished)
         elif self._found is None and not went_well:
             # The reason is shown beside the disabled button.
             self._nothing, sentence = sentence.rstrip("."), ""
@@ -80,6 +82,15 @@ class RunbookPage(WorkPage):
         if self._report is not None:
             remember_folder(self._report)
         super()._ended(sentence, went_well)
+
+    def _warn_of_unfinished(self, titles: tuple[str, ...]) -> None:
+        """Without them, the script could shut down a VM and never start it."""
+        if not titles:
+            return
+        words = "Still in progress, and left out: {steps}. Let the clock run, and then open this dialog again."
+        banner = MessageBanner(self, "object band", "unfinished steps")
+        banner.show_message(tr(words, steps=list_names(titles, 3)), "warning")
+        self.add_rows((banner,))
 
     def _view_report(self) -> None:
         wrong = view_report(self._report) if self._report is not None else ""

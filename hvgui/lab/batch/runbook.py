@@ -120,4 +120,5 @@ def _runbook(parts: list[HistoryPart], until_ns: int, watcher: Watcher | None) -
         past.go_through(part, end_ns, continues=part is not parts[-1])
         found += past.steps()
         left_out += past.left_out
-    return assembled_runbook(before, world.cluster, found, left_out, past)
+    runbook = assembled_runbook(before, world.cluster, found, left_out, past)
+    return replace(runbook, unfinished=tuple(past.unfinished))

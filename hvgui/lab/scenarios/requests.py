@@ -496,6 +496,7 @@ def why_without_target(timed: TimedRequest, cluster: Cluster) -> str:
         return timed.request.why_not(cluster)
     doing = {
         "cancel-add-disks": "isn't creating disks",
+        "cancel-memory-change": "isn't restarting for new memory settings",
         "cancel-expand-disk": "isn't expanding a disk",
         "cancel-snapshot": in_terms_of(cluster.profile, "isn't taking or merging snapshots"),
     }

@@ -529,10 +529,11 @@ class Target(msgspec.Struct, frozen=True):
     """Only the targets of a migration have any."""
 
     @property
-    def standing(self) -> tuple[bool, bool, tuple[bool, ...], float]:
+    def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
         """Return the key that sorts the best node first. Nodes that differ only a little in room have the same."""
         is_cut_off = any(problem.code == _NETWORK_DOWN for problem in self.problems)
-        return not self.is_suitable, is_cut_off, self.drawbacks.rank, -self.stars
+        # If no node can host the VM, the one with the fewest obstacles shows what has to be fixed.
+        return len(blockers(self.problems)), is_cut_off, self.drawbacks.rank, -self.stars
 
     @property
     def is_suitable(self) -> bool:

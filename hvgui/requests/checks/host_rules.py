@@ -154,7 +154,7 @@ def _runs(cluster: Cluster, vm: VmId) -> bool:
     """Return whether a VM is running, or on its way to a node where it will run."""
     record = cluster.vms.get(vm)
     task = cluster.tasks.get(record.task) if record is not None and record.task is not None else None
-    starts = task is not None and (task.kind is TaskKind.FAILOVER or task.kind is TaskKind.START)
+    starts = task is not None and (task.kind is TaskKind.FAILOVER or task.is_start)
     return record is not None and (record.state.holds_memory or starts)
 
 

@@ -20,7 +20,7 @@ from hvgui.requests.checks.host_rules import release_problems, size_problems
 from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.new_vm_checks import Home, all_disks, needs_of, next_id
-from hvgui.requests.checks.real_faults import real_room_problems
+from hvgui.requests.checks.real_faults import real_copy_problems, real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
@@ -40,6 +40,8 @@ def import_problems(cluster: Cluster, incoming: IncomingVm, of_new_vm: Iterable[
         return (Problem("figures", text, "Enter at least 1."),)
     if blockers(problems):
         return problems
+    if incoming.original is not None:
+        problems += tuple(real_copy_problems(cluster, incoming.original))
     return (
         *node_problems(cluster, incoming.vm, incoming.vm.owner),
         *_folder_problems(cluster, incoming),

@@ -685,6 +685,8 @@ def not_running_problems(vm: VirtualMachine, verb: str) -> tuple[Problem, ...]:
     if vm.state is VmState.RUNNING:
         return ()
     remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
+    if vm.is_replica or vm.is_template:  # Neither can be started.
+        remedy = "Use Move."
     if vm.state in (VmState.STARTING, VmState.RESTORING):
         remedy = "Wait until it runs."
     return (

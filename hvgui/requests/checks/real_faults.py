@@ -8,13 +8,13 @@ from itertools import chain, islice
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.records.nodes import DrainState
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_faults
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.sources import ENTERED, origin_of
+from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
@@ -102,7 +102,7 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     yield from real_move_problems(cluster, vm, to)
     if problem := next(_size_problems(cluster, vm), None):
         yield problem
-    elif _has_unread_disks(cluster, vm):
+    elif not vm.disks and has_unread_disks(cluster, vm):
         destination = cluster.nodes[to].name
         text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
         yield warning("not-read", text, _READ_DISKS)
@@ -246,14 +246,27 @@ def _state_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
 def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Yield a warning if the real VM may be running, or have disks where the lab would attach a new one."""
     yield from _state_problems(cluster, vm)
-    if _has_unread_disks(cluster, vm):
+    if has_unread_disks(cluster, vm):
         text = f"No disks of {vm.name} were read, so it isn't known which locations and drive letters are free."
         yield warning("not-read", text, _READ_DISKS)
 
 
-def _has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM was imported without disks. One that was created or emptied in the lab really has none."""
-    return not vm.disks and origin_of(cluster, Input.DISK_SIZES, vm) not in (None, ENTERED)
+def real_copy_problems(cluster: Cluster, original: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if the real VM has files that the lab doesn't count for its copy."""
+    if has_unread_disks(cluster, original):
+        text = f"No disks of {original.name} were read, so it isn't known how much space and time its copy takes."
+        yield warning("files-not-read", text, _READ_DISKS)
+    elif cluster.gaps.is_recorded and _has_unread_parent(original):
+        text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
+        yield warning("files-not-read", text, "Check that the volume also has room for the parent.")
+
+
+def _has_unread_parent(vm: VirtualMachine) -> bool:
+    """The files of checkpoints are read, but nothing below the oldest one."""
+    lowest_disks = vm.disks
+    if vm.snapshots:
+        lowest_disks = vm.snapshots[0].disks
+    return any(disk.kind is DiskKind.DIFFERENCING and not disk.parent for disk in lowest_disks)
 
 
 def real_night_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:

@@ -154,7 +154,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "All disks and their parents are there",
         Handling.REFUSES,
         "Complete the export. Pass-through disks and local ISO files are left out.",
-        codes=("missing-disk", "no-parent", "pass-through"),
+        codes=("missing-disk", "no-parent", "pass-through", "files-not-read"),
     ),
     Condition(
         "I4",

@@ -87,7 +87,7 @@ def use_faster_network(cluster: Cluster, request: Migration, _problem: Problem) 
     faster = faster_network(cluster, vm.owner, request.to, used)
     if faster is None:
         return None
-    return Fix(f"Use {faster.name}", instead=replace(request, network=faster.id))
+    return Fix(f"Use network {faster.name}", instead=replace(request, network=faster.id))
 
 
 def prepare_guest(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:

@@ -468,7 +468,7 @@ def _settled(cluster: Cluster) -> Cluster:
     for task in tasks:
         vm = settled.vms[task.vm]
         settled.end_task(task.id)
-        if task.kind.is_migration or task.kind in (TaskKind.FAILOVER, TaskKind.START):
+        if task.kind.is_migration or task.kind is TaskKind.FAILOVER or task.is_start:
             size = vm.memory_bytes
             running = replace(vm, state=VmState.RUNNING, assigned_bytes=size, task=None, starts_again=False)
             settled.put(replace(running, owner=task.target))

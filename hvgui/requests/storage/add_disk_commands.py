@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, PartitionStyle, VirtualDisk
 from hvgui.cluster.rules.guests import GuestDisk, is_linux
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.checks.disk_plan import DiskPlan, slot_text
 from hvgui.requests.core.powershell import (
@@ -166,16 +167,22 @@ class AddDiskCommands:
 
     def _format_by_hand(self, guest_disk: GuestDisk) -> str:
         vm = self.plan.vm
+        size = format_bytes(guest_disk.disk.size_bytes)
         if is_linux(vm.guest):
-            size = format_bytes(guest_disk.disk.size_bytes)
             return comment(f"In the guest of {vm.name}, find the blank disk of {size} with lsblk, and format it.")
-        number = guest_disk.number
+        number = str(guest_disk.number)
+        advice = "check the number with Get-Disk and run"
         style = guest_disk.contents.style or PartitionStyle.MBR
         partition = "New-Partition -UseMaximumSize"
-        if letter := guest_disk.contents.partitions[0].letter:
+        if is_imported(self.plan.cluster):
+            # Nothing reads the numbers and letters in a real guest, so the lab's may belong to disks with data.
+            number = "N"
+            advice = f"find the RAW disk of {size} with Get-Disk, and run this with its number in place of N"
+            partition += " -AssignDriveLetter"
+        elif letter := guest_disk.contents.partitions[0].letter:
             partition += f" -DriveLetter {letter}"
         return comment(
-            f"In the guest of {vm.name}, check the number with Get-Disk and run: "
+            f"In the guest of {vm.name}, {advice}: "
             f"Set-Disk -Number {number} -IsOffline $false; "
             f"Initialize-Disk -Number {number} -PartitionStyle {style.value} -PassThru | "
             f"{partition} | Format-Volume -FileSystem NTFS"

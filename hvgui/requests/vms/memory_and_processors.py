@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import ClassVar
 
 from msgspec.structs import replace
@@ -237,22 +237,25 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             yield from problems
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The VM is started again even if Hyper-V refuses its size."""
         vm = cluster.vms.get(self.vm)
-        texts = [
-            text for change in (self._changes(vm) if vm else ()) if (text := change.powershell(cluster)) != NOTHING
-        ]
-        if vm is None or not texts:
+        if vm is None:
             return NOTHING
-        if not is_2012(cluster):
-            return steps(in_hyper_v_manager(cluster, vm.id, "Shut it down."), *texts, comment(f"Start {vm.name}."))
-        stop, start = (request(vm.id) for request in (ShutDownVm, StartVm))
-        by_hand = comment(f"Shut down {vm.name} from within its guest.") if stop.refusals(cluster) else ""
-        return steps(
-            by_hand or stop.powershell(cluster),
-            *("try {", *indented(*texts), "}"),
-            f"finally {{ {start.powershell(cluster)} }}",
-        )
+        return commands_with_restart(cluster, vm, self._changes(vm))
+
+
+def commands_with_restart(cluster: Cluster, vm: VirtualMachine, while_off: Iterable[Request]) -> str:
+    """Return the PowerShell of changes that need a VM off. It's started again even if Hyper-V refuses them."""
+    texts = [change.powershell(cluster) for change in while_off]
+    texts = [text for text in texts if text != NOTHING]
+    if not texts:
+        return NOTHING
+    if not is_2012(cluster):
+        return steps(in_hyper_v_manager(cluster, vm.id, "Shut it down."), *texts, comment(f"Start {vm.name}."))
+    stop = ShutDownVm(vm.id).powershell(cluster)
+    if ShutDownVm(vm.id).refusals(cluster):
+        stop = comment(f"Shut down {vm.name} from within its guest.")
+    start = StartVm(vm.id).powershell(cluster)
+    return steps(stop, "try {", *indented(*texts), "}", f"finally {{ {start} }}")
 
 
 class SetLoad(Request, frozen=True, tag="set-load"):

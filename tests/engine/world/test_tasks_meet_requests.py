@@ -41,6 +41,7 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from storage_labs import LUN1, LUN2, SPARE, VOLUME1, VOLUME2, disk, storage_record
@@ -76,6 +77,7 @@ TASKS: dict[str, tuple[TaskKind, tuple[Request, ...]]] = {
     "move": (TaskKind.MOVE, (MoveVm(VM, NODE2),)),
     "start": (TaskKind.START, (SaveVm(VM), StartVm(VM))),
     "shut down": (TaskKind.SHUT_DOWN, (ShutDownVm(VM),)),
+    "memory restart": (TaskKind.MEMORY_RESTART, (RestartWithMemory(VM, MemorySettings(2 * SIZE)),)),
     "save": (TaskKind.SAVE, (SaveVm(VM),)),
     "disks on a volume": (TaskKind.ADD_DISKS, (AddDisks(VM, new_disks(VOLUME2)),)),
     "disks on a LUN": (TaskKind.ADD_DISKS, (AddDisks(VM, new_disks(lun=SPARE)),)),

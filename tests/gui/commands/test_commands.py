@@ -72,7 +72,13 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     by_dialog |= {"set-node-memory", "add-drives", "extend-volume", "extend-lun", "expand-disk", "cancel-expand-disk"}
     by_dialog |= {"confirm-table"}
     by_dialog |= {"correct-node-memory", "correct-node-processors", "correct-vm-size", "correct-memory-writes"}
-    by_dialog |= {"correct-san-speed", "correct-volume-size", "resize-vm"}
+    by_dialog |= {
+        "correct-san-speed",
+        "correct-volume-size",
+        "resize-vm",
+        "restart-with-memory",
+        "cancel-memory-change",
+    }
     by_dialog |= {"upgrade-nodes", "update-functional-level"}
     by_dialog |= {"set-auto-balancer", "set-group-set", "remove-group-set"}
     by_dialog |= {"cancel-snapshot", "move-storage", "cancel-storage", "set-migration"}

@@ -45,15 +45,15 @@ class PlayedLab:
     def requests(self):
         return [request for request, _ in self.session.asked]
 
-    def sent_job(self, then=()):
+    def sent_job(self):
         job = PlainJob(self.bridge, (TASK.vm,))
         job.watch()
-        job.set_draft(Draft(requests=(MIGRATE,), then=then))
+        job.set_draft(Draft(requests=(MIGRATE,)))
         job.send()
         return job
 
-    def running_job(self, then=()):
-        job = self.sent_job(then)
+    def running_job(self):
+        job = self.sent_job()
         self.answer(Receipt(True, task=TASK.id, command=1))
         self.start_task()
         return job
@@ -133,15 +133,6 @@ def test_cancel_is_offered_until_the_blackout(lab):
     assert offers_of(job).cancel.why_not
     job.cancel(job.parts)
     assert lab.requests == [MIGRATE, CancelMigration(TASK.id)]
-
-
-@pytest.mark.parametrize(("state", "later"), [(TaskState.SUCCEEDED, [SHUT_DOWN]), (TaskState.FAILED, [])])
-def test_later_requests_are_only_sent_after_a_success(lab, state, later):
-    job = lab.running_job(then=(SHUT_DOWN,))
-    assert lab.requests == [MIGRATE]
-    lab.end_task(state)
-    assert lab.requests == [MIGRATE, *later]
-    assert job.phase.is_active == bool(later)
 
 
 def test_look_at_the_past_changes_nothing_undo_returns_to_the_draft_and_redo_leaves_it(lab):

@@ -94,6 +94,7 @@ from hvgui.requests.vms.lifecycle import (
     TurnOffVm,
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_restart import CancelMemoryChange, RestartWithMemory
 from hvgui.requests.vms.settings import (
     ChangeTags,
     InstallIntegrationServices,
@@ -181,6 +182,8 @@ ONE_OF_EACH: tuple[Request, ...] = (
     SetLoad(vm=VM, load=Load()),
     CorrectNodeMemory(node=NODE, reserve_bytes=3 * GIB),
     CorrectNodeProcessors(node=NODE, model="xeon-e5440", sockets=2),
+    RestartWithMemory(VM, MemorySettings(GIB // 2)),
+    CancelMemoryChange(task=TaskId(0)),
     ResizeVm(vm=VM, memory_bytes=GIB // 2, vcpus=1),
     CorrectVmSize(vm=VM, memory_bytes=GIB, vcpus=2),
     ConfirmTable(),

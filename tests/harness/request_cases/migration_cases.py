@@ -149,7 +149,7 @@ CASES = {
         "warned", "estimated 40", (of_vm(ProcessorCount=48), NO_SPANNING, of_host(NumaNodes=None)), release="2025"
     ),
     "M20 before 2025": MigrationCase("unknown", "free memory of each", (of_vm(ProcessorCount=48), NO_SPANNING)),
-    "M21": MigrationCase("warned", "Cluster A has 10", (_slow_management, _excluding(1, 2)), "Use Cluster A"),
+    "M21": MigrationCase("warned", "Cluster A has 10", (_slow_management, _excluding(1, 2)), "Use network Cluster A"),
     "M22": MigrationCase("unknown", "no running VM on ELM uses VLAN 30", (_vlan,)),
     "M23": MigrationCase("warned", "new MAC address", (of_vm(GuestSystem=LINUX),)),
     "M23 time": MigrationCase("warned", "The clock of ERP", (_NO_TIME,), "Turn on time synchronization"),

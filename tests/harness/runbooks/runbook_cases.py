@@ -117,6 +117,7 @@ from hvgui.requests.vms.lifecycle import (
     TurnOffVm,
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import (
     ChangeTags,
     InstallIntegrationServices,
@@ -212,6 +213,7 @@ CASES = (
     Case(SetNotes(RUNS, "It's two\nlines; $x")),
     Case(SetMemory(OFF, MemorySettings(2 * GIB, GIB, 4 * GIB, dynamic=True, buffer_percent=30, weight=7000))),
     Case(SetProcessors(OFF, 4, Scheduling(200, 10, 90), compatibility=True, minimum_features=True)),
+    Case(RestartWithMemory(RUNS, MemorySettings(2 * GIB, GIB, 4 * GIB, dynamic=True, buffer_percent=30, weight=7000))),
     Case(ResizeVm(RUNS, GIB // 2, 4)),
     Case(SetAdapter(RUNS, 0, "Migration", 20)),
     Case(SetAdapter(OFF, 1, ""), (AddAdapter(OFF, "Clients"),)),

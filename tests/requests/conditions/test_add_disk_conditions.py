@@ -102,5 +102,6 @@ def test_commands_suit_the_guest_and_have_whole_sectors(tmp_path):
     assert f"-SizeBytes {GIB} -BlockSizeBytes 1048576" in linux
     assert "Initialize-Disk" not in linux
     windows = grove.adding("ERP", formats=True).powershell(grove.cluster)
-    assert "-IsOffline $false" in windows
+    assert "-Number N -IsOffline $false" in windows, "the number in a real guest is never guessed"
+    assert "-DriveLetter" not in windows
     assert "BlockSizeBytes" not in windows

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 import pytest
-from PySide6.QtCore import QPoint, QRect, Qt
-from PySide6.QtWidgets import QPushButton
+from PySide6.QtCore import QCoreApplication, QPoint, QRect, Qt
+from PySide6.QtWidgets import QMenu, QPushButton
 
 from collected_inventories import cluster_of
 from hvgui.cluster.records.storage import DiskKind
@@ -109,6 +109,13 @@ class JobUser:
     def opens_task(self, task):
         self.app.window.panes.tasks.opened.emit(Ref(Kind.TASK, task.id))
 
+    def reopens_lab(self):
+        path = self.app.session.path
+        self.app.window.services.close_lab()
+        self.qtbot.waitUntil(lambda: self.app.bridge is None)
+        self.app.window.services.open_path(str(path))
+        self.qtbot.waitUntil(lambda: self.app.window.panes is not None)
+
     def places(self):
         """Return where the answer box and the buttons of the bottom row are."""
         dialog = self.dialog
@@ -135,6 +142,10 @@ def test_job_goes_through_every_phase(user, qtbot):
     user.waits_for_forecast()
     assert user.places() == places, "nothing moves when the forecast arrives"
     assert user.dialog.answer.brief.details[0].link == "What was checked"
+    user.dialog.answer.details.links[0].click()
+    for _ in range(5):  # Each turn passes a new height on to the next parent.
+        QCoreApplication.processEvents()
+    assert user.places() == places, "nothing moves when details are opened"
 
     # Canceled.
     user.sends()
@@ -197,22 +208,39 @@ def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
         qtbot.waitUntil(lambda: not user.dialog.buttons.main.isEnabled())
 
 
-@pytest.mark.parametrize("name", [name for name in CASES if name != "memory"])  # It has no task of its own.
+@pytest.mark.parametrize("name", CASES)
 def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
     app = furnished(record)
     user = JobUser(qtbot, app, CASES[name])
-    path = app.session.path
     user.opens_form()
     task = user.sends()
     for phase in (JobPhase.RUNNING, JobPhase.DONE):
-        app.window.services.close_lab()
-        qtbot.waitUntil(lambda: app.bridge is None)
-        app.window.services.open_path(str(path))
-        qtbot.waitUntil(lambda: app.window.panes is not None)
+        user.reopens_lab()
         user.opens_task(task)
         assert user.dialog.job.phase is phase
         assert user.waits_for_end(user.dialog.job) is JobPhase.DONE
-        assert user.dialog.job.parts[0].vm_name in user.dialog.answer.text
+        qtbot.waitUntil(lambda: user.dialog.job.parts[0].vm_name in user.dialog.answer.text)
+        assert app.bridge.cluster.vms[task.vm].is_running
+
+
+def test_reopened_import_knows_its_original(qtbot, furnished, record):
+    user = JobUser(qtbot, furnished(record), CASES["import"])
+    user.opens_form()
+    task = user.sends()
+    rows = user.dialog.graphs.identity.rows
+    user.reopens_lab()
+    user.opens_task(task)
+    assert user.dialog.graphs.identity.rows == rows
+
+
+@pytest.mark.parametrize("name", ["add disk", "import"])
+def test_space_bar_opens_the_menu_of_a_vm(qtbot, furnished, record, name):
+    user = JobUser(qtbot, furnished(record), CASES[name])
+    user.opens_form()
+    neighbor = next(vm_ref(vm) for vm in user.app.bridge.cluster.vms if vm != user.vm)
+    user.dialog.graphs.space.menu_wanted.emit(neighbor, QPoint(100, 100))
+    assert user.app.window.context.refs == (neighbor,)
+    visible_widget(user.app, QMenu).close()
 
 
 def test_bands_and_menus_offer_exactly_the_tasks_that_have_a_dialog():

@@ -43,7 +43,7 @@ from hvgui.cluster.records.settings import (
     StepTime,
     Unmovable,
 )
-from hvgui.cluster.records.tasks import Phase, TaskKind
+from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import capabilities
@@ -337,7 +337,7 @@ def _are_starting(world: World, node: NodeId) -> bool:
     """Return whether VMs that were stopped for a node's turn are starting. One that lacks memory may never."""
     stopped = world.cluster.maintenance.turn_of(node).stopped
     tasks = (task for task in world.cluster.tasks.values() if task.vm in stopped) if stopped else ()
-    return any(task.kind is TaskKind.START and task.phase is not Phase.WAITING_FOR_MEMORY for task in tasks)
+    return any(task.is_start and task.phase is not Phase.WAITING_FOR_MEMORY for task in tasks)
 
 
 # Installing and restarting

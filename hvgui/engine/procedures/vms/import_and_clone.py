@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk
-from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.tasks import ImportOrigin, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity_of
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import free_macs
@@ -34,6 +34,7 @@ from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import procedure_fields
 from hvgui.engine.storage import growth as storage_growth
 from hvgui.engine.storage.transfers import FileWriting, write
+from hvgui.requests.checks.incoming_vm import IncomingVm
 from hvgui.requests.checks.new_vm_checks import is_unused, needs_of, next_id
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.problems import blockers
@@ -89,11 +90,18 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
 
 
 def begin_import(
-    world: World, machine: VirtualMachine, kind: TaskKind, *, copies: bool = True, then_start: bool = False
+    world: World,
+    machine: VirtualMachine,
+    kind: TaskKind,
+    *,
+    copies: bool = True,
+    then_start: bool = False,
+    origin: ImportOrigin | None = None,
 ) -> TaskId:
     """Add a VM to the cluster. Its files are copied first if necessary."""
     vm = registered(world, machine)
     task = register.open_task(world, kind, vm, vm.owner, Phase.COPYING_FILES)
+    world.cluster.put(replace(world.cluster.tasks[task], origin=origin))
     files = tuple(disk for snapshot in vm.snapshots for disk in snapshot.disks) + vm.disks
     log_start(world, vm, task)
     procedure = ImportProcedure(
@@ -193,16 +201,32 @@ def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
 
 @handles(ImportVm)
 def _import(world: World, request: ImportVm) -> TaskId:
-    machine = request.incoming(world.cluster).vm
+    incoming = request.incoming(world.cluster)
+    machine = incoming.vm
     # An adapter without an address gets one from the pool of its node.
     adapters = (adapter if adapter.mac else replace(adapter, static_mac=False) for adapter in machine.adapters)
     machine = replace(machine, adapters=tuple(adapters))
-    return begin_import(world, machine, TaskKind.IMPORT, copies=request.copies, then_start=request.then_start)
+    return begin_import(
+        world,
+        machine,
+        TaskKind.IMPORT,
+        copies=request.copies,
+        then_start=request.then_start,
+        origin=_origin_of(incoming),
+    )
 
 
 @handles(CloneVm)
 def _clone(world: World, request: CloneVm) -> TaskId:
-    return begin_import(world, request.incoming(world.cluster).vm, TaskKind.CLONE, then_start=request.then_start)
+    incoming = request.incoming(world.cluster)
+    return begin_import(world, incoming.vm, TaskKind.CLONE, then_start=request.then_start, origin=_origin_of(incoming))
+
+
+def _origin_of(incoming: IncomingVm) -> ImportOrigin:
+    origin = ImportOrigin(incoming.export.name, incoming.export.guid, is_generalized=incoming.is_generalized)
+    if incoming.original is None:
+        return origin
+    return replace(origin, vm=incoming.original.id)
 
 
 @handles(RecordExport)

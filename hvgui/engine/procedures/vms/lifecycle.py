@@ -61,26 +61,35 @@ MAX_WAIT_SECONDS = 120.0
 
 def start(world: World, vm_id: VmId) -> TaskId:
     """Start a VM, or restore its saved state. VMs in earlier sets are started first."""
-    for other in starts_first(world.cluster, world.cluster.vms[vm_id]):
-        if world.cluster.vms[other].task is None and not blockers(StartVm(other).check(world.cluster)):
-            start(world, other)
+    start_earlier_sets(world, vm_id)
     vm = world.cluster.vms[vm_id]
     if vm.task is not None and is_started_for_others(world.cluster, vm):
         return vm.task
-    phase, step = Phase.STARTING, StartStep.BOOTING
-    if group_sets.holds_up(world, vm):
-        phase, step = Phase.WAITING_TO_START, StartStep.IN_TURN
-    elif vm.memory_bytes > world.cluster.free_bytes_on(vm.owner):
-        phase, step = Phase.WAITING_FOR_MEMORY, StartStep.WAITING
-    elif vm.state is VmState.SAVED:
-        phase, step = Phase.READING, StartStep.READING
-    elif vm.highly_available and not register.has_boot_slot(world, vm.owner):
-        phase, step = Phase.WAITING_TO_START, StartStep.QUEUED
-    held = vm.memory_bytes if step is StartStep.QUEUED else 0
-    task = register.open_task(world, TaskKind.START, vm, vm.owner, phase, reserved_bytes=held)
+    phase, step, held_bytes = first_step_of_start(world, vm)
+    task = register.open_task(world, TaskKind.START, vm, vm.owner, phase, reserved_bytes=held_bytes)
     procedure = Start(**procedure_fields(world, task, vm, vm.owner), step=step)
     begin_start(world, procedure, world.cluster.vms[vm_id])
     return task
+
+
+def start_earlier_sets(world: World, vm_id: VmId) -> None:
+    """Start the VMs that the start order puts before this one."""
+    for other in starts_first(world.cluster, world.cluster.vms[vm_id]):
+        if world.cluster.vms[other].task is None and not blockers(StartVm(other).check(world.cluster)):
+            start(world, other)
+
+
+def first_step_of_start(world: World, vm: VirtualMachine) -> tuple[Phase, StartStep, int]:
+    """Return how the start of a VM begins, and how many bytes of memory are held for it meanwhile."""
+    if group_sets.holds_up(world, vm):
+        return Phase.WAITING_TO_START, StartStep.IN_TURN, 0
+    if vm.memory_bytes > world.cluster.free_bytes_on(vm.owner):
+        return Phase.WAITING_FOR_MEMORY, StartStep.WAITING, 0
+    if vm.state is VmState.SAVED:
+        return Phase.READING, StartStep.READING, 0
+    if vm.highly_available and not register.has_boot_slot(world, vm.owner):
+        return Phase.WAITING_TO_START, StartStep.QUEUED, vm.memory_bytes
+    return Phase.STARTING, StartStep.BOOTING, 0
 
 
 def shut_down(world: World, vm_id: VmId) -> TaskId:
@@ -180,6 +189,12 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
 
     def flow_ended(self, world: World) -> None:
         _runs(world, self)
+
+    def report_running(self, world: World) -> None:
+        """End the task, because the VM is running."""
+        vm = world.cluster.vms[self.vm]
+        node = world.cluster.nodes[vm.owner].name
+        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} is running on {node}")
 
     @property
     def waits_to_start(self) -> bool:
@@ -321,8 +336,7 @@ def _runs(world: World, procedure: Start) -> None:
     _close(world, procedure.flow)
     vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
     register.keep_vm(world, vm)
-    node = world.cluster.nodes[vm.owner].name
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, f"{vm.name} is running on {node}")
+    procedure.report_running(world)
     storage_site_timer.check_storage_site(world, vm.id)
 
 

@@ -44,6 +44,7 @@ TASK_KINDS = {
     TaskKind.SHUT_DOWN: "Shut down",
     TaskKind.SAVE: "Save",
     TaskKind.ADD_DISKS: "Add disks",
+    TaskKind.MEMORY_RESTART: "Change memory",
     TaskKind.EXPAND_DISK: "Expand disk",
     TaskKind.SNAPSHOT: "Take snapshot",
     TaskKind.MERGE: "Merge snapshots",

@@ -150,6 +150,8 @@ class RunbookReplay:
         """For a VM that got a request while it was busy: a copy in which each of its requests waited for the last."""
         self._maintenance: _Maintenance | None = None
         self.left_out: list[str] = []
+        self.unfinished: list[str] = []
+        """The titles of the requests that are left out because they are still in progress."""
         self.failed_nodes: set[NodeId] = set()
         """Those whose failure a maintenance plan has simulated."""
 
@@ -387,6 +389,7 @@ class RunbookReplay:
                     asked.failed = f"{asked.title}: {label(ended.state)} in the rehearsal. {ended.message}".strip()
             elif not is_merge and (task is not None or asked.operation in {one.id for one in operations.running}):
                 asked.failed = f"{asked.title} hadn't finished at the end of the rehearsal."
+                self.unfinished.append(asked.title)
 
     def steps(self) -> Iterator[RunbookStep]:
         """Return a step for each successful request. `left_out` has the others."""

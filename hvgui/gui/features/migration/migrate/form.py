@@ -290,6 +290,8 @@ class MigrateForm(FormPage):
         there_counts = Counter(cluster.vms[vm].owner for vm in self._vms if vm in cluster.vms)
         for node in sorted(cluster.nodes.values(), key=lambda node: -self._fit_counts.get(node.id, 0)):
             free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(node.id))))
+            if not node.is_up:
+                free = ""
             row = TargetRow(node.id, node.name, 0.0, free, "")
             if node.id in self._fit_counts:
                 row = _with_counts(row, self._fit_counts[node.id], there_counts[node.id], len(self._vms))

@@ -25,7 +25,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, push_button
 from hvgui.gui.widgets.dialogs import Page
-from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
@@ -68,13 +68,11 @@ class ImportDialog(JobDialog[ImportJob]):
     """Shows an `ImportJob`."""
 
     def __init__(self, context: CommandContext, job: ImportJob, page: ImportPage) -> None:
-        # Without scrolling, several findings below the graphs would enlarge the dialog, and move its buttons.
-        picture = scrolled(None)
+        picture = PictureArea()
         super().__init__(context, job, page, picture)
         graphs = ImportGraphs(job, page.form.source, picture.viewport())
-        picture.setWidget(graphs)
-        picture.viewport().setAutoFillBackground(False)
-        graphs.setAutoFillBackground(False)
+        picture.show_picture(graphs)
+        graphs.space.menu_wanted.connect(context.window.open_menu_of)
         self._left_side = page
         self.form = page.form
         self.steps = page.steps

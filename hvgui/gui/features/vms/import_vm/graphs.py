@@ -15,6 +15,7 @@ from hvgui.gui.features.vms.import_vm.identity_table import (
     IdentityTable,
     as_hyper_v_chooses,
     identity_column,
+    origin_column,
     without_sids,
 )
 from hvgui.gui.features.vms.import_vm.job import ImportJob
@@ -120,6 +121,8 @@ class ImportGraphs(QWidget):
             old = identity_column(job.draft.plan.copies[row].original)
             if not job.venue.is_simulated:
                 new = as_hyper_v_chooses(old, new)
+        elif job.origin is not None:
+            old = origin_column(job.cluster, job.origin)
         if self._has_real_guests():
             old, new = without_sids(old, new)
         self.identity.show_columns(old, new)

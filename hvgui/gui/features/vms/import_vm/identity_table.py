@@ -18,6 +18,8 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QMenu, QSizePolicy, QToolTip, QWidget
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import ImportOrigin
 from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
@@ -47,6 +49,13 @@ def identity_column(vm: VirtualMachine | None) -> Identity:
     if has_sid(vm):
         sid = sid_of(vm)
     return Identity(vm.name, vm.guid.lower(), macs or _NONE, sid, _disks_text(vm))
+
+
+def origin_column(cluster: Cluster, origin: ImportOrigin) -> Identity:
+    """Return the values of a task's original. Of an export or a deleted VM, only the name and the ID are kept."""
+    if origin.vm is not None and origin.vm in cluster.vms:
+        return identity_column(cluster.vms[origin.vm])
+    return Identity(origin.name or _NONE, origin.guid.lower() or _NONE)
 
 
 def _disks_text(vm: VirtualMachine) -> str:

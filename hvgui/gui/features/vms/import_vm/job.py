@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Self
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import ImportOrigin, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
 from hvgui.cluster.results.rating import Rating
@@ -214,6 +214,13 @@ class ImportJob(Job[ImportDraft]):
         if self.phase is JobPhase.DRAFTING:
             return [copy.vm for copy in self.draft.plan.copies]
         return [new.record for new in self.new_vms if new.record is not None]
+
+    @property
+    def origin(self) -> ImportOrigin | None:
+        """What its first task says about the original. A job that was made from a task has no plan to tell that."""
+        if self.parts and self.parts[0].task is not None:
+            return self.parts[0].task.origin
+        return None
 
     @property
     def place(self) -> StoragePlace | None:

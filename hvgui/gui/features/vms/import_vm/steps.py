@@ -59,7 +59,8 @@ def _copying(job: ImportJob) -> ListedStep:
 def _starting(job: ImportJob) -> ListedStep:
     title = tr("Start")
     explanation = tr("The guest boots")
-    if job.draft.plan.choices.generalised:
+    was_generalized = job.origin is not None and job.origin.is_generalized
+    if job.draft.plan.choices.generalised or was_generalized:
         title = tr("Generalize and start")
         explanation = tr("The guest gets an identity of its own")
     seconds = _forecast_seconds(job, (TaskKind.START,))

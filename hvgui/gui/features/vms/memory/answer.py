@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, extended, rests_on
@@ -28,10 +29,10 @@ from hvgui.requests.checks.memory_checks import WEIGHT
 from hvgui.requests.checks.memory_warnings import memory_warnings
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
 _MAX_TOLD_PROBLEMS = 100
+_NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver")
 
 
 def answer_of(job: MemoryJob) -> Brief:
@@ -65,7 +66,7 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
     if draft.obstacle:
         return _worst_first(reasons)
     brief = forecast_answer(outlook, reasons)
-    if not draft.then:
+    if not draft.restarted_vms:
         return replace(brief, outcome=brief.outcome or _note(outlook, brief.rating))
     if brief.rating.is_trouble:
         # Among many remarks, the restart could be out of sight.
@@ -79,6 +80,9 @@ def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
     shown = verdicts[outlook.shown_vm.id]
     reasons = [verdict for verdict in verdicts.values() if verdict.rating.is_trouble]
     reasons += warnings
+    if len(verdicts) == 1 and shown.rating is Rating.IN_PROGRESS:
+        # The verdict would only say the same in other words.
+        shown = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), shown)
     details = [more_figures(outlook)]
     preview = outlook.forecast.preview
     if preview is not None and outlook.forecast.is_current:
@@ -148,10 +152,16 @@ def _note(outlook: MemoryOutlook, rating: Rating) -> str:
     if outlook.draft.changes:
         return tr("The change takes effect at once, without a restart.")
     if not vm.memory.settings.dynamic:
-        return tr("With Dynamic Memory it would follow the demand, if its applications support that.")
+        return _note_on_static(vm)
     if outlook.is_measured:
         return tr("The forecast assumes that the demand stays as it was measured.")
     return ""
+
+
+def _note_on_static(vm: VirtualMachine) -> str:
+    if vm.allows_nesting:
+        return tr("While Hyper-V runs in its guest, Dynamic Memory wouldn't follow the demand.")
+    return tr("With Dynamic Memory it would follow the demand, if its applications support that.")
 
 
 def _note_on_several(outlook: MemoryOutlook, rating: Rating) -> str:
@@ -201,24 +211,24 @@ def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
 def _while_active(job: MemoryJob) -> Brief:
     time_left = ""
     end_ns = job.expected_end_ns()
-    if job.draft.then and end_ns is not None and end_ns > job.bridge.time_ns:
+    if end_ns is not None and end_ns > job.bridge.time_ns:
         time_left = tr("About {span} left.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
     return extended(Brief(_progress_text(job), Rating.IN_PROGRESS, outcome=time_left), _mishaps(job))
 
 
 def _progress_text(job: MemoryJob) -> str:
-    active = {type(part.request): part for part in job.parts if part.phase.is_active}
-    if StartVm not in active:
+    restarts = [part.task for part in job.parts if part.task is not None]
+    if not restarts:
         return tr("Applying the settings...")
-    restarts = [part for part in job.parts if isinstance(part.request, StartVm)]
     if len(restarts) > 1:
-        done = sum(part.phase is JobPhase.DONE for part in restarts)
-        return tr("Restarting {count} VMs. Running again so far: {done}.", count=len(restarts), done=done)
-    name = active[StartVm].vm_name
-    if ShutDownVm not in active:
+        done = sum(task.state.has_ended for task in restarts)
+        return tr("Restarting {count} VMs. Finished so far: {done}.", count=len(restarts), done=done)
+    (restart,) = restarts
+    name = job.bridge.task_log.vm_name_of(restart)
+    if restart.phase is not Phase.SHUTTING_DOWN:
         return tr("{vm} is starting again.", vm=name)
-    if SetMemory not in active:
-        return tr("{vm} is shutting down. Then it will start again.", vm=name)
+    if restart.new_memory is None:
+        return tr("{vm} is shutting down. Then it will start again with its old settings.", vm=name)
     return tr("{vm} is shutting down. Then it will get its new settings and start again.", vm=name)
 
 
@@ -245,9 +255,6 @@ def _mishaps(job: MemoryJob) -> list[Remark]:
 
 
 def _why_it_ended(part: JobPart) -> str:
-    reason = part.refusal
-    if part.task is not None:
-        reason = part.task.message.rstrip(".") + "."
-    if isinstance(part.request, StartVm) and part.phase is JobPhase.FAILED:
-        return tr("{vm} was shut down, and didn't start again. {reason}", vm=part.vm_name, reason=reason)
-    return reason
+    if part.task is None:
+        return part.refusal
+    return part.task.message.rstrip(".") + "."

@@ -17,6 +17,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -28,7 +29,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
     def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm) -> None:
         self.form = form
         self.graphs = MemoryGraphs(job.outlook, tr("Apply"))
-        super().__init__(context, job, form, self.graphs)
+        super().__init__(context, job, form, PictureArea(self.graphs))
         self.buttons.reserve_width([tr(RESTART_TEXT)])
         form.edited.connect(job.start_over)
         form.trial.tried.connect(job.start_over)

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.corrections import resized
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
@@ -18,8 +17,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.memory_checks import is_resized_while_running
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 
 _SOLVED_BY_RESTART = ("vm-not-off", "memory-in-use")
 
@@ -45,7 +44,7 @@ class MemoryDraft(Draft):
     mistake: str = ""
     """Why a field can't be read."""
 
-    @property
+    @cached_property
     def restarted_vms(self) -> list[VmId]:
         """The VMs that are shut down for their change."""
         return [vm for vm, change in self.changes.items() if change.restarts]
@@ -79,7 +78,8 @@ def _try_change(scratch: Cluster, request: SetMemory) -> DraftedMemory:
     problems = request.check(scratch)
     restarts = vm.is_running and any(problem.code in _SOLVED_BY_RESTART for problem in problems)
     if restarts:
-        problems = _try_restart(scratch, request)
+        restart = RestartWithMemory(request.vm, request.settings)
+        problems = restart.with_arc_warning(scratch, vm, restart.try_on(scratch))
     gets_startup_memory = restarts or is_resized_while_running(vm, request.settings)
     if gets_startup_memory and not blockers(problems):
         # What it gives back doesn't count, because another VM may start before that.
@@ -88,38 +88,22 @@ def _try_change(scratch: Cluster, request: SetMemory) -> DraftedMemory:
     return DraftedMemory(request, problems, restarts)
 
 
-def _try_restart(scratch: Cluster, request: SetMemory) -> tuple[Problem, ...]:
-    """Check all three steps, so that a VM isn't shut down if it couldn't start again."""
-    if refusals := ShutDownVm(request.vm).refusals(scratch):
-        return refusals
-    off = replace(scratch.vms[request.vm], state=VmState.OFF, assigned_bytes=0)
-    scratch.put(off)
-    problems = request.check(scratch)
-    if blockers(problems):
-        return problems
-    scratch.put(resized(off, request.settings))
-    return problems + StartVm(request.vm).check(scratch)
-
-
 def draft_of(changes: Sequence[DraftedMemory], edits: MemoryEdits) -> MemoryDraft:
     """Return the draft that makes these changes."""
     checks = tuple(CheckedRequest(change.request, change.problems) for change in changes)
     if any(blockers(change.problems) for change in changes):
         return MemoryDraft(edits=edits, checks=checks, obstacle=solve_first())
     needed = {change.request.vm: change for change in changes if change.is_needed}
-    first: list[Request] = []
-    then: list[Request] = []
+    requests: list[Request] = []
     why_only_in_lab = ""
     for vm, change in needed.items():
         if change.restarts:
-            first.append(ShutDownVm(vm))
-            then += (change.request, StartVm(vm))
+            requests.append(RestartWithMemory(vm, change.request.settings))
             why_only_in_lab = tr("Shut down the VM first, and then change this.")
         else:
-            first.append(change.request)
+            requests.append(change.request)
     return MemoryDraft(
-        requests=tuple(first),
-        then=tuple(then),
+        requests=tuple(requests),
         checks=checks,
         why_only_in_lab=why_only_in_lab,
         edits=edits,

@@ -148,7 +148,7 @@ class MemoryGraphs(QWidget):
         node = cluster.nodes[vm.owner]
         title = tr("Memory of {name}", name=node.name)
         free_bytes = max(0, cluster.free_bytes_on(node.id))
-        is_silent = node.unanswered_since_ns is not None
+        is_silent = node.unanswered_since_ns is not None or not node.is_up
         available = format_bytes(free_bytes)
         if is_silent:
             available = "–"

@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
 from PySide6.QtCore import Signal
 
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
-from hvgui.requests.vms.memory_and_processors import SetMemory
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Frame
 
 RESTART_TEXT = "&Restart and apply"
 
@@ -27,6 +27,7 @@ class MemoryJob(Job[MemoryDraft]):
     """Memory keeps moving after the change, so this job goes on forecasting when it's over."""
 
     empty_draft = MemoryDraft()
+    task_kinds = (TaskKind.MEMORY_RESTART,)
     send_text = "&Apply"
     cancel_text = "Cancel &change"
     again_text = "Change a&gain"
@@ -40,18 +41,42 @@ class MemoryJob(Job[MemoryDraft]):
 
     @property
     def verb(self) -> str:
-        if self.draft.then:
+        if self.draft.restarted_vms:
             return tr(RESTART_TEXT)
         return super().verb
 
+    def adopt(self, task: Task) -> None:
+        """The form shows the settings that the VM is about to get."""
+        super().adopt(task)
+        if task.new_memory is not None and not task.state.has_ended:
+            self.draft = MemoryDraft(edits=self.draft.edits.with_remedy(self.cluster, task.vm, task.new_memory))
+
     def question(self) -> PreviewQuestion | None:
         if self.phase.is_active:
-            return None
+            return self._question_on_restarts()
         if self.phase is JobPhase.DRAFTING:
             self.outlook.consider(self.draft)
         else:
             self.outlook.consider(self.empty_draft)
         return self.outlook.question()
+
+    def _question_on_restarts(self) -> PreviewQuestion | None:
+        """Ask how the running restarts go on. The forecast that was sent is gone, or no longer true."""
+        tasks = [part.task.id for part in self.parts if part.task is not None and part.phase.is_active]
+        if not tasks:
+            return None
+        self.outlook.consider(self.empty_draft)
+        question = self.outlook.question()
+        if question is None:
+            return None
+        return replace(question, awaited=tuple(tasks))
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        # After a cancellation, the forecast that was sent has the wrong settings.
+        is_canceled = any(part.task is not None and part.task.new_memory is None for part in self.parts)
+        if is_canceled and self.forecast.held_seconds is not None:
+            self.forecast.release()
 
     def focus_on(self, vm: VmId) -> None:
         if any(judged.id == vm for judged in self.outlook.judged_vms):
@@ -63,22 +88,3 @@ class MemoryJob(Job[MemoryDraft]):
         if self.phase.is_over:
             self.forecast.ask(None)
             self.forecast.release()
-
-    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
-        if not _waiting_changes(parts):
-            return tr("No change is waiting anymore.")
-        return self.why_frozen()
-
-    def cancel(self, parts: Iterable[JobPart]) -> None:
-        """A shutdown can't be stopped. The VM skips its change, and starts again as it was."""
-        if self.why_frozen():
-            return
-        for part in _waiting_changes(parts):
-            part.give_up(JobPhase.CANCELED, tr("The change was canceled. {vm} keeps its settings.", vm=part.vm_name))
-        self.outlook.consider(self.empty_draft)
-        self.forecast.ask(None)
-        self.update()
-
-
-def _waiting_changes(parts: Iterable[JobPart]) -> list[JobPart]:
-    return [part for part in parts if part.is_held_back and isinstance(part.request, SetMemory)]

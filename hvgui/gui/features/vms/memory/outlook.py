@@ -165,7 +165,6 @@ class MemoryOutlook:
             self._metrics(known),
             min_seconds=_AHEAD_SECONDS + _SPARE_SECONDS,
             seconds_after=_AHEAD_SECONDS,
-            then=self.draft.then,
             assesses=self._may_use_up_reserve(),
         )
 
@@ -210,7 +209,7 @@ class MemoryOutlook:
         if times[-1] <= self.now_seconds:
             return EMPTY_LINE  # A fast clock has overtaken it.
         first = max(0, int(times.searchsorted(self.now_seconds, "right")) - 1)
-        if self.draft.then:
+        if self.draft.restarted_vms:
             return times[first:], values[first:]
         end = int(times.searchsorted(self.now_seconds + _AHEAD_SECONDS, "right"))
         return times[first:end], values[first:end]

@@ -13,6 +13,7 @@ from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJ
 from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
 
@@ -37,9 +38,10 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
     """Shows what the form would do, and then follows the job."""
 
     def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
-        super().__init__(context, job, form, graphs)
+        super().__init__(context, job, form, PictureArea(graphs))
         self.form = form
         self.graphs = graphs
+        graphs.space.menu_wanted.connect(context.window.open_menu_of)
 
     def read_draft(self) -> AddDiskDraft:
         return self.form.read_draft()

@@ -158,7 +158,7 @@ class AddDiskForm(DiskJobForm):
         return " ".join(map(str, guest_problems(self.vm)))
 
     def _state_text(self) -> str:
-        if self.vm.is_running:
+        if self.vm.is_running and self.vm.scsi_controllers:
             return tr("{vm} keeps running while disks are added.", vm=self.vm.name)
         return tr("{vm} is {state}.", vm=self.vm.name, state=label(self.vm.state))
 

@@ -14,6 +14,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
@@ -42,9 +43,10 @@ class ExpandDiskDialog(JobDialog[ExpandDiskJob]):
 
     def __init__(self, context: CommandContext, job: ExpandDiskJob, form: ExpandDiskForm) -> None:
         graphs = ExpandDiskGraphs(job)
-        super().__init__(context, job, form, graphs)
+        super().__init__(context, job, form, PictureArea(graphs))
         self.form = form
         self.graphs = graphs
+        graphs.space.menu_wanted.connect(context.window.open_menu_of)
 
     def read_draft(self) -> ExpandDiskDraft:
         return self.form.read_draft()

@@ -1,0 +1,79 @@
+"""Gives a running VM memory settings that need it off. One task covers the shutdown, the change and the start.
+
+Failures end it as they end any shutdown or start (see `lifecycle`). A shutdown can't be stopped, so canceling only
+leaves out the change.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import TaskId
+from hvgui.engine.procedures.vms import lifecycle
+from hvgui.engine.procedures.vms.memory_and_processors import set_memory
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import procedure_fields
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(RestartWithMemory)
+def _restart(world: World, request: RestartWithMemory) -> TaskId:
+    cluster = world.cluster
+    vm = cluster.vms[request.vm]
+    task = register.open_task(world, TaskKind.MEMORY_RESTART, vm, vm.owner, Phase.SHUTTING_DOWN)
+    cluster.put(replace(cluster.tasks[task], new_memory=request.settings))
+    procedure = ShutDownForMemory(**procedure_fields(world, task, vm, vm.owner))
+    lifecycle.begin_shut_down(world, procedure, cluster.vms[vm.id])
+    return task
+
+
+class ShutDownForMemory(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut-down-for-memory"):
+    """The first half of the task."""
+
+    def cancel(self, world: World) -> None:
+        world.cluster.put(replace(world.cluster.tasks[self.task], new_memory=None))
+
+    def timer(self, world: World) -> None:
+        cluster = world.cluster
+        register.stop_vm(world, cluster.vms[self.vm], VmState.OFF)
+        world.pending.capacity_freed(self.target)
+        settings = cluster.tasks[self.task].new_memory
+        if settings is not None:
+            set_memory(world, SetMemory(self.vm, settings))
+        vm = cluster.vms[self.vm]
+        if problems := blockers(start_problems(cluster, vm)):
+            text = f"{vm.name} was shut down, and didn't start again. {problems[0].message}"
+            register.end_task(world, self.task, TaskState.FAILED, text)
+        else:
+            self._start_again(world, vm)
+
+    def _start_again(self, world: World, vm: VirtualMachine) -> None:
+        lifecycle.start_earlier_sets(world, vm.id)
+        phase, step, held_bytes = lifecycle.first_step_of_start(world, vm)
+        world.cluster.put(replace(world.cluster.tasks[self.task], reserved_bytes=held_bytes))
+        register.enter(world, self.task, phase)
+        start = StartWithMemory(**procedure_fields(world, self.task, vm, vm.owner), step=step)
+        lifecycle.begin_start(world, start, world.cluster.vms[vm.id])
+
+
+class StartWithMemory(lifecycle.Start, frozen=True, kw_only=True, tag="start-with-memory"):
+    """The second half of the task."""
+
+    def report_running(self, world: World) -> None:
+        name = world.cluster.vms[self.vm].name
+        if world.cluster.tasks[self.task].new_memory is None:
+            text = f"The change was canceled. {name} keeps its settings"
+            register.end_task(world, self.task, TaskState.CANCELLED, text)
+        else:
+            register.end_task(world, self.task, TaskState.SUCCEEDED, f"{name} is running with its new memory settings")

@@ -1,0 +1,84 @@
+"""The request for memory settings that a running VM only gets between a shutdown and a start."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.corrections import resized
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.core.azure_arc import ArcLimit
+from hvgui.requests.core.powershell import NOTHING
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import FreeVmRequest, vm_name
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory, commands_with_restart
+
+
+class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
+    """Shut down a VM, change its memory settings, and start it again."""
+
+    on_azure_local = ArcLimit.THROUGH_AZURE
+    title_text = "Restart {vm} with new memory settings"
+
+    settings: MemorySettings
+
+    @property
+    def change(self) -> SetMemory:
+        """What is done while the VM is off."""
+        return SetMemory(self.vm, self.settings)
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if refusals := ShutDownVm(vm.id).refusals(cluster):
+            return refusals
+        # Copying a large cluster takes time. What passes while the VM still holds its memory also passes without that.
+        if not self._problems_while_off(cluster, _turned_off(vm)):
+            return ()
+        return self.try_on(cluster.fork())
+
+    def try_on(self, scratch: Cluster) -> tuple[Problem, ...]:
+        """Check all three steps, so that a VM isn't shut down if it couldn't start again. `scratch` is changed."""
+        if refusals := ShutDownVm(self.vm).refusals(scratch):
+            return refusals
+        off = _turned_off(scratch.vms[self.vm])
+        scratch.put(off)
+        return self._problems_while_off(scratch, off)
+
+    def _problems_while_off(self, cluster: Cluster, off: VirtualMachine) -> tuple[Problem, ...]:
+        problems = self.change.problems_of(cluster, off)
+        if blockers(problems):
+            return problems
+        return problems + StartVm(self.vm).further_problems(cluster, resized(off, self.settings))
+
+    def powershell(self, cluster: Cluster) -> str:
+        if self.vm not in cluster.vms:
+            return NOTHING
+        return commands_with_restart(cluster, cluster.vms[self.vm], (self.change,))
+
+
+def _turned_off(vm: VirtualMachine) -> VirtualMachine:
+    return replace(vm, state=VmState.OFF, assigned_bytes=0)
+
+
+class CancelMemoryChange(CancelRequest, frozen=True, tag="cancel-memory-change"):
+    """Let a VM that is shutting down for new memory settings start again with its old ones."""
+
+    cmdlet = "# A shutdown can't be stopped. Start the VM again without running Set-VMMemory."
+
+    cancels = frozenset({TaskKind.MEMORY_RESTART})
+    over = "No change of memory settings is waiting anymore."
+
+    def title(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        if task is None:
+            return "Cancel changing the memory"
+        return f"Cancel changing the memory of {vm_name(cluster, task.vm)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        task = cluster.tasks.get(self.task)
+        if task is not None and not task.can_cancel:
+            return (Problem("no-such-task", self.over),)
+        return super().check(cluster)
