@@ -27,6 +27,7 @@ from hvgui.cluster.values.units import in_seconds, nanoseconds
 _Hours = NDArray[np.float64]
 """The last axis has a value for each hour."""
 _CPU, _MEMORY = 0, 1
+_CACHED_CURVES_PER_VM = 6
 _WEEK_SECONDS = WEEK_HOURS * HOUR_SECONDS
 
 
@@ -52,6 +53,7 @@ class UsualPeak:
     """The loads of a cluster's running VMs through the week. With `time_ns`, only the hour of that moment counts."""
 
     def __init__(self, cluster: Cluster, time_ns: int | None = None) -> None:
+        _forget_old_curves(len(cluster.vms))
         self._cluster = cluster
         hour = None if time_ns is None else int(in_seconds(time_ns) // HOUR_SECONDS) % WEEK_HOURS
         self._hours = slice(None) if hour is None else slice(hour, hour + 1)
@@ -202,6 +204,20 @@ class UsualPeak:
 
 def _column(values: Sequence[float]) -> NDArray[np.float64]:
     return np.array(values, dtype=np.float64)[:, np.newaxis]
+
+
+def _forget_old_curves(vm_count: int) -> None:
+    """Each full reading of a followed cluster has new curves, and the old ones would add up to some 200 MB.
+
+    The largest cluster so far sets the limit, because forecasts come in between with small copies of it.
+    """
+    _CurveCache.limit = max(_CurveCache.limit, _CACHED_CURVES_PER_VM * vm_count)
+    if hourly.cache_info().currsize > _CurveCache.limit:
+        hourly.cache_clear()
+
+
+class _CurveCache:
+    limit = 256
 
 
 @lru_cache(maxsize=32_768)

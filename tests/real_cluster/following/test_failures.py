@@ -8,6 +8,7 @@ from followed_failures import FailingCluster, FollowedSimulation, follow_failure
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.consistency import inconsistencies
@@ -23,6 +24,7 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.lab.health.check import check_health
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.ongoing_failure import NodeFate, nodes_of_unknown_fate
+from hvgui.requests.failover_rules import usual_peak
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
@@ -182,3 +184,11 @@ def test_the_recorded_past_has_no_demand_for_processors_and_disks(followed):
     figures = followed.session.vm_figures(0, 0, 2**62).result()
     assert not np.isnan(figures.cpu_share).all()
     assert np.isnan((*figures.cpu_wanted_share, *figures.iops_wanted)).all()
+
+
+def test_verdicts_do_not_keep_the_load_curves_of_all_earlier_readings(followed, monkeypatch):
+    monkeypatch.setattr(usual_peak._CurveCache, "limit", 0)
+    for reading in range(200):
+        usual_peak.UsualPeak(followed.truth)
+        usual_peak.hourly(LoadCurve(level=reading / 200))
+    assert usual_peak.hourly.cache_info().currsize < 100
