@@ -201,6 +201,7 @@ def measure_memory(record: ClusterRecord, days: int, readings_a_day: int, record
 
     A VM moves every hour and a node is down for hours, except on the last day: the newest 1,000 jobs and events are
     kept, which would hide a leak per reading.
+    With the window, the count swings with a cache that is emptied every few full readings, so compare several days.
     """
     simulated, chance, blocks = SimulatedCluster(record), Random(1), []
     source = SteppedSource(simulated)
