@@ -85,8 +85,11 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
     read = None if own is None or not is_simulated() else own.date
     # With the date, the long word would leave no room for buttons.
     vms = ("{count} virtual machine", "{count} virtual machines") if read is None else ("{count} VM", "{count} VMs")
+    summary = "Windows Server {release}. {nodes}, {vms}."
+    if cluster.gaps.is_partial:
+        summary = "{nodes}, {vms}."  # The release may still be assumed.
     rest = tr(
-        "Windows Server {release}. {nodes}, {vms}.",
+        summary,
         release=releases_title(cluster),
         nodes=counted(len(members(cluster)), "{count} node", "{count} nodes"),
         vms=counted(len(cluster.vms), *vms),

@@ -2,10 +2,10 @@
 # Every remote operation is written to a file of its session, and takes $env:LARGE_MS.
 
 $NodeCount, $VmCount = [int] $env:LARGE_NODES, [int] $env:LARGE_VMS
-$Log = "$env:LARGE_FOLDER/$([runspace]::DefaultRunspace.InstanceId).operations"
+$OperationsFile = "$env:LARGE_FOLDER/$([runspace]::DefaultRunspace.InstanceId).operations"
 
 function Count([string] $Operation, [string] $Computer) {
-    [IO.File]::AppendAllText($Log, "$Operation`n")
+    [IO.File]::AppendAllText($OperationsFile, "$Operation`n")
     if ($env:LARGE_MS -ne '0') { [Threading.Thread]::Sleep([int] $env:LARGE_MS) }
     if ($Computer -and $Computer -eq $env:LARGE_SILENT) { [Threading.Thread]::Sleep(600000) }
 }
