@@ -310,7 +310,6 @@ function Get-FirstOf {
 # ----- Writing JSON (ConvertTo-Json came with PowerShell 3.0) ---------------------------------------------------------
 
 $Invariant = [System.Globalization.CultureInfo]::InvariantCulture
-$NeedsEscape = '[^\x20\x21\x23-\x5B\x5D-\x7E]'
 
 function ConvertTo-JsonString {
     param([string] $Text)
@@ -345,59 +344,66 @@ function ConvertTo-JsonScalar {
     return ConvertTo-JsonString (Get-NameOf $Value)
 }
 
-# The JSON of a table or a list. Calls of functions and methods are slow, so the usual values need only operators.
+# A call of a function takes as long as writing 50 values. So this doesn't call itself for a table or a list: it keeps
+# its place in $outer, and goes on with their members.
 function ConvertTo-JsonText {
-    param($Container, [int] $Depth)
-    $isTable = $Container -is [System.Collections.IDictionary]
-    $members = $Container
-    if ($isTable) {
-        $members = $Container.get_Keys()
-    }
-    $label = ''
-    $texts = foreach ($value in $members) {
-        if ($isTable) {
-            $label = '"' + $value + '": '
-            $value = $Container[$value]
+    param($Root)
+    $members = @(, $Root)
+    $keys, $row, $depth, $outer = $null, 0, 0, $null
+    $pieces = while ($depth -gt 0 -or $row -eq 0) {
+        if ($row -eq $members.Length) {
+            if ($null -eq $keys) { ']' } else { '}' }
+            $members, $keys, $row, $outer = $outer
+            $depth--
+            continue
         }
-        if ($value -is [string]) {
-            if ($value -cmatch $NeedsEscape) {
-                $label + (ConvertTo-JsonString $value)
-            }
-            else {
-                $label + '"' + $value + '"'
-            }
+        if ($row -gt 0) {
+            ",`n"
+        }
+        if ($null -ne $keys) {
+            '"' + $keys[$row] + '": '
+        }
+        $value = $members[$row]
+        $row++
+        if ($value -is [string] -and $value -cnotmatch '[^\x20-\x7E]') {
+            '"' + ($value -creplace '["\\]', '\$&') + '"'
+        }
+        elseif ($value -is [string]) {
+            ConvertTo-JsonString $value
         }
         elseif ($value -is [int] -or $value -is [long] -or $value -is [uint32] -or $value -is [uint64]) {
-            $label + [string] $value
+            [string] $value
         }
         elseif ($value -is [bool]) {
-            if ($value) {
-                $label + 'true'
-            }
-            else {
-                $label + 'false'
-            }
+            if ($value) { 'true' } else { 'false' }
         }
-        elseif ($null -eq $value -or $Depth -gt 12) {
-            $label + 'null'
+        elseif ($null -eq $value -or $depth -gt 12) {
+            'null'
         }
         elseif ($value -is [enum] -or $value -is [guid] -or $value -is [timespan]) {
-            $label + '"' + [string] $value + '"'
-        }
-        elseif ($value -is [array] -and $value.Length -eq 0) {
-            $label + '[]'
+            '"' + [string] $value + '"'
         }
         elseif ($value -is [System.Collections.IEnumerable]) {
-            $label + (ConvertTo-JsonText $value ($Depth + 1))
+            $outer = $members, $keys, $row, $outer
+            $row = 0
+            $depth++
+            if ($value -is [System.Collections.IDictionary]) {
+                '{'
+                $keys = @($value.get_Keys())
+                $members = @($value.get_Values())
+            }
+            else {
+                '['
+                $keys = $null
+                # In Windows PowerShell, @($value) fails for some generic lists.
+                $members = @(foreach ($member in $value) { , $member })
+            }
         }
         else {
-            $label + (ConvertTo-JsonScalar $value)
+            ConvertTo-JsonScalar $value
         }
     }
-    if ($isTable) {
-        return '{' + ($texts -join ",`n") + '}'
-    }
-    return '[' + ($texts -join ",`n") + ']'
+    return $pieces -join ''
 }
 
 # ----- WMI ------------------------------------------------------------------------------------------------------------

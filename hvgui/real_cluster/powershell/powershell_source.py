@@ -214,7 +214,8 @@ class PowerShellSource:
     def _take_light_reading(self, reading: LightReading) -> None:
         self._is_reached = reading.cluster_answers
         self._deliver_configuration(reading)
-        self._deliver(reading)
+        if self._has_full_reading:
+            self._deliver(reading)
         if not reading.cluster_answers:
             self._report(troubles.lost(self._origin.cluster, self._rounds.cluster_failure))
 
@@ -313,6 +314,9 @@ class PowerShellSource:
         name = assembler.names.cluster or name_of_cluster(self._name, assembler.identity, assembler.nodes)
         if not (name or self._configuration.has_read_all) or not reading.cluster_answers:
             return
+        has_read_roles = assembler.names.cluster or self._configuration.has_read_all
+        if assembler.unknown_roles and not reading.vms and not has_read_roles:
+            return  # No node lists its VMs, so the cluster would seem empty until its roles are read.
         offset_minutes = assembler.utc_offset_minutes
         if self._configuration.has_read_all:
             offset_minutes = assembler.names.utc_offset_minutes

@@ -16,11 +16,14 @@ from pathlib import Path
 
 import pytest
 
+from collector_runs import needs_powershell
+from counted_cluster import CountedCluster
 from hvgui.cli import main, terminal
 from hvgui.cli.commands import follow
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage, TroubleKind
+from hvgui.lab.importing.recorded import read_recording
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
@@ -220,3 +223,15 @@ def test_lines_come_at_once_and_ctrl_c_keeps_the_recording(tmp_path: Path) -> No
         errors = [line for line in process.communicate()[1].splitlines() if not line.startswith("Connecting: ")]
     assert (errors, process.returncode) == ([], 130)
     Recording.open(path).close()
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_short_recording_still_gets_the_settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, path = CountedCluster(tmp_path, 1, 2), tmp_path / "large.hvrec"
+    monkeypatch.setattr(follow, "_source", lambda _: cluster.source())
+    with cluster.as_windows():
+        assert main(["follow", "LARGE", "--seconds", "0", "--record", str(path)]) == 0
+    record = read_recording(path).record
+    assert (record.gaps.is_partial, [len(vm.disks) for vm in record.vms]) == (False, [2, 2])
+    assert record.nodes[0].root_reserve_bytes == 16 * 2**30

@@ -26,7 +26,7 @@ from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from scripted_cluster import small_record
-from simulated_wmi import DISK_LATENCY_MS
+from simulated_wmi import DENIED, DISK_LATENCY_MS
 from slow_collector import SlowlyCollected
 
 RECORD = small_record()
@@ -112,6 +112,17 @@ def test_silent_node_does_not_hold_up_the_tree(connect) -> None:
     assert followed.real.simulated.now_ms - began_ms < 10_000
     followed.real.hand_over_cluster()
     assert states(followed.read()).keys() == states(Cluster(RECORD)).keys()
+
+
+def test_cluster_whose_nodes_list_no_vms_is_not_shown_empty(connect) -> None:
+    followed = connect()
+    followed.real.wmi.failures = {(node.name, "Msvm"): DENIED for node in RECORD.nodes}
+    followed.real.pass_seconds(3)
+    followed.session.work()
+    assert not followed.session.connected.done()
+    followed.real.hand_over_cluster()
+    followed.read()
+    assert {len(update.record.vms) for update in followed.updates} == {len(RECORD.vms)}
 
 
 def test_recorded_settings_are_shown_but_not_trusted_until_they_are_read_again(connect, tmp_path: Path) -> None:
