@@ -1,0 +1,58 @@
+"""Events as Windows logs them: by provider, number and fields. Their messages are translated, so they aren't kept."""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+
+class WindowsLog(enum.Enum):
+    """The logs that tell an incident."""
+
+    SYSTEM = "System"
+    CLUSTER = "Microsoft-Windows-FailoverClustering/Operational"
+    WORKER = "Microsoft-Windows-Hyper-V-Worker-Admin"
+    VMMS = "Microsoft-Windows-Hyper-V-VMMS-Admin"
+
+
+class EventProvider(enum.StrEnum):
+    """Who logs an event. A number means nothing without its provider."""
+
+    CLUSTER = "Microsoft-Windows-FailoverClustering"
+    KERNEL_GENERAL = "Microsoft-Windows-Kernel-General"
+    KERNEL_POWER = "Microsoft-Windows-Kernel-Power"
+    ERROR_REPORTING = "Microsoft-Windows-WER-SystemErrorReporting"
+    USER32 = "User32"
+    EVENT_LOG = "EventLog"
+    WORKER = "Microsoft-Windows-Hyper-V-Worker"
+    VMMS = "Microsoft-Windows-Hyper-V-VMMS"
+
+
+class WindowsEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """One entry of a log."""
+
+    record_id: int
+    time_ms: int
+    """UTC since 1970, by the clock of the node that logged it."""
+    provider: str
+    number: int
+    fields: tuple[str, ...] = ()
+    """By position. Numbers are decimal, moments are ISO 8601 in UTC, and bytes are hexadecimal."""
+    version: int = 0
+
+
+class LogExcerpt(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What one reading of one node's log gave. A log that couldn't be read has no excerpt."""
+
+    node: str
+    log: WindowsLog
+    from_ms: int
+    until_ms: int
+    """Between these moments of the node's clock, no event that hvgui asks for is missing."""
+    events: tuple[WindowsEvent, ...] = ()
+    """Oldest first."""
+    clock_ahead_ms: int | None = None
+    """How far the node's clock was ahead of the reader's. None: it wasn't measured."""
+    is_cut: bool = False
+    """Whether a limit left out older events."""

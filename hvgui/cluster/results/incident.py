@@ -1,0 +1,208 @@
+"""The account of an incident: what failed, what became of each VM, why, and how hvgui knows.
+
+Labs, readings and Windows' logs all give these records, and everything that tells an incident reads them. Objects have
+the names of that time, because they may be gone today. Moments are on the clock of the lab or the window, and are
+negative before its first day.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.values.ids import NodeId, VmId
+
+
+class IncidentKind(enum.Enum):
+    """What an account is about."""
+
+    OUTAGE = "outage"
+    DRAIN = "drain"
+    MAINTENANCE = "maintenance"
+    """A rolling maintenance, or the restart of a node that interrupted no VM."""
+    CHANGES = "changes"
+    GAP = "gap"
+    """A time in which the cluster wasn't followed."""
+
+
+class IncidentCause(enum.Enum):
+    """Why something failed, as far as the evidence tells."""
+
+    UNKNOWN = "unknown"
+    CRASH = "crash"
+    """A stop error."""
+    POWER_LOSS = "power-loss"
+    """Only a lab can know this."""
+    UNCLEAN_END = "unclean-end"
+    """A power loss, a hang, a reset, or a crash that left no stop code."""
+    POWER_BUTTON = "power-button"
+    REQUESTED_RESTART = "requested-restart"
+    """A restart or a shutdown that an account or a program asked for."""
+    CUT_OFF = "cut-off"
+    """The node kept running, but the others didn't hear it."""
+    CLUSTER_SERVICE = "cluster-service"
+    NETWORK = "network"
+    STORAGE = "storage"
+    VOLUME_FULL = "volume-full"
+    WITNESS = "witness"
+    GUEST_CRASH = "guest-crash"
+
+
+class IncidentPartKind(enum.Enum):
+    """What can fail."""
+
+    NODE = "node"
+    PLACE = "place"
+    """A site, rack or chassis."""
+    NETWORK = "network"
+    STORAGE = "storage"
+    """A SAN, pool or LUN."""
+    VOLUME = "volume"
+    WITNESS = "witness"
+    VM = "vm"
+
+
+class SpanState(enum.Enum):
+    """The state of a part or a VM while it isn't simply up."""
+
+    DOWN = "down"
+    STARTING = "starting"
+    PAUSED = "paused"
+    ISOLATED = "isolated"
+    QUARANTINED = "quarantined"
+    MOVING = "moving"
+    """A node is drained, or a VM is migrated."""
+    UNKNOWN = "unknown"
+    """For example unmonitored, which is neither running nor down."""
+
+
+class StateSpan(msgspec.Struct, frozen=True, gc=False):
+    """A time in one state. Between spans, the object is up."""
+
+    state: SpanState
+    began_ns: int
+    ended_ns: int | None
+    """None: it lasts."""
+
+
+class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
+    """Something that failed, or a node that was drained."""
+
+    kind: IncidentPartKind
+    name: str
+    cause: IncidentCause = IncidentCause.UNKNOWN
+    spans: tuple[StateSpan, ...] = ()
+    node: NodeId | None = None
+    stop_code: int = 0
+    requested_by: str = ""
+    """The account and the program that asked for a restart."""
+
+
+class VmRecovery(enum.Enum):
+    """What became of a VM."""
+
+    WAITING = "waiting"
+    """It's still down, paused or starting."""
+    RESTARTED = "restarted"
+    RESUMED = "resumed"
+    """It continued where it was paused or saved."""
+    LEFT_OFF = "left-off"
+    UNKNOWN = "unknown"
+
+
+class VmOutage(msgspec.Struct, frozen=True, kw_only=True):
+    """A VM that was interrupted, or may have been."""
+
+    name: str
+    recovery: VmRecovery
+    down_seconds: float | None
+    """From its stop until it ran again. None: that isn't known, or it doesn't run yet."""
+    is_estimate: bool = False
+    spans: tuple[StateSpan, ...] = ()
+    ran_on: str = ""
+    came_back_on: str = ""
+    priority: Priority | None = None
+    vm: VmId | None = None
+
+
+class EvidenceSource(enum.Enum):
+    """Where a piece of evidence comes from."""
+
+    SIMULATION = "simulation"
+    READING = "reading"
+    WINDOWS_EVENT = "windows-event"
+
+
+class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True):
+    """One line of how hvgui knows."""
+
+    time_ns: int
+    sentence: str
+    """Plain text, which may quote an event's fields."""
+    source: EvidenceSource
+    event_number: int = 0
+    logged_on: tuple[str, ...] = ()
+
+
+class BlindSpotKind(enum.Enum):
+    """Why hvgui can't know everything about a time."""
+
+    NOT_FOLLOWED = "not-followed"
+    LOG_NOT_READ = "log-not-read"
+    LOG_TOO_SHORT = "log-too-short"
+    """The log doesn't reach back, or a limit cut the list."""
+
+
+class BlindSpot(msgspec.Struct, frozen=True, kw_only=True):
+    """A time for which a source of evidence is missing."""
+
+    kind: BlindSpotKind
+    began_ns: int
+    ended_ns: int
+    node: str = ""
+
+
+class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
+    """Everything that is known about one incident."""
+
+    key: str
+    """Stays the same while the account grows and when it's completed."""
+    kind: IncidentKind
+    began_ns: int
+    ended_ns: int | None
+    """None: it's in progress, or its end isn't known."""
+    parts: tuple[IncidentPart, ...] = ()
+    """In the order in which they failed."""
+    vms: tuple[VmOutage, ...] = ()
+    has_all_vms: bool = True
+    """False: the evidence doesn't tell whether further VMs were interrupted."""
+    lost_quorum: bool = False
+    evidence: tuple[IncidentEvidence, ...] = ()
+    blind_spots: tuple[BlindSpot, ...] = ()
+
+    @property
+    def cause(self) -> IncidentCause:
+        """Return the cause of what failed first."""
+        if not self.parts:
+            return IncidentCause.UNKNOWN
+        return self.parts[0].cause
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """Return the names of the nodes that failed or were drained."""
+        return tuple(part.name for part in self.parts if part.kind is IncidentPartKind.NODE)
+
+
+class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
+    """The incidents of a time, with what was read. A time without incidents is only quiet outside its blind spots."""
+
+    began_ns: int
+    ended_ns: int
+    incidents: tuple[IncidentAccount, ...] = ()
+    """Oldest first."""
+    sources: tuple[EvidenceSource, ...] = ()
+    blind_spots: tuple[BlindSpot, ...] = ()
+    uninterpreted: tuple[IncidentEvidence, ...] = ()
+    """Windows' events of a form that hvgui doesn't know."""
