@@ -13,6 +13,7 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import EndedTask, Task
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -58,6 +59,8 @@ class FollowingStatus(msgspec.Struct, frozen=True):
     """Sentences for a while after this computer's clock was set."""
     why_settings_unread: str = ""
     """Why the last full reading has failed, and the remedy."""
+    what_happened: WhatHappened | None = None
+    """The incidents up to the present, also while the past is shown. It's the same object until they change."""
 
 
 class RecordedSpan(msgspec.Struct, frozen=True):
