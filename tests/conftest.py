@@ -33,12 +33,12 @@ if "QT_QPA_PLATFORM" not in os.environ:
     # Before any import of Qt: without a display and without a platform it aborts the process.
     draw_off_screen()
 
-pytest_plugins = ["strictness", "quick_cases"]
-SLOW_FIRST = (
-    *("bench", "guide", "stories", "exchange", "test_house.py", "test_strictness.py", "requests/verdicts"),
-    *("gui", "engine", "cli", "simulation", "packaging", "lab"),
+pytest_plugins = ["strictness", "quick_cases", "skip_reasons"]
+ORDER = (
+    *("cluster", "requests", "engine", "stories", "guide", "bench", "exchange", "test_house.py", "test_strictness.py"),
+    *("real_cluster", "gui", "cli", "simulation", "packaging", "lab"),
 )
-"""These run first, in this order. Short files come last, so that no process waits for another at the end."""
+"""Quick tests begin, so that a run shows progress at once. Short files end it, so that no process waits for another."""
 
 
 @pytest.fixture
@@ -72,8 +72,8 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Put the slow folders and files first."""
-    starts = [*(f"tests/{path}" for path in SLOW_FIRST), ""]
+    """Sort the tests by `ORDER`."""
+    starts = [*(f"tests/{path}" for path in ORDER), ""]
     items.sort(key=lambda item: next(place for place, start in enumerate(starts) if item.nodeid.startswith(start)))
 
 

@@ -6,7 +6,7 @@ import os
 import re
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 from dev_setup.console import ROOT, print_heading, print_status
@@ -42,18 +42,21 @@ def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] |
         only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
         others = (system for system in ("linux", "win32", "darwin") if system != sys.platform)
         checks |= {f"mypy for {system}": [*mypy(system), *only_dependent] for system in others}
-    print_status("Checking the code with mypy, ruff and the import contracts...")
+    print_status(
+        "Checking the code with mypy, ruff and the import contracts. The first time, mypy takes a minute or two."
+    )
     failed = []
     with ThreadPoolExecutor(at_once) as threads:
-        results = threads.map(_run, checks.values())
+        titles = {threads.submit(_run, command): title for title, command in checks.items()}
         if meanwhile and at_once > 1:
             threads.submit(_run, meanwhile)
-        for title, finished in zip(checks, results, strict=True):
+        for check in as_completed(titles):
+            title, finished = titles[check], check.result()
             print_heading(title)
             print_status(finished.stdout.rstrip())
             if finished.returncode != 0:
                 failed.append(title)
-    return failed
+    return [title for title in checks if title in failed]
 
 
 def system_dependent_files(root: Path) -> list[str]:

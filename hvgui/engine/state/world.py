@@ -297,6 +297,12 @@ class Silent:
         """See Sink.tick."""
 
 
+class Unwatched(Silent):
+    """Needs no particular second, so the engine can skip quiet hours even in a run that can be stopped."""
+
+    every_seconds = 0
+
+
 class Recorder(Silent):
     """Collects events and finished tasks."""
 

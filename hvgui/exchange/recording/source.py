@@ -87,7 +87,7 @@ class ReadingSource(Protocol):
 
 
 @runtime_checkable
-class VmSource(Protocol):
+class VmSource(ReadingSource, Protocol):
     """A ReadingSource whose full readings take long, and that can also read a single VM."""
 
     def read_vm(self, node: str, vm: str) -> None:

@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.space.space_parts import NO_CHANGE, PartKind, SpaceChange, SpacePart, SpacePicture, space_picture
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange, SpacePart, SpacePartKind, SpacePicture, space_picture
 from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
 from hvgui.gui.style.translate import tr
 
@@ -26,8 +26,8 @@ _MIN_JOB_WIDTH = 7.0
 _MIN_VOLUME_SHARE = 0.8
 """The volume keeps this share of the width, however far beyond its end the disks can grow."""
 _MIN_LABEL_LETTERS = 12
-_OF_JOB = (PartKind.NEW, PartKind.FOCUS, PartKind.LEAVING)
-_DASHED = (PartKind.NEW, PartKind.LEAVING)
+_OF_JOB = (SpacePartKind.NEW, SpacePartKind.FOCUS, SpacePartKind.LEAVING)
+_DASHED = (SpacePartKind.NEW, SpacePartKind.LEAVING)
 
 
 class SpaceBar(SpotPicture):
@@ -116,13 +116,13 @@ class SpaceBar(SpotPicture):
 
     def _boxes(self) -> list[tuple[SpacePart, QRectF]]:
         parts = self.picture.parts
-        file_bytes = sum(part.size_bytes for part in parts if part.kind is not PartKind.FREE)
+        file_bytes = sum(part.size_bytes for part in parts if part.kind is not SpacePartKind.FREE)
         # With deduplication, files are larger than the space that they take.
         file_scale = self.picture.taken_bytes / max(1, file_bytes)
         boxes = []
         left = position_bytes = 0.0
         for part in parts:
-            if part.kind is PartKind.FREE:
+            if part.kind is SpacePartKind.FREE:
                 position_bytes += part.size_bytes
             else:
                 position_bytes += part.size_bytes * file_scale
@@ -175,16 +175,16 @@ class SpaceBar(SpotPicture):
         if part.kind in _DASHED:
             return self._paint_dashed_box(painter, rect)
         ground, ink = {
-            PartKind.VM: (inks.shades[2], inks.on_shades[2]),
-            PartKind.FOCUS: (inks.accent, inks.on_accent),
-            PartKind.GATHERED: (inks.shades[0], inks.on_shades[0]),
-            PartKind.CHECKPOINT: (inks.grounds["warning"], inks.text),
-            PartKind.NO_VM: (inks.grounds["warning"], inks.text),
-            PartKind.FREE: (None, inks.muted),
+            SpacePartKind.VM: (inks.shades[2], inks.on_shades[2]),
+            SpacePartKind.FOCUS: (inks.accent, inks.on_accent),
+            SpacePartKind.GATHERED: (inks.shades[0], inks.on_shades[0]),
+            SpacePartKind.CHECKPOINT: (inks.grounds["warning"], inks.text),
+            SpacePartKind.NO_VM: (inks.grounds["warning"], inks.text),
+            SpacePartKind.FREE: (None, inks.muted),
         }[part.kind]
         if rect.width() > 0:
             box(painter, rect, 3, ground)
-        if inks.is_contrast or (part.kind is PartKind.FREE and part.note):
+        if inks.is_contrast or (part.kind is SpacePartKind.FREE and part.note):
             box(painter, rect, 3, None, inks.border)
         return ink
 
@@ -215,7 +215,7 @@ class SpaceBar(SpotPicture):
         line_height = inks.line - 2
         upper = QRectF(rect.left() + 2, rect.center().y() - line_height, rect.width() - 4, line_height)
         font = inks.small_bold
-        if part.kind is PartKind.FREE or text_width(font, part.label) > upper.width():
+        if part.kind is SpacePartKind.FREE or text_width(font, part.label) > upper.width():
             font = inks.small
         if text_width(font, part.label) > upper.width():
             font = inks.tiny

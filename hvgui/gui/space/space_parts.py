@@ -19,7 +19,7 @@ _NOTICEABLE_SHARE = 0.002
 """Less than this isn't worth a look: the file system and the VMs' configurations take some space too."""
 
 
-class PartKind(enum.Enum):
+class SpacePartKind(enum.Enum):
     """What takes a part of the space."""
 
     VM = enum.auto()
@@ -37,7 +37,7 @@ class PartKind(enum.Enum):
 class SpacePart:
     """One box of the bar."""
 
-    kind: PartKind
+    kind: SpacePartKind
     label: str
     size_bytes: int
     note: str = ""
@@ -118,14 +118,14 @@ def space_picture(
     excess_bytes = min(-unexplained_bytes, memory_bytes)
     parts = [_fitted(part, excess_bytes) for part in parts if part.size_bytes > 0]
     if change.added_bytes or change.max_bytes:
-        parts.append(SpacePart(PartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
+        parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
     if use.size is not None:
         parts += _free_parts(use.size, used_bytes)
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes)
 
 
 def _fitted(part: SpacePart, excess_bytes: int) -> SpacePart:
-    if part.kind is not PartKind.GATHERED or not 0 < excess_bytes < part.size_bytes:
+    if part.kind is not SpacePartKind.GATHERED or not 0 < excess_bytes < part.size_bytes:
         return part
     return replace(part, size_bytes=part.size_bytes - excess_bytes)
 
@@ -141,7 +141,7 @@ def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iter
         named = largest
     for space in named:
         own_bytes = space.disk_bytes + space.memory_bytes
-        yield SpacePart(PartKind.VM, cluster.vms[space.vm].name, own_bytes, _vm_note(space), space.vm)
+        yield SpacePart(SpacePartKind.VM, cluster.vms[space.vm].name, own_bytes, _vm_note(space), space.vm)
         yield _checkpoint_part(cluster, [space])
     named_ids = {space.vm for space in named}
     rest = [space for space in vms if space.vm not in named_ids]
@@ -149,7 +149,7 @@ def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iter
         label = counted(len(rest), "{count} more VM", "{count} more VMs")
     else:
         label = counted(len(rest), "{count} VM", "{count} VMs")
-    yield SpacePart(PartKind.GATHERED, label, sum(space.disk_bytes + space.memory_bytes for space in rest))
+    yield SpacePart(SpacePartKind.GATHERED, label, sum(space.disk_bytes + space.memory_bytes for space in rest))
     yield _checkpoint_part(cluster, [space for space in rest if space.checkpoint_bytes])
 
 
@@ -157,10 +157,12 @@ def _checkpoint_part(cluster: Cluster, vms: list[VmSpace]) -> SpacePart:
     size_bytes = sum(space.checkpoint_bytes for space in vms)
     if len(vms) != 1:
         note = tr("What {count:,} VMs have written since their snapshots were taken.", count=len(vms))
-        return SpacePart(PartKind.CHECKPOINT, tr("Snapshots"), size_bytes, note)
+        return SpacePart(SpacePartKind.CHECKPOINT, tr("Snapshots"), size_bytes, note)
     vm = cluster.vms[vms[0].vm]
     note = tr("What {vm} has written since its first snapshot was taken.", vm=vm.name)
-    return SpacePart(PartKind.CHECKPOINT, counted(len(vm.snapshots), "Snapshot", "Snapshots"), size_bytes, note, vm.id)
+    return SpacePart(
+        SpacePartKind.CHECKPOINT, counted(len(vm.snapshots), "Snapshot", "Snapshots"), size_bytes, note, vm.id
+    )
 
 
 def _others_and_focus(
@@ -170,10 +172,10 @@ def _others_and_focus(
     own_bytes = sum(space.total_bytes for space in own)
     other_bytes = sum(map(attrgetter("total_bytes"), vms)) - max(own_bytes, attached_bytes)
     count = counted(len(vms) - len(own), "{count} virtual machine.", "{count} virtual machines.")
-    others = SpacePart(PartKind.GATHERED, tr("Other VMs"), other_bytes, count)
-    kind = PartKind.FOCUS
+    others = SpacePart(SpacePartKind.GATHERED, tr("Other VMs"), other_bytes, count)
+    kind = SpacePartKind.FOCUS
     if change.is_leaving:
-        kind = PartKind.LEAVING
+        kind = SpacePartKind.LEAVING
     if len(own) != 1:
         return others, SpacePart(kind, tr("{count:,} VMs", count=len(own)), own_bytes - attached_bytes)
     vm = cluster.vms[own[0].vm]
@@ -182,23 +184,23 @@ def _others_and_focus(
 
 def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -> Iterator[SpacePart]:
     note = tr("Virtual disks that aren't attached to a VM. Other disks may build on them.")
-    yield SpacePart(PartKind.NO_VM, tr("Detached disks"), use.detached_bytes, note)
+    yield SpacePart(SpacePartKind.NO_VM, tr("Detached disks"), use.detached_bytes, note)
     if unexplained_bytes >= _NOTICEABLE_SHARE * whole_bytes:
         note = tr(
             "No known file of a VM explains this space. It may be needed: for ISO files, backups, "
             "a copy in progress, or disks whose size wasn't read."
         )
-        yield SpacePart(PartKind.NO_VM, tr("No VM"), unexplained_bytes, note)
+        yield SpacePart(SpacePartKind.NO_VM, tr("No VM"), unexplained_bytes, note)
 
 
 def _free_parts(size: PlaceSize, taken_bytes: int) -> Iterator[SpacePart]:
     free_bytes = size.size_bytes - taken_bytes
     unbacked_bytes = min(free_bytes, size.size_bytes - size.used_bytes - size.room_bytes)
     if free_bytes > unbacked_bytes:
-        yield SpacePart(PartKind.FREE, tr("Free"), free_bytes - unbacked_bytes)
+        yield SpacePart(SpacePartKind.FREE, tr("Free"), free_bytes - unbacked_bytes)
     if unbacked_bytes > 0:
         note = tr("The volume is thin, and shows this space as free. Its pool runs full first.")
-        yield SpacePart(PartKind.FREE, tr("No room in the pool"), unbacked_bytes, note)
+        yield SpacePart(SpacePartKind.FREE, tr("No room in the pool"), unbacked_bytes, note)
 
 
 def _vm_note(space: VmSpace) -> str:

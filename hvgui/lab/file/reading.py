@@ -24,7 +24,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.operations import MAX_ENDED, ended_by_now
-from hvgui.engine.state.world import Silent, World
+from hvgui.engine.state.world import Unwatched, World
 from hvgui.exchange.files.sqlite_files import is_busy
 from hvgui.lab.file import branches, moments
 from hvgui.lab.file.branches import Line, PathMoment
@@ -394,12 +394,6 @@ def as_damage(path: Path) -> Iterator[None]:
         raise DamagedLabError(f"Can't open {path}: its state contradicts itself ({error!r}).") from error
 
 
-class _Unwatched(Silent):
-    """Needs no particular second, although a replay can be stopped."""
-
-    every_seconds = 0
-
-
 def replay(
     world: World,
     commands: Sequence[LoggedRequest],
@@ -414,7 +408,7 @@ def replay(
     The instant is settled before and after each command, as in the engine's loop, so that the order within one instant
     is the same.
     """
-    sink = _Unwatched()
+    sink = Unwatched()
 
     from_ns = world.now_ns
 

@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import Silent, World
+from hvgui.engine.state.world import Unwatched, World
 from hvgui.lab.forecasts.forecast import reduced_state
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.conditions.condition import Fix
@@ -67,10 +67,6 @@ class _Way:
 class _Harm:
     noticed_count: int
     blackout_seconds: float
-
-
-class _Unwatched(Silent):
-    every_seconds = 0  # This lets the engine skip the hours until the start.
 
 
 def best_remedy(
@@ -121,7 +117,7 @@ def _harm_of(world: World, way: _Way, is_late: Callable[[], bool]) -> _Harm | No
     """Return what clients would notice, or None unless all migrations succeed in time."""
     copy = world.fork()
     if way.start_ns is not None:
-        run.advance_to(copy, way.start_ns, _Unwatched(), is_late)
+        run.advance_to(copy, way.start_ns, Unwatched(), is_late)
     if is_late():
         return None
     requests = (*way.first, *way.migrations)

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from engine_world import NODE2
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Phase, TaskState
-from hvgui.cluster.records.vm_settings import Guest, MemoryStatus
+from hvgui.cluster.records.vm_settings import Guest, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, memory_status, pressure, why_it_stands
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
@@ -383,6 +383,6 @@ def test_balloon_keeps_its_size_during_a_migration() -> None:
 
 
 def test_guest_whose_driver_is_silent_keeps_its_memory() -> None:
-    lab = memory_lab(replace(dynamic_guest(demand_mib=2000), memory_status=MemoryStatus.SILENT))
+    lab = memory_lab(replace(dynamic_guest(demand_mib=2000), memory_status=ReportedMemoryStatus.SILENT))
     lab.run(30)
     assert assigned_mib(lab) == 1024

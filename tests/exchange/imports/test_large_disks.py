@@ -88,7 +88,7 @@ def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
     assert lab.sink.tasks
 
 
-@pytest.mark.skipif(QEMU is None, reason="qemu-img is not installed")
+@pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
     assert QEMU is not None
     lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(size=2 * GIB, data=64 * MIB),))))
@@ -101,7 +101,7 @@ def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
 
 
 def test_differencing_disks_are_read_by_another_reader(tmp_path: Path) -> None:
-    pyvhdi = pytest.importorskip("pyvhdi", reason="libvhdi-python is not installed")
+    pyvhdi = pytest.importorskip("pyvhdi", reason="libvhdi-python isn't installed")
     lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(size=GIB, data=32 * MIB),))))
     lab.ask(TakeSnapshot(VM, "one"))
     vm = lab.world.cluster.vms[VM]

@@ -257,7 +257,7 @@ def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
 # Cross-checks with other tools
 
 
-@pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
+@pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 @pytest.mark.parametrize("kind", [VhdType.FIXED, VhdType.DYNAMIC])
 def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(12, SIZE)
@@ -268,7 +268,7 @@ def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     assert told.returncode == 0, told.stdout + told.stderr
 
 
-@pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
+@pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 @pytest.mark.parametrize("size", [SIZE, 127 * GIB, 2040 * GIB])
 def test_qemu_reads_the_start_of_large_disks(tmp_path: Path, size: int) -> None:
     """A dynamic disk of any size is a small file; comparing it whole would make qemu-img read terabytes of zeros."""
@@ -285,7 +285,7 @@ def _qemu(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([str(QEMU), *arguments], capture_output=True, text=True, check=False, timeout=60)
 
 
-@pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
+@pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 def test_disk_written_by_qemu_is_read(tmp_path: Path) -> None:
     raw, path = tmp_path / "one.raw", tmp_path / "one.vhd"
     whole = expected_content(SIZE, random_writes(13, SIZE))
@@ -297,7 +297,7 @@ def test_disk_written_by_qemu_is_read(tmp_path: Path) -> None:
 
 
 def test_libvhdi_reads_the_same_chain(tmp_path: Path) -> None:
-    pyvhdi = pytest.importorskip("pyvhdi")
+    pyvhdi = pytest.importorskip("pyvhdi", reason="libvhdi-python isn't installed")
     layers = [random_writes(seed, SIZE) for seed in (14, 15, 16)]
     paths = [written(tmp_path / "0.vhd", VhdType.DYNAMIC, SIZE, layers[0])]
     for number in (1, 2):

@@ -23,7 +23,7 @@ from hvgui.exchange.vhd.vhdx_format import crc32c, first_regions, newest_header
 from hvgui.exchange.vhd.writing import create_disk, new_disk_writer, new_file
 
 QEMU, QEMU_IO = shutil.which("qemu-img"), shutil.which("qemu-io")
-needs_qemu = pytest.mark.skipif(QEMU is None or QEMU_IO is None, reason="qemu-img and qemu-io are not here")
+needs_qemu = pytest.mark.skipif(QEMU is None or QEMU_IO is None, reason="qemu-img isn't installed")
 SIZE = 5 * MIB + 4 * KIB
 Writes = list[tuple[int, bytes]]
 
@@ -139,7 +139,7 @@ def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     whole = expected_content(*layers)
     assert content(paths[-1]) == whole
     assert not check_disk(paths[-1])
-    pyvhdi = pytest.importorskip("pyvhdi")
+    pyvhdi = pytest.importorskip("pyvhdi", reason="libvhdi-python isn't installed")
     files = []
     for path in paths:
         file = pyvhdi.file()

@@ -9,7 +9,7 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
 from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.space.space_parts import PartKind, SpaceChange, space_picture
+from hvgui.gui.space.space_parts import SpaceChange, SpacePartKind, space_picture
 from space_labs import add_foreign_files, cluster_with, guest_of
 from storage_labs import VOLUME1, disk
 
@@ -67,7 +67,7 @@ def test_new_files_look_the_same_in_each_phase(attached, unattached):
 
 def test_nothing_is_free_when_the_new_files_dont_fit():
     picture = _picture(cluster_with(guest_of(0, 1000)), SpaceChange(50 * GIB), ())
-    assert picture.parts[-1].kind is PartKind.NEW
+    assert picture.parts[-1].kind is SpacePartKind.NEW
 
 
 def test_ledger_only_counts_changed_vms_again():

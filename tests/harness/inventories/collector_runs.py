@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.shipped import shipped_file
-from powershell_program import COMMAND, POWERSHELL, isolated
+from powershell_program import COMMAND, POWERSHELL, WHY_NOT, isolated
 
 COLLECTOR = shipped_file("collector/Collect-HvguiInventory.ps1")
 STAND_INS = Path(__file__).parents[2] / "exchange" / "data" / "cluster_stand_ins.ps1"
@@ -24,7 +24,7 @@ QUIET = {
     "DOTNET_TieredPGO": "0",
     "DOTNET_TC_CallCountingDelayMs": "100000",
 }
-needs_powershell = pytest.mark.skipif(not POWERSHELL, reason="there is no PowerShell here")
+needs_powershell = pytest.mark.skipif(not POWERSHELL, reason=WHY_NOT)
 
 
 def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:

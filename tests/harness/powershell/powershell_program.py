@@ -32,6 +32,7 @@ def program_for_tests(system: str = sys.platform) -> str:
     return ""
 
 
+WHY_NOT = "PowerShell isn't installed, so scripts are judged by their text alone"
 POWERSHELL = program_for_tests()
 COMMAND = (POWERSHELL, "-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass")
 

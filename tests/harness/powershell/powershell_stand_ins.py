@@ -19,7 +19,6 @@ from powershell_program import COMMAND, POWERSHELL, isolated
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 PWSH = POWERSHELL
-WHY_NOT = "There is no PowerShell on this machine: generated commands are judged by their text alone."
 _CLUSTER = Path(__file__).with_name("stand_in_cluster.ps1")
 _SERVER = _CLUSTER.with_name("stand_in_server.ps1")
 _QUIET = {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off", "NO_COLOR": "1"}

@@ -24,7 +24,7 @@ from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
 from hvgui.gui.features.storage.disks.disk_overview import DiskOverview
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.objects import disk_ref, vm_ref
-from hvgui.gui.space.space_parts import PartKind
+from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
@@ -53,7 +53,7 @@ def cards_of(dialog):
 
 
 def new_space(dialog):
-    return [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is PartKind.NEW]
+    return [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is SpacePartKind.NEW]
 
 
 def step_states(dialog):

@@ -9,7 +9,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.disks.expand_disk.dialog import ExpandDiskDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.space.space_parts import PartKind
+from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
@@ -52,7 +52,9 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     until_verdict(qtbot, dialog, "Writing the new 2 GB will take about")
     assert_in_view(qtbot, dialog, dialog.graphs.activity)
     assert dialog.graphs.guest_disks.rows[-1].more_bytes == 2 * GIB
-    assert [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is PartKind.NEW] == [2 * GIB]
+    assert [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is SpacePartKind.NEW] == [
+        2 * GIB
+    ]
     assert "Resize-VHD" in dialog.buttons.powershell.commands
     app.bridge.session.set_speed(60)
     press(qtbot, dialog)

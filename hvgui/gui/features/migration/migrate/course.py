@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Course:
+class MigrationCourse:
     """What the graphs of one moment are drawn from."""
 
     scene: MigrationScene
@@ -66,7 +66,7 @@ class CourseBuilder:
         self._skipped_task: Task | None = None
         self._sent_while_skipping = EMPTY_LINE
 
-    def course_of(self, scene: MigrationScene) -> Course:
+    def course_of(self, scene: MigrationScene) -> MigrationCourse:
         """Return the course at the moment that is shown."""
         if not _is_same(scene.task, self._skipped_task):
             self._skipped_task = scene.task
@@ -80,7 +80,7 @@ class CourseBuilder:
         if scene.expected is not None:
             shift_seconds = in_seconds(scene.asked_ns(self._bridge.time_ns) - scene.expected.asked_ns)
             ahead = self._expected_series(scene, scene.expected).shifted(shift_seconds)
-        return Course(scene, so_far, ahead, shift_seconds, self._sent_while_skipping)
+        return MigrationCourse(scene, so_far, ahead, shift_seconds, self._sent_while_skipping)
 
     def _expected_series(self, scene: MigrationScene, expected: Task) -> MigrationSeries:
         """Return the forecast, at the times of its own run."""

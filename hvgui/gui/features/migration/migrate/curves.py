@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.comparison import forecast_stream
-from hvgui.gui.features.migration.migrate.course import Course, merged
+from hvgui.gui.features.migration.migrate.course import MigrationCourse, merged
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.live_chart import Curve
@@ -27,7 +27,7 @@ from hvgui.gui.style.translate import tr
 _REFILL_SECONDS = 0.001
 
 
-def remaining_memory(course: Course, history: GraphHistory, since_seconds: float) -> Curve:
+def remaining_memory(course: MigrationCourse, history: GraphHistory, since_seconds: float) -> Curve:
     """Return the memory that the target lacks. Until the migration begins, that is all of it."""
     scene = course.scene
     now_seconds = history.now_seconds
@@ -48,7 +48,9 @@ def remaining_memory(course: Course, history: GraphHistory, since_seconds: float
     return Curve(tr("Remaining"), ColorRole.MAIN, solid, dashed, filled=True)
 
 
-def memory_by_node(course: Course, history: GraphHistory, cluster: Cluster, since_seconds: float) -> list[Curve]:
+def memory_by_node(
+    course: MigrationCourse, history: GraphHistory, cluster: Cluster, since_seconds: float
+) -> list[Curve]:
     """Return each node's curve. A move copies nothing: memory is freed on one node and assigned on the other."""
     scene = course.scene
     times, _, _, assigned, _ = history.vm_series(scene.vm.id, since_seconds)
@@ -67,7 +69,7 @@ def memory_by_node(course: Course, history: GraphHistory, cluster: Cluster, sinc
     return curves
 
 
-def _handover(course: Course, cluster: Cluster) -> tuple[float, float]:
+def _handover(course: MigrationCourse, cluster: Cluster) -> tuple[float, float]:
     """Return when a moved VM leaves its source, and when it arrives on its target."""
     scene = course.scene
     moments = step_moments(scene, course.whole, cluster.profile.timings)
@@ -79,7 +81,7 @@ def _handover(course: Course, cluster: Cluster) -> tuple[float, float]:
     return asked_seconds, asked_seconds
 
 
-def network_curves(course: Course, history: GraphHistory, since_seconds: float) -> list[Curve]:
+def network_curves(course: MigrationCourse, history: GraphHistory, since_seconds: float) -> list[Curve]:
     """Return what the source node sends and, for a live migration, how fast the guest changes its memory."""
     scene = course.scene
     times, _, _, sent, _ = history.node_series(scene.source, since_seconds)
@@ -92,7 +94,7 @@ def network_curves(course: Course, history: GraphHistory, since_seconds: float) 
     return curves
 
 
-def _memory_changes(course: Course, history: GraphHistory) -> Curve:
+def _memory_changes(course: MigrationCourse, history: GraphHistory) -> Curve:
     scene = course.scene
     solid = EMPTY_LINE
     if scene.task is not None and (recording := history.migrations.of_task(scene.task.id)) is not None:
@@ -107,7 +109,7 @@ def _memory_changes(course: Course, history: GraphHistory) -> Curve:
     return Curve(tr("Memory changes"), ColorRole.SECOND, solid, dashed)
 
 
-def video_buffer(course: Course, history: GraphHistory, full_seconds: float, until_seconds: float) -> Curve:
+def video_buffer(course: MigrationCourse, history: GraphHistory, full_seconds: float, until_seconds: float) -> Curve:
     """Return how much video the client has left to play."""
     solid = EMPTY_LINE
     if (track := history.streams.track(course.scene.vm.id)) is not None:
@@ -134,7 +136,7 @@ def _with_dent(buffer: Line, so_far: MigrationSeries | None, full_seconds: float
     return merged(buffer, (np.array([begin, end, end + _REFILL_SECONDS]), np.array(levels)))
 
 
-def shaded_blackout(course: Course) -> tuple[ShadedBand, ...]:
+def shaded_blackout(course: MigrationCourse) -> tuple[ShadedBand, ...]:
     """Return the area of the blackout. It's paler while it is only forecast."""
     series = course.whole or course.so_far
     if series is None:

@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.migrate import curves
-from hvgui.gui.features.migration.migrate.course import Course, CourseBuilder
+from hvgui.gui.features.migration.migrate.course import CourseBuilder, MigrationCourse
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
 from hvgui.gui.features.migration.migrate.route_picture import RoutePicture, route_of
 from hvgui.gui.graphs.axes import Quantity
@@ -125,7 +125,7 @@ class MigrationGraphs(QWidget):
             seconds = max(seconds, in_seconds(now_ns - asked_ns))
         return _steady_span(in_seconds(asked_ns), seconds, _PAST_SHARE)
 
-    def _draw_course(self, course: Course, span: TimeSpan) -> None:
+    def _draw_course(self, course: MigrationCourse, span: TimeSpan) -> None:
         scene = course.scene
         history = self._history
         since_seconds, _, until_seconds = span
