@@ -10,6 +10,7 @@ from __future__ import annotations
 import enum
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -98,6 +99,10 @@ class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
     stop_code: int = 0
     requested_by: str = ""
     """The account and the program that asked for a restart."""
+    reached_from: str = ""
+    """Of a network or storage: the node whose link or path to it has failed. Empty: it has failed itself."""
+    is_partitioned: bool = False
+    """Of a network: it's split, not down. Without a name, that's all networks."""
 
 
 class VmRecovery(enum.Enum):
@@ -164,6 +169,17 @@ class BlindSpot(msgspec.Struct, frozen=True, kw_only=True):
     node: str = ""
 
 
+class WorkEnding(enum.Enum):
+    """How a drain or a rolling maintenance ended."""
+
+    COMPLETED = "completed"
+    FAILED = "failed"
+    CANCELLED = "canceled"
+    INTERRUPTED = "interrupted"
+    """The node left the cluster meanwhile."""
+    UNKNOWN = "unknown"
+
+
 class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that is known about one incident."""
 
@@ -181,6 +197,14 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     lost_quorum: bool = False
     evidence: tuple[IncidentEvidence, ...] = ()
     blind_spots: tuple[BlindSpot, ...] = ()
+    ending: WorkEnding | None = None
+    """Of a drain or maintenance that is over."""
+    moved_vms: int = 0
+    """Of a drain or maintenance: its migrations, as far as they are known."""
+    logs_were_read: bool = False
+    """Of a gap: whether any of Windows' logs covers it. The blind spots name those that don't."""
+    logged_outages: int = 0
+    """Of a gap: how many outages the logs tell for that time."""
 
     @property
     def cause(self) -> IncidentCause:
@@ -206,3 +230,18 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     blind_spots: tuple[BlindSpot, ...] = ()
     uninterpreted: tuple[IncidentEvidence, ...] = ()
     """Windows' events of a form that hvgui doesn't know."""
+
+    def since(self, time_ns: int) -> WhatHappened:
+        """Return what wasn't over before a moment."""
+        return replace(
+            self,
+            began_ns=max(self.began_ns, time_ns),
+            incidents=tuple(told for told in self.incidents if told.ended_ns is None or told.ended_ns >= time_ns),
+            blind_spots=tuple(spot for spot in self.blind_spots if spot.ended_ns > time_ns),
+            uninterpreted=tuple(line for line in self.uninterpreted if line.time_ns >= time_ns),
+        )
+
+    @property
+    def outages(self) -> tuple[IncidentAccount, ...]:
+        """Return the incidents in which something failed, oldest first."""
+        return tuple(incident for incident in self.incidents if incident.kind is IncidentKind.OUTAGE)

@@ -1,0 +1,554 @@
+"""Words the account of an incident. Every place that tells one uses these texts, so that no two of them disagree.
+
+The texts are plain, and may contain users' names. Estimates say "about", and what wasn't read is never called fine.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+
+from hvgui.cluster.results.incident import (
+    BlindSpot,
+    BlindSpotKind,
+    EvidenceSource,
+    IncidentAccount,
+    IncidentCause,
+    IncidentEvidence,
+    IncidentKind,
+    IncidentPart,
+    IncidentPartKind,
+    SpanState,
+    StateSpan,
+    VmOutage,
+    VmRecovery,
+    WhatHappened,
+    WorkEnding,
+)
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+
+MomentText = Callable[[int], str]
+"""Names a moment, so that it can follow "at"."""
+
+_NODE_FAILURES = {
+    IncidentCause.CRASH: "{name} crashed",
+    IncidentCause.POWER_LOSS: "{name} failed",
+    IncidentCause.UNCLEAN_END: "{name} stopped unexpectedly",
+    IncidentCause.POWER_BUTTON: "{name} {was} turned off by the power button",
+    IncidentCause.REQUESTED_RESTART: "{name} {was} shut down on request",
+    IncidentCause.CUT_OFF: "{name} {was} cut off",
+    IncidentCause.NETWORK: "{name} {was} cut off",
+    IncidentCause.CLUSTER_SERVICE: "The Cluster service on {name} failed",
+    IncidentCause.STORAGE: "{name} lost access to storage",
+}
+_OTHER_FAILURES = {
+    IncidentCause.VOLUME_FULL: "{name} ran out of space",
+    IncidentCause.GUEST_CRASH: "The guest of {name} crashed",
+}
+_CAUSES = {
+    IncidentCause.UNKNOWN: "The cause isn't known.",
+    IncidentCause.CRASH: "Windows stopped with a stop error.",
+    IncidentCause.POWER_LOSS: "It lost power.",
+    IncidentCause.UNCLEAN_END: "There is no stop code, so it may have been a power loss or a hang.",
+    IncidentCause.POWER_BUTTON: "The power button was held down.",
+    IncidentCause.REQUESTED_RESTART: "A restart or a shutdown was requested.",
+    IncidentCause.CUT_OFF: "It kept running, but had lost communication with the other nodes.",
+    IncidentCause.CLUSTER_SERVICE: "The Cluster service crashed or stopped responding.",
+    IncidentCause.NETWORK: "Communication over a network was lost.",
+    IncidentCause.STORAGE: "Storage couldn't be accessed.",
+    IncidentCause.VOLUME_FULL: "There was no space for disks to grow.",
+    IncidentCause.WITNESS: "The cluster couldn't access its witness.",
+    IncidentCause.GUEST_CRASH: "The guest's operating system crashed.",
+}
+_DOUBTFUL_CAUSES = (IncidentCause.UNKNOWN, IncidentCause.UNCLEAN_END)
+_STOP_ALL_VMS = (IncidentCause.CRASH, IncidentCause.POWER_LOSS, IncidentCause.UNCLEAN_END, IncidentCause.POWER_BUTTON)
+_SPANS = {
+    SpanState.DOWN: "Down",
+    SpanState.STARTING: "Starting",
+    SpanState.PAUSED: "Paused",
+    SpanState.ISOLATED: "Isolated",
+    SpanState.QUARANTINED: "Quarantined",
+    SpanState.MOVING: "Moving",
+    SpanState.UNKNOWN: "Unknown",
+}
+_POOR_ENDINGS = {
+    WorkEnding.FAILED: "failed",
+    WorkEnding.CANCELLED: "was canceled",
+    WorkEnding.INTERRUPTED: "was interrupted",
+    WorkEnding.UNKNOWN: "ended with an unknown result",
+}
+_KINDS = {
+    IncidentKind.OUTAGE: "outage",
+    IncidentKind.DRAIN: "drain",
+    IncidentKind.MAINTENANCE: "maintenance run",
+    IncidentKind.CHANGES: "change",
+    IncidentKind.GAP: "gap",
+}
+_SOURCES = {
+    EvidenceSource.SIMULATION: "the simulation's events",
+    EvidenceSource.READING: "the readings",
+    EvidenceSource.WINDOWS_EVENT: "Windows' logs",
+}
+_MAX_TOLD = 2
+"""How many failures or blind spots a sentence names. The others are counted."""
+
+
+# An incident as a whole
+
+
+def incident_title(incident: IncidentAccount) -> str:
+    """Return the heading, such as `HOST3 crashed` or `4 settings changed`."""
+    if incident.kind is IncidentKind.OUTAGE:
+        return _outage_title(incident)
+    if incident.kind is IncidentKind.CHANGES:
+        return f"{_count(len(incident.evidence), 'setting')} changed"
+    if incident.kind is not IncidentKind.GAP:
+        return _work_title(incident)
+    if incident.ended_ns is None:
+        return "Not followed"
+    return f"Not followed for {duration_text(in_seconds(incident.ended_ns - incident.began_ns))}"
+
+
+def incident_line(incident: IncidentAccount, moment: MomentText) -> str:
+    """Return the short line below the heading: `03:12. 16 VMs down for 5 to 7 min`."""
+    if incident.kind is IncidentKind.CHANGES:
+        effect = _changed_objects(incident)
+    elif incident.kind is IncidentKind.GAP:
+        effect = _logs_of_gap(incident)
+    else:
+        effect = effect_line(incident)
+    return f"{moment(incident.began_ns)}. {effect}"
+
+
+def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
+    """Return the answer: `HOST3 crashed at 03:12. Its 16 VMs were down for 5 to 7 min, and all run again.`"""
+    began = moment(incident.began_ns)
+    if incident.kind is IncidentKind.OUTAGE:
+        return _joined(failure_text(incident, moment), effect_text(incident), doubt_text(incident))
+    title = incident_title(incident)
+    if incident.kind is IncidentKind.CHANGES:
+        return f"{title}, beginning at {began}: {_changed_objects(incident)}."
+    if incident.kind is IncidentKind.GAP:
+        return f"{title}, beginning at {began}. {_logs_of_gap(incident)}."
+    course = f"That began at {began}"
+    if incident.ended_ns is not None:
+        course += f" and took {duration_text(in_seconds(incident.ended_ns - incident.began_ns))}"
+        if incident.moved_vms:
+            course += f", with {_count(incident.moved_vms, 'migration')}"
+    return f"{title}. {course}. {effect_text(incident)}"
+
+
+def incident_rating(incident: IncidentAccount) -> Rating:
+    """Return how serious an incident is. It's only good if it's known that no VM was interrupted."""
+    if incident.kind is IncidentKind.OUTAGE:
+        if incident.lost_quorum or any(map(_has_stopped, incident.vms)):
+            return Rating.BAD
+        return Rating.WARNING
+    if incident.kind in (IncidentKind.GAP, IncidentKind.CHANGES):
+        return Rating.UNKNOWN
+    return _work_rating(incident)
+
+
+def tally_text(incidents: Iterable[IncidentAccount]) -> str:
+    """Return `1 outage, 1 drain, 4 changes`. Empty: there are none."""
+    counts: Counter[IncidentKind] = Counter()
+    for incident in incidents:
+        if incident.kind is IncidentKind.CHANGES:
+            counts[incident.kind] += len(incident.evidence)
+        else:
+            counts[incident.kind] += 1
+    return ", ".join(_count(counts[kind], noun) for kind, noun in _KINDS.items() if counts[kind])
+
+
+# What failed
+
+
+def failure_text(incident: IncidentAccount, moment: MomentText) -> str:
+    """Return what failed and when, in up to three sentences."""
+    sentences = failure_sentences(incident, moment)
+    if len(sentences) > _MAX_TOLD + 1:
+        sentences[_MAX_TOLD:] = [f"{len(sentences) - _MAX_TOLD:,} more failures followed."]
+    if incident.lost_quorum and incident.parts:
+        sentences.append("The cluster lost quorum.")
+    return _joined(*sentences)
+
+
+def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str]:
+    """Return a sentence for each failure, oldest first. There is at least one."""
+    return [f"{words} at {moment(time_ns)}." for words, time_ns in _failures(incident)]
+
+
+def cause_text(part: IncidentPart) -> str:
+    """Return a sentence on why something failed."""
+    if part.cause is IncidentCause.CRASH and part.stop_code:
+        return f"Windows stopped with stop error 0x{part.stop_code:X}."
+    if part.cause is IncidentCause.REQUESTED_RESTART and part.requested_by:
+        return f"A restart or a shutdown was requested by {part.requested_by}."
+    return _CAUSES[part.cause]
+
+
+def doubt_text(incident: IncidentAccount) -> str:
+    """Return what isn't known about the cause of an outage. Empty: it's known."""
+    if incident.cause in _DOUBTFUL_CAUSES:
+        return _CAUSES[incident.cause]
+    return ""
+
+
+def part_label(part: IncidentPart) -> str:
+    """Return a short name for a part, such as `HOST3` or `HOST3 to SAN1`."""
+    if part.reached_from:
+        return f"{part.reached_from} to {part.name}"
+    if part.is_partitioned:
+        return part.name or "All networks"
+    return part.name[:1].upper() + part.name[1:] if part.kind is IncidentPartKind.PLACE else part.name
+
+
+def _outage_title(incident: IncidentAccount) -> str:
+    first, _ = _failures(incident)[0]
+    return first
+
+
+def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
+    """Return each failure in words, with its moment. Parts that failed together in the same way are one."""
+    if not incident.parts:
+        if incident.lost_quorum:
+            return [("The cluster lost quorum", incident.began_ns)]
+        return [("VMs were interrupted", incident.began_ns)]
+    places = (part for part in incident.parts if part.kind is IncidentPartKind.PLACE)
+    places_failed_ns = {_failed_ns(incident, place) for place in places}
+    together: dict[tuple[str, str, int], list[IncidentPart]] = {}
+    for part in incident.parts:
+        failed_ns = _failed_ns(incident, part)
+        # A site stands for what is in it.
+        if part.kind is IncidentPartKind.PLACE or failed_ns not in places_failed_ns:
+            together.setdefault((_failure_pattern(part), part.reached_from, failed_ns // NANOSECONDS), []).append(part)
+    failures = []
+    for (pattern, node, _), parts in together.items():
+        names = list(dict.fromkeys(part.name for part in parts))
+        grammar = {"was": plural(len(names), "was", "were"), "s": plural(len(names), "", "s")}
+        words = pattern.format(name=list_names(names, 2), node=node, **grammar)
+        failures.append((words, _failed_ns(incident, parts[0])))
+    return failures
+
+
+def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:
+    if part is incident.parts[0] or not part.spans:
+        return incident.began_ns
+    return part.spans[0].began_ns
+
+
+def _failure_pattern(part: IncidentPart) -> str:
+    pattern = _OTHER_FAILURES.get(part.cause, "{name} failed")
+    match part.kind:
+        case IncidentPartKind.NODE:
+            # It may have kept running, so "failed" would say too much.
+            pattern = _NODE_FAILURES.get(part.cause, "{name} dropped out of the cluster")
+        case IncidentPartKind.NETWORK:
+            pattern = _network_pattern(part)
+        case IncidentPartKind.PLACE:
+            pattern = "The {name} failed"
+        case IncidentPartKind.WITNESS:
+            pattern = "The witness failed"
+        case IncidentPartKind.STORAGE if part.reached_from:
+            pattern = "The path{s} from {node} to {name} failed"
+        case IncidentPartKind.VOLUME if part.cause is not IncidentCause.VOLUME_FULL:
+            pattern = "Access to {name} was lost"
+        case IncidentPartKind.VM if part.cause is IncidentCause.STORAGE:
+            pattern = "{name} lost access to storage"
+    return pattern
+
+
+def _network_pattern(part: IncidentPart) -> str:
+    if part.reached_from:
+        return "The link{s} from {node} to {name} failed"
+    if not part.is_partitioned:
+        return "The network{s} {name} failed"
+    if part.name:
+        return "The network{s} {name} {was} partitioned"
+    return "All networks were partitioned"
+
+
+# What became of the VMs
+
+
+def effect_line(incident: IncidentAccount) -> str:
+    """Return the worst that became of the VMs, in a few words: `16 VMs down for 5 to 7 min`."""
+    if not incident.vms:
+        return _without_vms(incident)
+    if waiting := _with_recovery(incident, VmRecovery.WAITING):
+        return f"{_count(len(waiting), 'VM')} {_present_state(waiting)}"
+    vms = _count(len(incident.vms), "VM")
+    if not incident.has_all_vms:
+        vms = f"At least {vms}"
+    if left_off := _with_recovery(incident, VmRecovery.LEFT_OFF):
+        return f"{vms} affected, {len(left_off):,} not restarted"
+    if not all(map(_has_stopped, incident.vms)):
+        return f"{vms} may have been down"
+    return f"{vms} {_past_state(incident.vms)} for {down_text(incident.vms)}"
+
+
+def effect_text(incident: IncidentAccount) -> str:
+    """Return what became of the VMs, in sentences with the worst first."""
+    if not incident.vms:
+        return f"{_without_vms(incident)}."
+    sentences = []
+    if waiting := _with_recovery(incident, VmRecovery.WAITING):
+        verb = plural(len(waiting), "is", "are")
+        sentences.append(f"{_subject(incident, waiting)} {verb} {_present_state(waiting)}.")
+    if left_off := _with_recovery(incident, VmRecovery.LEFT_OFF):
+        verb = plural(len(left_off), "wasn't", "weren't")
+        sentences.append(f"{_subject(incident, left_off)} {verb} restarted.")
+    if back := _with_recovery(incident, VmRecovery.RESTARTED, VmRecovery.RESUMED):
+        sentences.append(_back_sentence(incident, back))
+    if unknown := _with_recovery(incident, VmRecovery.UNKNOWN):
+        sentences.append(f"It isn't known what became of {_name_or_count(unknown)}.")
+    if not incident.has_all_vms:
+        sentences.append("More VMs may have been interrupted.")
+    return _joined(*sentences)
+
+
+def vm_line(vm: VmOutage) -> str:
+    """Return what became of a VM, without its name: `On HOST1 after 5 min`."""
+    if vm.recovery is VmRecovery.WAITING:
+        return _present_state([vm]).capitalize()
+    if vm.recovery is VmRecovery.LEFT_OFF:
+        return "Not restarted"
+    if vm.recovery is VmRecovery.UNKNOWN:
+        return "Unknown"
+    if vm.recovery is VmRecovery.RESUMED and vm.came_back_on in ("", vm.ran_on):
+        return f"Resumed after {down_text([vm])}"
+    if vm.came_back_on:
+        return f"On {vm.came_back_on} after {down_text([vm])}"
+    return f"Restarted after {down_text([vm])}"
+
+
+def vm_sentence(vm: VmOutage) -> str:
+    """Return what became of a VM: `SQL01 restarted on HOST1 after 5 min.`"""
+    if vm.recovery is VmRecovery.WAITING:
+        return f"{vm.name} is {_present_state([vm])}."
+    if vm.recovery is VmRecovery.LEFT_OFF:
+        return f"{vm.name} wasn't restarted."
+    if vm.recovery is VmRecovery.UNKNOWN:
+        return f"It isn't known what became of {vm.name}."
+    came_back = "resumed"
+    if vm.recovery is VmRecovery.RESTARTED:
+        came_back = "restarted"
+    if vm.came_back_on and (vm.recovery is VmRecovery.RESTARTED or vm.came_back_on != vm.ran_on):
+        came_back += f" on {vm.came_back_on}"
+    return f"{vm.name} {came_back} after {down_text([vm])}."
+
+
+def down_text(vms: Sequence[VmOutage]) -> str:
+    """Return how long VMs were down: `49 s`, `about 5 to 7 min` or `an unknown time`."""
+    seconds = [vm.down_seconds for vm in vms if vm.down_seconds is not None]
+    if not seconds:
+        return "an unknown time"
+    if any(vm.is_estimate for vm in vms):
+        text = f"about {_range_text(_rough_seconds(min(seconds)), _rough_seconds(max(seconds)))}"
+    else:
+        text = _range_text(min(seconds), max(seconds))
+    if len(seconds) < len(vms):
+        return f"{text} ({len(vms) - len(seconds):,} unknown)"
+    return text
+
+
+def duration_text(seconds: float) -> str:
+    """Return a duration in whole seconds, unless it's shorter than one."""
+    if 1 <= seconds < 10:
+        return f"{round(seconds)} s"
+    return format_seconds(seconds)
+
+
+def span_label(span: StateSpan) -> str:
+    """Return the name of a span's state."""
+    return _SPANS[span.state]
+
+
+def _range_text(shortest_seconds: float, longest_seconds: float) -> str:
+    shortest = duration_text(shortest_seconds)
+    longest = duration_text(longest_seconds)
+    if shortest == longest:
+        return longest
+    if shortest_seconds >= 120 and shortest_seconds + 90 <= longest_seconds < 3600:
+        return f"{round(shortest_seconds / 60)} to {round(longest_seconds / 60)} min"
+    return f"{shortest} to {longest}"
+
+
+def _rough_seconds(seconds: float) -> float:
+    """Leave out the digits that an estimate doesn't have."""
+    if seconds < 30:
+        return seconds
+    if seconds < 600:
+        return 10 * round(seconds / 10)
+    return 60 * round(seconds / 60)
+
+
+def _without_vms(incident: IncidentAccount) -> str:
+    if not incident.has_all_vms:
+        return "It isn't known whether VMs were interrupted"
+    if incident.ended_ns is None:
+        return "No VM has been interrupted so far"
+    return "No VM was interrupted"
+
+
+def _back_sentence(incident: IncidentAccount, back: Sequence[VmOutage]) -> str:
+    if len(back) == 1:
+        return vm_sentence(back[0])
+    were_down = f"{_subject(incident, back)} were {_past_state(back)} for {down_text(back)}"
+    if incident.has_all_vms and len(back) == len(incident.vms):
+        return f"{were_down}, and all run again."
+    return f"{were_down}, and run again."
+
+
+def _subject(incident: IncidentAccount, vms: Sequence[VmOutage]) -> str:
+    is_one_node = len(incident.parts) == 1 and incident.cause in _STOP_ALL_VMS and not incident.lost_quorum
+    are_all = incident.has_all_vms and len(vms) == len(incident.vms) > 1
+    if is_one_node and are_all and all(vm.ran_on == incident.parts[0].name for vm in vms):
+        return f"Its {len(vms):,} VMs"
+    return _name_or_count(vms)
+
+
+def _name_or_count(vms: Sequence[VmOutage]) -> str:
+    return plural(len(vms), vms[0].name, f"{len(vms):,} VMs")
+
+
+def _with_recovery(incident: IncidentAccount, *recoveries: VmRecovery) -> list[VmOutage]:
+    return [vm for vm in incident.vms if vm.recovery in recoveries]
+
+
+def _present_state(vms: Sequence[VmOutage]) -> str:
+    states = {vm.spans[-1].state for vm in vms if vm.spans}
+    if states == {SpanState.UNKNOWN}:
+        return "in an unknown state"
+    if SpanState.UNKNOWN in states:
+        return "down or in an unknown state"
+    if states in ({SpanState.PAUSED}, {SpanState.STARTING}):
+        return _SPANS[states.pop()].lower()
+    return "down"
+
+
+def _past_state(vms: Sequence[VmOutage]) -> str:
+    were_paused = all(span.state is SpanState.PAUSED for vm in vms for span in vm.spans)
+    if were_paused and all(vm.recovery is VmRecovery.RESUMED for vm in vms):
+        return "paused"
+    return "down"
+
+
+def _has_stopped(vm: VmOutage) -> bool:
+    """Return whether it's known that a VM was interrupted."""
+    if vm.recovery in (VmRecovery.UNKNOWN, VmRecovery.WAITING):
+        return any(span.state is not SpanState.UNKNOWN for span in vm.spans)
+    return True
+
+
+# Drains, maintenance, changes and gaps
+
+
+def _work_title(incident: IncidentAccount) -> str:
+    nodes = list(dict.fromkeys(incident.nodes))
+    names = list_names(nodes, 2)
+    was = plural(len(nodes), "was", "were")
+    if incident.kind is IncidentKind.DRAIN:
+        work = f"The drain of {names}"
+        done = f"{names} {was} drained"
+    elif incident.cause is IncidentCause.REQUESTED_RESTART:
+        work = f"The restart of {names}"
+        done = f"{names} {was} restarted"
+    else:
+        work = "Rolling maintenance"
+        done = f"{_count(len(nodes), 'node')} {was} maintained"
+    if incident.ending is not None and incident.ending is not WorkEnding.COMPLETED:
+        return f"{work} {_POOR_ENDINGS[incident.ending]}"
+    if incident.ended_ns is None:
+        return f"{work} is in progress"
+    return done
+
+
+def _work_rating(incident: IncidentAccount) -> Rating:
+    if incident.ending is WorkEnding.FAILED:
+        return Rating.BAD
+    if incident.vms or incident.ending in (WorkEnding.CANCELLED, WorkEnding.INTERRUPTED):
+        return Rating.WARNING
+    if incident.ending is WorkEnding.UNKNOWN or not incident.has_all_vms:
+        return Rating.UNKNOWN
+    if incident.ended_ns is None:
+        return Rating.IN_PROGRESS
+    return Rating.GOOD
+
+
+def _changed_objects(incident: IncidentAccount) -> str:
+    names = list(dict.fromkeys(part.name for part in incident.parts))
+    return list_names(names, 2) or "Settings of the cluster"
+
+
+def _logs_of_gap(gap: IncidentAccount) -> str:
+    if gap.logged_outages:
+        return f"Windows logged {_count(gap.logged_outages, 'outage')}"
+    if not gap.logs_were_read:
+        return "Windows' logs of that time weren't read"
+    if any(spot.kind is not BlindSpotKind.NOT_FOLLOWED for spot in gap.blind_spots):
+        return "Windows' logs only cover a part of it"
+    return "Windows logged no failure"
+
+
+# How hvgui knows
+
+
+def evidence_label(evidence: IncidentEvidence) -> str:
+    """Return where a line of evidence comes from: `Reading`, `Event 41 on HOST3` or `Event 1135 on 3 nodes`."""
+    if evidence.source is EvidenceSource.READING:
+        return "Reading"
+    if evidence.source is EvidenceSource.SIMULATION:
+        if evidence.event_number:
+            return f"Simulated event {evidence.event_number}"
+        return "Simulation"
+    nodes = evidence.logged_on
+    if not nodes:
+        return f"Event {evidence.event_number}"
+    return f"Event {evidence.event_number} on {plural(len(nodes), nodes[0], f'{len(nodes)} nodes')}"
+
+
+def blind_spot_sentence(spot: BlindSpot, moment: MomentText) -> str:
+    """Return a sentence on what is missing for a time."""
+    time = f"from {moment(spot.began_ns)} to {moment(spot.ended_ns)}"
+    if spot.kind is BlindSpotKind.NOT_FOLLOWED:
+        return f"{spot.node or 'The cluster'} wasn't followed {time}."
+    logs = "Event logs"
+    if spot.node:
+        logs += f" of {spot.node}"
+    if spot.kind is BlindSpotKind.LOG_NOT_READ:
+        return f"{logs} weren't read for the time {time}."
+    return f"{logs} don't cover the time {time}."
+
+
+def quiet_sentence(happened: WhatHappened, moment: MomentText) -> str:
+    """Return the answer for a time without an outage. It says what was read, and what wasn't."""
+    if not happened.sources:
+        return "It isn't known what happened, because neither readings nor Windows' logs cover this time."
+    sources = list_names([words for source, words in _SOURCES.items() if source in happened.sources])
+    answer = f"There is no failure in {sources} since {moment(happened.began_ns)}."
+    if not happened.blind_spots and not happened.uninterpreted:
+        return answer
+    missing = list(dict.fromkeys(blind_spot_sentence(spot, moment) for spot in happened.blind_spots))
+    if len(missing) > _MAX_TOLD + 1:
+        missing[_MAX_TOLD:] = [f"There are {len(missing) - _MAX_TOLD:,} more such gaps."]
+    if happened.uninterpreted:
+        missing.append(f"{_count(len(happened.uninterpreted), 'event')} of an unknown form couldn't be interpreted.")
+    return _joined(answer, "That doesn't rule one out.", *missing)
+
+
+def quiet_rating(happened: WhatHappened) -> Rating:
+    """Return the rating of a time without an outage. It's only good if everything was read and understood."""
+    if happened.blind_spots or happened.uninterpreted or not happened.sources:
+        return Rating.UNKNOWN
+    return Rating.GOOD
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number:,} {noun}{plural(number, '', 's')}"
+
+
+def _joined(*sentences: str) -> str:
+    return " ".join(filter(None, sentences))
