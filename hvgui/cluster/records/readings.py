@@ -14,7 +14,9 @@ from datetime import date, datetime
 import msgspec
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.joined_logs import joined_excerpts, packed_excerpts, unpacked_excerpts, without_floods
 from hvgui.cluster.records.past_nights import PastNight, merged_nights
+from hvgui.cluster.records.windows_events import LogExcerpt
 
 MAX_DAYS = 3_660
 """How far back a series is kept."""
@@ -223,6 +225,11 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     """Sentences of the newest reading: why it has no patch night, or which restarts since the last one were none."""
     as_read: ClusterAsRead = ClusterAsRead()
     """Only of the reading that the lab was created from."""
+    packed_logs: bytes = b""
+
+    def logs(self) -> tuple[LogExcerpt, ...]:
+        """Unpack what all readings have of the events that tell incidents."""
+        return unpacked_excerpts(self.packed_logs)
 
     @property
     def own(self) -> Reading | None:
@@ -260,8 +267,10 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
                 older, newer = sorted((one, known), key=lambda series: series.last_ordinal)
                 history[one.name, one.subject] = daily_series(one.name, one.subject, older.by_day() | newer.by_day())
         newest = max(self, others, key=lambda readings: [reading.order for reading in readings.by_date[-1:]])
+        logs = joined_excerpts((*self.logs(), *others.logs()))
         return msgspec.structs.replace(
             self,
+            packed_logs=packed_excerpts([without_floods(excerpt) for excerpt in logs]),
             nights=merged_nights((*self.nights, *others.nights)),
             about_nights=newest.about_nights,
             by_date=tuple(by_order[order] for order in sorted(by_order)),

@@ -33,6 +33,7 @@ class WindowsEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """One entry of a log."""
 
     record_id: int
+    """0: it wasn't read. A log uses an ID again after it was cleared."""
     time_ms: int
     """UTC since 1970, by the clock of the node that logged it."""
     provider: str
@@ -51,8 +52,21 @@ class LogExcerpt(msgspec.Struct, frozen=True, omit_defaults=True):
     until_ms: int
     """Between these moments of the node's clock, no event that hvgui asks for is missing."""
     events: tuple[WindowsEvent, ...] = ()
-    """Oldest first."""
+    """Oldest first. Some may be from before the time that is covered."""
     clock_ahead_ms: int | None = None
     """How far the node's clock was ahead of the reader's. None: it wasn't measured."""
     is_cut: bool = False
     """Whether a limit left out older events."""
+    last_record_id: int = 0
+    """Of the log's newest event of any kind. The next reading goes on from there."""
+
+    @property
+    def key(self) -> tuple[str, WindowsLog]:
+        """Return what all excerpts of one log of one node share."""
+        return self.node.casefold(), self.log
+
+    def for_reader_ahead_by(self, ahead_ms: int) -> LogExcerpt:
+        """Return the excerpt for a reader whose clock is so far ahead of its present reader's."""
+        if ahead_ms == 0:
+            return self
+        return msgspec.structs.replace(self, clock_ahead_ms=(self.clock_ahead_ms or 0) - ahead_ms)

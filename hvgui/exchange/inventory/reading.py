@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGaps, Topic
+from hvgui.cluster.records.joined_logs import packed_excerpts
 from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
@@ -44,6 +45,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     read_json_file,
 )
 from hvgui.exchange.inventory.format.properties import properties
+from hvgui.exchange.inventory.history.incident_logs import incident_logs_of
 from hvgui.exchange.inventory.history.loads import with_loads
 from hvgui.exchange.inventory.history.measurements import Measurements, Series
 from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
@@ -161,6 +163,7 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")
     readings = readings_of(cluster, moment, gaps, found, (*recorded, *measured.series))
     readings = replace(readings, nights=record.readings.nights, about_nights=record.readings.about_nights)
+    readings = replace(readings, packed_logs=packed_excerpts(incident_logs_of(root, parts.nodes)))
     return ImportedInventory(replace(record, readings=readings, gaps=not_known), found, collected)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import uuid
 from bisect import bisect_left
+from collections.abc import Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -23,6 +24,7 @@ from hvgui.cluster.records.snapshots import shown, shown_parent
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.sources import has_assumed_reserve
@@ -33,6 +35,7 @@ from hvgui.exchange.inventory.accounting.last_known import last_known_marks
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.accounting.written import gap_sections
 from hvgui.exchange.inventory.format.powershell_json import Value
+from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_table
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.sections.failover import (
     id_of_network,
@@ -98,19 +101,24 @@ _QUORUM_TYPES = {
 }
 
 
-def write_inventory(record: ClusterRecord, path: Path, collected: datetime | None = None) -> None:
+def write_inventory(
+    record: ClusterRecord, path: Path, collected: datetime | None = None, logs: Sequence[LogExcerpt] = ()
+) -> None:
     """Write the cluster as a UTF-8 inventory file. Raises OSError if the file can't be written."""
-    write_files_atomically({path: msgspec.json.format(msgspec.json.encode(inventory_of(record, collected)), indent=1)})
+    content = msgspec.json.encode(inventory_of(record, collected, logs))
+    write_files_atomically({path: msgspec.json.format(content, indent=1)})
 
 
-def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> dict[str, Value]:
+def inventory_of(
+    record: ClusterRecord, collected: datetime | None = None, logs: Sequence[LogExcerpt] = ()
+) -> dict[str, Value]:
     """Return the cluster as the JSON value of an inventory file. `collected` defaults to now."""
     moment = collected or datetime.now(UTC)
     names, cluster = _role_names(record), Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
     members = [node for node in record.nodes if node.is_member]
     old_hosts, old_vms = last_known_marks(record.gaps, Topic.NODE), last_known_marks(record.gaps, Topic.VMS)
-    return {
+    inventory: dict[str, Value] = {
         "format": FORMAT_NAME,
         "version": FORMAT_VERSION,
         "collected": moment.isoformat(),
@@ -161,6 +169,9 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
         ],
         **gap_sections(cluster),
     }
+    if logs:
+        inventory[INCIDENT_LOGS] = [excerpt_table(excerpt) for excerpt in logs]
+    return inventory
 
 
 def _node(record: ClusterRecord, node: NodeId) -> Node:

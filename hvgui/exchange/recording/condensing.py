@@ -78,7 +78,8 @@ def _drop_condensed(connection: sqlite3.Connection, before_ms: int) -> None:
     for table in (RowKind.HOUR, RowKind.DAILY_READING, RowKind.FULL_READING, RowKind.VOLUME_SIZES, RowKind.WITH_PAST):
         _drop(connection, table, before_ms)
     drop_with_spares(connection, RowKind.GAP, before_ms)
-    drop_with_spares(connection, RowKind.HAPPENING, before_ms << SERIAL_BITS)
+    for table in (RowKind.HAPPENING, RowKind.LOG_READING):
+        drop_with_spares(connection, table, before_ms << SERIAL_BITS)
 
 
 def _drop(connection: sqlite3.Connection, table: RowKind, before_ms: int) -> None:

@@ -20,6 +20,7 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.results.metrics import disk_key as disk_key  # noqa: PLC0414
 from hvgui.exchange.inventory.extent import ReadingExtent
 
@@ -35,6 +36,14 @@ class FullReading(msgspec.Struct, frozen=True):
     """The file that it wrote."""
     extent: ReadingExtent | None = None
     """None: it has asked for everything. A recording only has such readings, merged with those before them."""
+
+
+class LogReading(msgspec.Struct, frozen=True):
+    """What some of Windows' logs have gained since they were last read. None comes before the first full reading."""
+
+    time_ms: int
+    excerpts: tuple[LogExcerpt, ...]
+    """Their reader's clock is that of `time_ms`."""
 
 
 class Silence(enum.Enum):

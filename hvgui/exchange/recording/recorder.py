@@ -21,7 +21,7 @@ from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.own_file import described, other_cluster_in
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recording import MIN_GAP_MS, Recording
 from hvgui.exchange.recording.rewriting import rewrite
 from hvgui.exchange.recording.row_reader import RecordedRows
@@ -50,7 +50,7 @@ _MAX_PAUSE_MS = 300_000
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
-Recorded = FullReading | LightReading | Happening | StepRecord | ClockSetting
+Recorded = FullReading | LightReading | LogReading | Happening | StepRecord | ClockSetting
 
 
 class RecordingWriter:
@@ -170,6 +170,8 @@ class RecordingWriter:
             yield from self._rows_of_reading(recorded)
         elif isinstance(recorded, ClockSetting):
             yield Row.of(RowKind.CLOCK, recorded.time_ms, encoded(recorded))
+        elif isinstance(recorded, LogReading):
+            yield Row.of(RowKind.LOG_READING, recorded.time_ms << SERIAL_BITS, encoded(recorded))
         elif not isinstance(recorded, FullReading):
             table = RowKind.STEP if isinstance(recorded, StepRecord) else RowKind.HAPPENING
             yield Row.of(table, recorded.time_ms << SERIAL_BITS, encoded(recorded))

@@ -12,7 +12,10 @@ from typing import Self
 
 import msgspec
 
+from hvgui.cluster.records.joined_logs import joined_excerpts
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting, offset_changes
+from hvgui.exchange.recording.condensing import DETAIL_MS
 from hvgui.exchange.recording.differences import Replay
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
@@ -25,7 +28,7 @@ from hvgui.exchange.recording.histories import (
     with_only,
 )
 from hvgui.exchange.recording.inventories import full_reading_in, utc_offset_in, with_past_of
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, NUMBERED, SERIAL_BITS, Row, RowKind
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Sample, average_in, vms_in
@@ -38,6 +41,7 @@ MIN_GAP_MS = 45_000
 _MAX_DETAILED_GRAPH_MS = 6 * HOUR_MS
 """A longer graph is drawn from averages, because reading each of its moments would take too long."""
 _STEPS = msgspec.msgpack.Decoder(StepRecord, strict=False)
+_LOG_READINGS = msgspec.msgpack.Decoder(LogReading, strict=False)
 _HAPPENINGS = msgspec.msgpack.Decoder(Happening, strict=False)
 
 
@@ -232,6 +236,18 @@ class Recording:
             with self._skipping_damage():
                 happenings.append(_HAPPENINGS.decode(row.payload))
         return happenings[::-1]
+
+    def log_excerpts(self, from_ms: int = 0) -> tuple[LogExcerpt, ...]:
+        """Return what was read of Windows' logs from a moment on. The time of a damaged part isn't covered."""
+        excerpts: list[LogExcerpt] = []
+        for row in self._rows.rows(RowKind.LOG_READING, from_ms << SERIAL_BITS):
+            with self._skipping_damage():
+                excerpts += _LOG_READINGS.decode(row.payload).excerpts
+        return joined_excerpts(excerpts)
+
+    def recent_log_excerpts(self) -> tuple[LogExcerpt, ...]:
+        """Return those of the time that is kept in detail, and at least of the last week."""
+        return self.log_excerpts(min(self.detail_from_ms, self.last_ms - DETAIL_MS))
 
     def steps(self) -> list[StepRecord]:
         """Return the records of all steps that were carried out, the oldest first."""

@@ -59,9 +59,11 @@ class RowKind(enum.IntEnum):
     """A change of the computer's clock or of the cluster's offset. They are never dropped."""
     SPARE = 13
     """The copy of another row. See spares.py."""
+    LOG_READING = 14
+    """Excerpts of Windows' logs, by when they were read. They stay as long as happenings do."""
 
 
-NUMBERED = (RowKind.HAPPENING, RowKind.STEP)
+NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING)
 """Their keys end with a serial number."""
 _OF_VERSION_1 = frozenset(table for table in RowKind if table <= RowKind.WITH_PAST)
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Protocol, runtime_checkable
 
 import msgspec
 
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 
 
 class ReadingOrigin(msgspec.Struct, frozen=True):
@@ -63,7 +64,7 @@ class ClockSet(msgspec.Struct, frozen=True):
     jump_ms: int
 
 
-SourceMessage = FullReading | LightReading | ConnectionTrouble | Connecting | ClockSet
+SourceMessage = FullReading | LightReading | LogReading | ConnectionTrouble | Connecting | ClockSet
 
 
 class ReadingSource(Protocol):
@@ -84,6 +85,14 @@ class ReadingSource(Protocol):
 
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""
+
+
+@runtime_checkable
+class LogSource(Protocol):
+    """A ReadingSource whose logs are older than the connection, so that a recording may have a part of them."""
+
+    def read_logs_after(self, known: Sequence[LogExcerpt]) -> None:
+        """Begin to deliver what Windows has logged, going on from these excerpts."""
 
 
 @runtime_checkable

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from functools import reduce
 from pathlib import Path
@@ -12,9 +12,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.joined_logs import packed_excerpts
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
@@ -55,7 +57,7 @@ def read_recording(path: Path) -> ImportedInventory:
             last_ms = recording.last_ms
             full, reading = recording.full_reading_at(last_ms), recording.reading_at(last_ms)
             imported = _read(with_earlier_nodes(full, recording), recording, last_ms)
-            record = imported.record
+            record = with_recorded_logs(imported.record, recording.recent_log_excerpts(), recording.clock_history())
             if reading is not None:
                 changes = (each for each in recording.happenings(full.time_ms, last_ms) if isinstance(each, SeenChange))
                 is_pool_stale = any(seen.change in MEMBERSHIP_CHANGES for seen in changes)
@@ -67,6 +69,14 @@ def read_recording(path: Path) -> ImportedInventory:
     except RecordingError as error:
         raise InventoryError(str(error)) from None
     return replace(imported, record=with_findings(record, findings), findings=tuple(findings))
+
+
+def with_recorded_logs(record: ClusterRecord, excerpts: Sequence[LogExcerpt], clocks: ClockHistory) -> ClusterRecord:
+    """Return the cluster with a recording's logs. A lab compares the nodes' clocks with the computer's."""
+    if not excerpts:
+        return record
+    moved = [excerpt.for_reader_ahead_by(clocks.latest.ahead_ms) for excerpt in excerpts]
+    return replace(record, readings=replace(record.readings, packed_logs=packed_excerpts(moved)))
 
 
 def _at_reading(record: ClusterRecord, reading: LightReading, *, is_pool_stale: bool) -> ClusterRecord:

@@ -13,7 +13,7 @@ from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting
 from hvgui.exchange.recording.inventories import utc_offset_in
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.steady_clock import computer_offset_minutes
 
@@ -108,6 +108,13 @@ class RecordingClock:
             jobs=_moved(reading.jobs, later_ms, time_ms),
             logged=_moved(reading.logged, later_ms, time_ms),
         )
+
+    def take_logs(self, reading: LogReading) -> LogReading:
+        """Return a reading of logs on this clock. Their events keep the times of their nodes."""
+        with self._lock:
+            time_ms = self._converted(reading.time_ms)
+        later_ms = time_ms - reading.time_ms
+        return LogReading(time_ms, tuple(excerpt.for_reader_ahead_by(later_ms) for excerpt in reading.excerpts))
 
     def take_unrecorded(self) -> list[ClockSetting]:
         """Return the settings since the last call."""

@@ -30,13 +30,14 @@ from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.own_file import own_file
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import (
     ClockSet,
     Connecting,
     ConnectionTrouble,
+    LogSource,
     ReadingOrigin,
     ReadingSource,
     SourceMessage,
@@ -65,6 +66,7 @@ from hvgui.lab.workers.progress import NewestOnly
 from hvgui.real_cluster.following import recorded_loads
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.completing import without_answers
+from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
 from hvgui.real_cluster.following.known import merged
@@ -108,6 +110,8 @@ class FollowedSession(ClusterSession):
         self.on_update: Callable[[Update], object] = lambda _: None
         """Called on the session's thread after each light reading has been recorded."""
         self.on_end: Callable[[], object] = lambda: None
+        self.logs = FollowedLogs()
+        """What is known of Windows' logs. Only the session's thread may use it."""
         self._source, self._place, self._listener = source, recording, listener
         self._status = FollowingStatus(name, source is not None and source.origin.is_practice, source is None)
         self._inbox: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
@@ -263,6 +267,7 @@ class FollowedSession(ClusterSession):
         self.on_end()
         if self._source is not None:
             self._source.close()
+        self._record_logs(self.logs.take_unrecorded())
         if self._recorder is not None:
             self._recorder.close()
 
@@ -305,6 +310,7 @@ class FollowedSession(ClusterSession):
         with Recording.open(self.path) as recording:
             self._use(recording.origin, recording.first_ms, recording.clock_history(), self.path)
             about_loads = recording.about_old_loads
+            self.logs = FollowedLogs(recording.recent_log_excerpts())
         moment = self._ask_past(lambda past: past.moment(past.end_ns)).result()
         about_damage = self._ask_past(lambda past: past.recording.notice).result()
         self.notice = f"{about_damage} {about_loads}".strip()
@@ -347,6 +353,8 @@ class FollowedSession(ClusterSession):
                 self._take_jump(message.jump_ms)
             case FullReading():
                 self._take_full(message)
+            case LogReading() if self._clock is not None:
+                self._record_logs(self.logs.take(self._clock.take_logs(message)))
             case LightReading() if self._follower is None:
                 self._early = message
             case LightReading():
@@ -393,6 +401,9 @@ class FollowedSession(ClusterSession):
         if path is not None:
             with Recording.open(path) as recording:
                 clocks, first_ms, end_ms = recording.clock_history(), recording.first_ms, recording.end_ms
+                self.logs = FollowedLogs(recording.recent_log_excerpts())
+        if isinstance(self._source, LogSource):
+            self._source.read_logs_after(self.logs.excerpts())
         self._clock = RecordingClock(self._source.now_ms, clocks, full.time_ms, end_ms)
         time_ms = self._clock.take_full(full).time_ms
         if self._early_jump_ms:
@@ -486,6 +497,10 @@ class FollowedSession(ClusterSession):
         for happening in update.happenings:
             self._recorder.add(happening)
         self._status = replace(self._status, why_not_recording=self._recorder.why_not_recording)
+
+    def _record_logs(self, reading: LogReading) -> None:
+        if self._recorder is not None and reading.excerpts:
+            self._recorder.add(reading)
 
     def _keep_time(self) -> None:
         if self._source is None or self._follower is None or self._follower.last is None:

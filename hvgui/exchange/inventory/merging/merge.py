@@ -33,7 +33,7 @@ from hvgui.exchange.inventory.sections.failover import InventoryRoles, Role
 from hvgui.exchange.inventory.sections.nodes import short_name
 
 _OF_EACH_NODE = ("samples", "errorLogs", "replicaCertificates")
-_LOGS = ("migrationEvents", "maintenanceEvents", "eventLogs")
+_LOGS = ("migrationEvents", "maintenanceEvents", "eventLogs", "incidentLogs")
 _WHOLE_NODE = ("{node}", "{node}: node")
 _ALL_VMS, _ONE_VM = ("{node}: VMs", "{node}: Get-VM"), "{node}: {vm}"
 _TOPICS = {topic.value: rules for topic, rules in TOPICS.items() if topic is not Topic.NODE}

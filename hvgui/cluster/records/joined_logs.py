@@ -1,0 +1,107 @@
+"""Joins excerpts of Windows' logs, limits them and packs them. Time that no excerpt covers stays uncovered."""
+
+from __future__ import annotations
+
+import zlib
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from operator import attrgetter
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
+
+MAX_EVENTS_OF_A_NUMBER = 20_000
+_SAME_CLOCK_MS = 2_000
+"""Two measurements of a clock that wasn't set can differ by so much."""
+_MAX_UNPACKED_BYTES = 256 * 2**20
+
+
+def joined_excerpts(excerpts: Iterable[LogExcerpt]) -> tuple[LogExcerpt, ...]:
+    """Return as few excerpts as say the same, with each event once. Those of one log are in the order of time."""
+    by_log: defaultdict[tuple[str, WindowsLog], list[LogExcerpt]] = defaultdict(list)
+    for excerpt in excerpts:
+        by_log[excerpt.key].append(excerpt)
+    joined: list[LogExcerpt] = []
+    for of_log in by_log.values():
+        of_log.sort(key=lambda excerpt: excerpt.from_ms - (excerpt.clock_ahead_ms or 0))
+        joined += map(_as_one, _unbroken_runs(_without_repeats(of_log)))
+    return tuple(joined)
+
+
+def without_floods(excerpt: LogExcerpt) -> LogExcerpt:
+    """Return an excerpt with only the newest events of each number, so that it can't grow without end."""
+    if len(excerpt.events) <= MAX_EVENTS_OF_A_NUMBER:
+        return excerpt
+    counts: Counter[int] = Counter()
+    kept = []
+    from_ms = excerpt.from_ms
+    for event in reversed(excerpt.events):
+        counts[event.number] += 1
+        if counts[event.number] <= MAX_EVENTS_OF_A_NUMBER:
+            kept.append(event)
+        else:
+            from_ms = max(from_ms, event.time_ms + 1)
+    if len(kept) == len(excerpt.events):
+        return excerpt
+    return replace(excerpt, events=tuple(reversed(kept)), from_ms=min(from_ms, excerpt.until_ms), is_cut=True)
+
+
+def packed_excerpts(excerpts: Sequence[LogExcerpt]) -> bytes:
+    """Return excerpts as a lab keeps them."""
+    if not excerpts:
+        return b""
+    return zlib.compress(msgspec.msgpack.encode(excerpts), level=1)
+
+
+def unpacked_excerpts(packed: bytes) -> tuple[LogExcerpt, ...]:
+    """Return what `packed_excerpts` was given. Damaged logs count as unread."""
+    try:
+        content = zlib.decompressobj().decompress(packed, _MAX_UNPACKED_BYTES)
+        return msgspec.msgpack.decode(content, type=tuple[LogExcerpt, ...])
+    except (zlib.error, msgspec.DecodeError, UnicodeDecodeError):
+        return ()
+
+
+def _without_repeats(of_log: list[LogExcerpt]) -> list[LogExcerpt]:
+    if sum(bool(excerpt.events) for excerpt in of_log) < 2:
+        return of_log
+    # An earlier collector has the same event without its record's ID, and with fewer fields.
+    with_id = {(event.time_ms, event.number) for excerpt in of_log for event in excerpt.events if event.record_id}
+    seen: set[WindowsEvent] = set()
+    distinct = []
+    for excerpt in of_log:
+        events = [event for event in excerpt.events if event not in seen]
+        seen.update(events)
+        events = [event for event in events if event.record_id or (event.time_ms, event.number) not in with_id]
+        distinct.append(replace(excerpt, events=tuple(events)))
+    return distinct
+
+
+def _unbroken_runs(of_log: list[LogExcerpt]) -> Iterator[list[LogExcerpt]]:
+    run = of_log[:1]
+    until_ms = run[0].until_ms
+    for excerpt in of_log[1:]:
+        if excerpt.from_ms <= until_ms and _has_same_clock(run[0], excerpt):
+            run.append(excerpt)
+            until_ms = max(until_ms, excerpt.until_ms)
+        else:
+            yield run
+            run = [excerpt]
+            until_ms = excerpt.until_ms
+    yield run
+
+
+def _has_same_clock(first: LogExcerpt, second: LogExcerpt) -> bool:
+    if first.clock_ahead_ms is None or second.clock_ahead_ms is None:
+        return first.clock_ahead_ms == second.clock_ahead_ms
+    return abs(first.clock_ahead_ms - second.clock_ahead_ms) <= _SAME_CLOCK_MS
+
+
+def _as_one(run: list[LogExcerpt]) -> LogExcerpt:
+    events = run[0].events
+    if later := [event for excerpt in run[1:] for event in excerpt.events]:
+        events = tuple(sorted((*events, *later), key=attrgetter("time_ms")))
+    last = max(reversed(run), key=attrgetter("until_ms"))
+    return replace(run[0], until_ms=last.until_ms, events=events, last_record_id=last.last_record_id)

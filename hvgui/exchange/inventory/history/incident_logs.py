@@ -1,0 +1,196 @@
+"""Reads and writes the section `incidentLogs`. The script that follows a cluster answers in the same form."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from functools import cache
+from typing import Annotated
+
+import msgspec
+
+from hvgui.cluster.records.joined_logs import joined_excerpts
+from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, clean_text
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes, short_name
+
+INCIDENT_LOGS = "incidentLogs"
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND = timedelta(milliseconds=1)
+_YEARS = range(1970, 2200)
+_MAX_CLOCK_OFFSET_SECONDS = 50 * 366 * 86_400
+_MAX_RECORD_ID = 2**53
+_LONGEST_FIELD = 32_000
+"""One field lists all VMs of a node."""
+_LOGS = {log.value.lower(): log for log in WindowsLog}
+_PROVIDERS = {provider.lower(): provider.value for provider in EventProvider}
+_OF_PATCH_NIGHTS: dict[tuple[str, int], WindowsLog] = {
+    (EventProvider.KERNEL_GENERAL, 12): WindowsLog.SYSTEM,
+    (EventProvider.KERNEL_GENERAL, 13): WindowsLog.SYSTEM,
+    (EventProvider.CLUSTER, 1641): WindowsLog.CLUSTER,
+}
+_CLUSTER_ERRORS = (1135, 5120, 5142)
+_MIGRATION_FAILED = 21024
+
+_Count = Annotated[int, msgspec.Meta(ge=0, le=_MAX_RECORD_ID)]
+
+
+class _WrittenEvent(msgspec.Struct, rename="pascal", gc=False):
+    """An event exactly as the collector writes it, which is much quicker to read than PowerShell's other forms."""
+
+    record_id: _Count
+    time_created: Annotated[datetime, msgspec.Meta(tz=True)]
+    provider_name: str
+    id: _Count
+    version: _Count
+    properties: tuple[str, ...]
+
+
+def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt, ...]:
+    """Return the excerpts in an inventory. For a log without one, the events in its other sections stand in."""
+    names = {short_name(node.name): node.name for node in nodes.records}
+    clocks_ms = {key: _clock_ahead_ms(host.quietly()) for key, host in nodes.hosts.items()}
+    excerpts = []
+    for entry in root.quiet_objects(INCIDENT_LOGS):
+        key = short_name(entry.text("ComputerName"))
+        if key in names and (excerpt := excerpt_in(entry, names[key], clocks_ms.get(key))):
+            excerpts.append(excerpt)
+    read = {(excerpt.node, excerpt.log) for excerpt in excerpts}
+    strays: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
+    for key, log, event in _events_of_other_sections(root):
+        if key in names and (names[key], log) not in read:
+            strays[key, log].append(event)
+    for (key, log), events in strays.items():
+        events.sort(key=lambda event: event.time_ms)
+        # Those sections have only a few of the numbers, so they cover no time.
+        end_ms = _time_ms(root.quietly().moment("collected")) or events[-1].time_ms
+        excerpts.append(LogExcerpt(names[key], log, end_ms, end_ms, tuple(events), clocks_ms.get(key)))
+    return joined_excerpts(excerpts)
+
+
+def excerpt_in(entry: PsObject, node: str, clock_ahead_ms: int | None = None) -> LogExcerpt | None:
+    """Return the excerpt in an entry of the section. None: it doesn't say which log was read, or when."""
+    log = _LOGS.get(entry.text("LogName").lower())
+    until_ms = _time_ms(entry.moment("CompleteUntil"))
+    if log is None or until_ms is None:
+        return None
+    listed = as_list(entry.raw("Events"))
+    events = sorted(_events_in(listed), key=lambda event: (event.time_ms, event.record_id))
+    from_ms = _time_ms(entry.moment("CompleteFrom"))
+    # An event that can't be read may have been any, at any time.
+    if from_ms is None or len(events) < len(listed) or not entry.has("Events"):
+        from_ms = until_ms
+    if entry.has("ClockOffsetSeconds"):
+        clock_ahead_ms = _clock_ahead_ms(entry)
+    return LogExcerpt(
+        node,
+        log,
+        min(from_ms, until_ms),
+        until_ms,
+        tuple(events),
+        clock_ahead_ms,
+        is_cut=bool(entry.flag("IsCut")),
+        last_record_id=entry.count("LastRecordId", most=_MAX_RECORD_ID) or 0,
+    )
+
+
+def excerpt_table(excerpt: LogExcerpt) -> dict[str, Value]:
+    """Return an excerpt as an entry of the section."""
+    table: dict[str, Value] = {
+        "ComputerName": excerpt.node,
+        "LogName": excerpt.log.value,
+        "CompleteFrom": _moment_text(excerpt.from_ms),
+        "CompleteUntil": _moment_text(excerpt.until_ms),
+        "LastRecordId": excerpt.last_record_id,
+        "IsCut": excerpt.is_cut,
+        "Events": [_event_table(event) for event in excerpt.events],
+    }
+    if excerpt.clock_ahead_ms is not None:
+        table["ClockOffsetSeconds"] = excerpt.clock_ahead_ms / 1000
+    return table
+
+
+def _event_table(event: WindowsEvent) -> dict[str, Value]:
+    return {
+        "RecordId": event.record_id,
+        "TimeCreated": _moment_text(event.time_ms),
+        "ProviderName": str(event.provider),
+        "Id": event.number,
+        "Version": event.version,
+        "Properties": [*event.fields],
+    }
+
+
+def _events_in(listed: list[Value]) -> Iterator[WindowsEvent]:
+    try:
+        written = msgspec.convert(listed, list[_WrittenEvent])
+    except msgspec.ValidationError:
+        entries = (PsObject(table, "", Findings()) for table in listed if isinstance(table, dict))
+        yield from filter(None, map(_event_in, entries))
+        return
+    provider_of, fields_of = cache(_provider), cache(_fields)
+    for event in written:
+        if (time_ms := _time_ms(event.time_created)) is not None:
+            provider = provider_of(event.provider_name)
+            yield WindowsEvent(
+                event.record_id, time_ms, provider, event.id, fields_of(*event.properties), event.version
+            )
+
+
+def _event_in(entry: PsObject) -> WindowsEvent | None:
+    time_ms = _time_ms(entry.moment("TimeCreated"))
+    number = entry.count("Id")
+    provider = _provider(entry.text("ProviderName"))
+    if time_ms is None or number is None or not provider:
+        return None
+    record_id = entry.count("RecordId", most=_MAX_RECORD_ID) or 0
+    fields = _fields(*as_list(entry.raw("Properties")))
+    return WindowsEvent(record_id, time_ms, provider, number, fields, entry.count("Version") or 0)
+
+
+def _events_of_other_sections(root: PsObject) -> Iterator[tuple[str, WindowsLog, WindowsEvent]]:
+    """Yield what was collected for patch nights and for Health, each with the key of its node."""
+    for entry in root.quiet_objects("maintenanceEvents"):
+        event = _event_in(entry)
+        if event is not None and (log := _OF_PATCH_NIGHTS.get((event.provider, event.number))):
+            yield short_name(entry.text("MachineName")), log, event
+    for errors in root.quiet_objects("errorLogs"):
+        key = short_name(errors.text("ComputerName"))
+        for entry in errors.objects("Events"):
+            time_ms = _time_ms(entry.moment("TimeCreated"))
+            number = entry.count("Id")
+            if time_ms is None or number is None:
+                continue
+            if number in _CLUSTER_ERRORS:
+                yield key, WindowsLog.SYSTEM, WindowsEvent(0, time_ms, EventProvider.CLUSTER, number)
+            elif number == _MIGRATION_FAILED:
+                fields = ("", entry.text("VmId"))
+                yield key, WindowsLog.VMMS, WindowsEvent(0, time_ms, EventProvider.VMMS, number, fields)
+
+
+def _provider(name: str) -> str:
+    """Windows ignores the case of these names, and some releases write USER32."""
+    return _PROVIDERS.get(name.lower()) or clean_text(name)
+
+
+def _fields(*values: Value) -> tuple[str, ...]:
+    return tuple(clean_text(value, _LONGEST_FIELD) for value in values)
+
+
+def _clock_ahead_ms(entry: PsObject) -> int | None:
+    seconds = entry.number("ClockOffsetSeconds")
+    if seconds is None or abs(seconds) > _MAX_CLOCK_OFFSET_SECONDS:
+        return None
+    return round(1000 * seconds)
+
+
+def _time_ms(moment: datetime | None) -> int | None:
+    if moment is None or moment.year not in _YEARS:
+        return None
+    return (moment - _EPOCH) // _MILLISECOND
+
+
+def _moment_text(time_ms: int) -> str:
+    return (_EPOCH + time_ms * _MILLISECOND).isoformat(timespec="milliseconds")

@@ -1,0 +1,72 @@
+"""What a followed session knows of Windows' logs, and when that is recorded."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hvgui.cluster.records.joined_logs import joined_excerpts, without_floods
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
+from hvgui.exchange.recording.readings import LogReading
+
+QUIET_RECORD_MS = 15 * 60_000
+"""That nothing was logged is only recorded so often. After a crash of hvgui, that time is read again."""
+_MAX_EXCERPTS_OF_A_LOG = 200
+
+
+class FollowedLogs:
+    """Belongs to the session's thread. It begins with the excerpts that a recording already has."""
+
+    def __init__(self, recorded: Iterable[LogExcerpt] = ()) -> None:
+        self._known: dict[tuple[str, WindowsLog], list[LogExcerpt]] = {}
+        for excerpt in recorded:
+            self._known.setdefault(excerpt.key, []).append(excerpt)
+        self.revision = len(self._known)
+        """Rises with every excerpt that does more than carry a quiet log a little further."""
+        self._unrecorded: dict[tuple[str, WindowsLog], tuple[LogExcerpt, ...]] = {}
+        self._read_ms = 0
+        self._all_recorded_ms = 0
+
+    def excerpts(self) -> tuple[LogExcerpt, ...]:
+        """Return all that is known. The reader's clock is the recording's."""
+        return tuple(excerpt for of_log in self._known.values() for excerpt in of_log)
+
+    def take(self, reading: LogReading) -> LogReading:
+        """Note a reading, and return what is to be recorded now. Mostly, that has no excerpts."""
+        self._read_ms = reading.time_ms
+        due: list[LogExcerpt] = []
+        for excerpt in reading.excerpts:
+            waiting = _continued(self._unrecorded.pop(excerpt.key, ()), excerpt)
+            if self._is_news(excerpt):
+                self.revision += 1
+                due += waiting
+            else:
+                self._unrecorded[excerpt.key] = waiting
+            self._keep(excerpt)
+        if reading.time_ms - self._all_recorded_ms >= QUIET_RECORD_MS:
+            due += self.take_unrecorded().excerpts
+        return LogReading(reading.time_ms, tuple(due))
+
+    def take_unrecorded(self) -> LogReading:
+        """Return the quiet excerpts that were held back."""
+        excerpts = tuple(excerpt for of_log in self._unrecorded.values() for excerpt in of_log)
+        self._unrecorded.clear()
+        self._all_recorded_ms = self._read_ms
+        return LogReading(self._read_ms, excerpts)
+
+    def _is_news(self, excerpt: LogExcerpt) -> bool:
+        if excerpt.events or excerpt.key not in self._known:
+            return True
+        return excerpt.until_ms - self._known[excerpt.key][-1].until_ms >= QUIET_RECORD_MS
+
+    def _keep(self, excerpt: LogExcerpt) -> None:
+        of_log = self._known.setdefault(excerpt.key, [])
+        of_log[-1:] = _continued(of_log[-1:], excerpt)
+        if excerpt.events:
+            of_log[-1] = without_floods(of_log[-1])
+        del of_log[:-_MAX_EXCERPTS_OF_A_LOG]
+
+
+def _continued(earlier: Iterable[LogExcerpt], excerpt: LogExcerpt) -> tuple[LogExcerpt, ...]:
+    """Each reading of an empty log covers no time, so only the last of them is kept."""
+    telling = [known for known in earlier if known.events or known.from_ms < known.until_ms]
+    return joined_excerpts((*telling, excerpt))
