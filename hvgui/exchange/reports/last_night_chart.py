@@ -9,16 +9,8 @@ from hvgui.cluster.results.maintenance_plan import StepSpan, format_minutes
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.units import nanoseconds, one_line
-from hvgui.exchange.reports.maintenance_chart import (
-    ChartBox,
-    ChartDrawing,
-    ChartPath,
-    ChartSpot,
-    Measure,
-    NightChart,
-    NightScale,
-    step_edges,
-)
+from hvgui.exchange.reports.chart_marks import ChartBox, ChartPath, ChartSpot, Measure, NightScale
+from hvgui.exchange.reports.maintenance_chart import ChartDrawing, NightChart, step_edges
 
 _GAP, _INSET = 8.0, 4.0
 _TICK_MINUTES = (1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440)

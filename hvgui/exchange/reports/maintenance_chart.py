@@ -1,16 +1,11 @@
-"""Lays out the chart of a maintenance night as boxes, lines and captions, in pixels.
-
-The window paints these marks with Qt and the report writes them as SVG, so neither decides anything. Colors are names:
-those of the window's theme, or the keys of `CHART_COLORS`.
-"""
+"""Lays out the chart of a maintenance night as boxes, lines and captions, in pixels."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise
 from statistics import median
-from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,6 +23,17 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, format_time_of_day
 from hvgui.cluster.values.units import format_seconds, in_seconds, one_line
+from hvgui.exchange.reports.chart_marks import (
+    ChartBox,
+    ChartMark,
+    ChartPath,
+    ChartSpot,
+    MarkDrawing,
+    Measure,
+    NightScale,
+    Point,
+    hatching,
+)
 
 CHART_COLORS = {
     NightStep.DRAIN.value: ("#1f5fbf", "#4a8cec"),
@@ -38,10 +44,6 @@ CHART_COLORS = {
     "memory": ("#dbe5f5", "#22334b"),
 }
 """For a light and for a dark background. Steps of similar lightness also differ in their pattern."""
-
-Measure = Callable[[str, bool], float]
-"""Returns the width of a text in pixels, in the normal or the bold font."""
-Point = tuple[float, float]
 
 _GAP = 8.0
 _INSET = 4.0
@@ -56,72 +58,6 @@ _MAX_ROWS_WITHOUT_GUIDES = 12
 """More rows get lines that lead the eye from a name to its bar, and a second axis below them."""
 _BAND_FILLS = {Rating.GOOD: "green_band", Rating.WARNING: "amber_band", Rating.BAD: "red_band"}
 _BAND_LEGEND = {True: "Can lose a node", False: "Can't lose a node", None: "Unknown"}
-
-
-class ChartBox(NamedTuple):
-    """A rectangle. An empty color isn't drawn."""
-
-    x: float
-    y: float
-    width: float
-    height: float
-    fill: str = ""
-    edge: str = ""
-    radius: float = 0.0
-    is_dashed: bool = False
-
-
-class ChartPath(NamedTuple):
-    """Lines through each run of points, or the areas that they enclose."""
-
-    runs: Sequence[Sequence[Point]]
-    edge: str = ""
-    fill: str = ""
-    width: float = 1.0
-    is_dashed: bool = False
-
-
-class ChartCaption(NamedTuple):
-    """A line of text whose vertical center is at `y`. `anchor` is the part of it that is at `x`."""
-
-    x: float
-    y: float
-    text: str
-    color: str
-    is_bold: bool
-    anchor: Literal["start", "middle", "end"]
-    width: float
-
-    @property
-    def left(self) -> float:
-        """Return where the text begins."""
-        return self.x - self.width * {"start": 0.0, "middle": 0.5, "end": 1.0}[self.anchor]
-
-
-ChartMark = ChartBox | ChartPath | ChartCaption
-
-
-class ChartSpot(NamedTuple):
-    """An area that has a tooltip and can be selected."""
-
-    box: ChartBox
-    text: str
-    node: str | None = None
-    """The name of the node whose row it's in."""
-
-
-class NightScale(NamedTuple):
-    """Converts moments to horizontal positions."""
-
-    start_ns: int
-    end_ns: int
-    left: float
-    right: float
-
-    def x(self, time_ns: int) -> float:
-        """Return the position of a moment, or of the nearer end if it's outside."""
-        share = (time_ns - self.start_ns) / max(1, self.end_ns - self.start_ns)
-        return self.left + min(1.0, max(0.0, share)) * (self.right - self.left)
 
 
 @dataclass(frozen=True)
@@ -199,20 +135,8 @@ def _end_of(row: NodeNight) -> int:
     return max(one.end_ns for one in row.steps)
 
 
-def _hatching(box: ChartBox, spacing: float) -> Iterator[tuple[Point, Point]]:
-    """Generate rising diagonals inside a box."""
-    for number in range(1, int((box.width + box.height) / spacing) + 1):
-        reach = number * spacing
-        down, across = min(reach, box.height), min(reach, box.width)
-        yield (box.x + reach - down, box.y + down), (box.x + across, box.y + reach - across)
-
-
-class ChartDrawing:
+class ChartDrawing(MarkDrawing):
     """The marks of a chart of steps so far, and what all such charts draw alike."""
-
-    def __init__(self, measure: Measure, line: float) -> None:
-        self._measure, self._line = measure, line
-        self._marks: list[ChartMark] = []
 
     def _add_step(self, step: NightStep, box: ChartBox) -> None:
         """Draw a step with the pattern that tells it from the others without color."""
@@ -222,45 +146,11 @@ class ChartDrawing:
             box = inside._replace(fill=box.fill, edge=NightStep.DRAIN.value, radius=box.radius)
         self._marks.append(box)
         if step is NightStep.REPAIR and box.width > _MIN_STEP_WIDTH:
-            self._marks.append(ChartPath(list(_hatching(box, 7.0)), "base", width=0.9))
+            self._marks.append(ChartPath(list(hatching(box, 7.0)), "base", width=0.9))
         elif step is NightStep.RESTART and box.width > _MIN_STEP_WIDTH:
             count, size = max(1, int(box.width / 6)), min(2.5, box.height / 3)
             y, places = box.y + box.height / 2, (box.x + box.width * (number + 0.5) / count for number in range(count))
             self._marks.append(ChartPath([[(x - size / 2, y), (x + size / 2, y)] for x in places], "base", width=size))
-
-    def _verticals(self, places: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
-        """Return vertical lines with gaps where they would cross a caption."""
-        runs, half = [], self._line / 2 + 1.5
-        captions = sorted((mark for mark in self._marks if isinstance(mark, ChartCaption)), key=lambda mark: mark.y)
-        for place in places:
-            x, y = int(place) + 0.5, top
-            for caption in captions:
-                if caption.left - 2 <= x <= caption.left + caption.width + 2 and top < caption.y < bottom:
-                    if caption.y - half > y + 4:
-                        runs.append(((x, y), (x, caption.y - half)))
-                    y = max(y, caption.y + half)
-            runs.append(((x, y), (x, bottom)))
-        return runs
-
-    def _write(
-        self,
-        x: float,
-        y: float,
-        text: str,
-        color: str = "muted",
-        *,
-        is_bold: bool = False,
-        anchor: Literal["start", "middle", "end"] = "start",
-    ) -> None:
-        self._marks.append(ChartCaption(x, y, text, color, is_bold, anchor, self._measure(text, is_bold)))
-
-    def _elided(self, name: str, room: float) -> str:
-        """Shorten a name in the middle, since the names of nodes usually differ at their end."""
-        shown, kept = name, min(len(name), int(room / 2))
-        while kept > 1 and self._measure(shown, True) > room:
-            kept -= 1
-            shown = f"{name[: kept // 2]}…{name[kept // 2 - kept :]}"
-        return shown
 
 
 class _ChartBuilder(ChartDrawing):
@@ -590,7 +480,7 @@ class _ChartBuilder(ChartDrawing):
             side = (inside.width - caption_width - _GAP) / 2
             sides = [inside._replace(x=x, width=side) for x in (inside.x, inside.x + inside.width - side)]
             runs = [
-                run for part in (sides if caption_width else [inside]) if part.width > 2 for run in _hatching(part, 7.0)
+                run for part in (sides if caption_width else [inside]) if part.width > 2 for run in hatching(part, 7.0)
             ]
             self._marks.append(ChartPath(runs, color, width=0.6))
 

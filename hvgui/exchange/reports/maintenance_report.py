@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import unicodedata
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -37,8 +36,9 @@ from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.calendar import MINUTE_NS, format_date
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+from hvgui.exchange.reports.chart_marks import SVG_FONT_PIXELS, SVG_LINE_PIXELS, SVG_TAGS, SVG_WIDTH, text_width
 from hvgui.exchange.reports.last_night_chart import last_night_chart
-from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, ChartBox, ChartCaption, ChartPath, night_chart
+from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, night_chart
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
 from hvgui.requests.checks.maintenance_checks import held_by_isos
@@ -47,7 +47,6 @@ from hvgui.requests.core.request import node_name, vm_name
 
 Cells = Sequence[str]
 
-_CHART_WIDTH, _FONT_PIXELS, _LINE_PIXELS = 820, 12, 15
 _MAX_NAMES = 6
 """Names in the summary at the top. The others are counted there, and listed further down."""
 _SIGNS = {
@@ -101,18 +100,18 @@ def maintenance_report(
             knows={stage.name.lower(): stage in forecast.stages for stage in Stage},
             facts=list(_facts(forecast, cluster, lab_name)),
             choices=list(_choices(forecast, cluster)),
-            chart=night_chart(forecast, _CHART_WIDTH, text_width, _LINE_PIXELS, actual),
+            chart=night_chart(forecast, SVG_WIDTH, text_width, SVG_LINE_PIXELS, actual),
             last_night=last_night if cluster.collected else None,
-            last_chart=last_night_chart(last_night, _CHART_WIDTH, text_width, _LINE_PIXELS)
+            last_chart=last_night_chart(last_night, SVG_WIDTH, text_width, SVG_LINE_PIXELS)
             if last_night and last_night.nodes
             else None,
             real=night,
             real_columns=NIGHT_COLUMNS,
             has_actual=any(row.steps for row in actual),
             is_other_cluster=night is not None and not _is_about(night, forecast),
-            font_pixels=_FONT_PIXELS,
+            font_pixels=SVG_FONT_PIXELS,
             chart_colors=CHART_COLORS,
-            tags={ChartBox: "rect", ChartPath: "path", ChartCaption: "text"},
+            tags=SVG_TAGS,
             signs=_SIGNS,
             steps=steps,
             schedule=[_schedule_row(forecast, row, steps) for row in rows],
@@ -149,19 +148,6 @@ def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNigh
 def _is_about(night: RealNight, forecast: MaintenanceForecast) -> bool:
     """Return whether a transcript may be of the plan's cluster. Older ones don't name theirs."""
     return night.cluster.casefold() in ("", forecast.cluster.casefold())
-
-
-def text_width(text: str, is_bold: bool) -> float:
-    """Estimate the pixels that a caption needs in a wide font, since the reader's font isn't known."""
-
-    def ems(character: str) -> float:
-        if character in "MWmw@%…→&<>" or unicodedata.east_asian_width(character) in "WF":
-            return 1.0
-        if character in " .,:;'()-Iijlftr":
-            return 0.38
-        return 0.74 if character.isupper() else 0.64
-
-    return sum(map(ems, text)) * _FONT_PIXELS * (1.13 if is_bold else 1.0)
 
 
 def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> Iterator[tuple[str, str]]:

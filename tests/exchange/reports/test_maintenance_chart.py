@@ -19,16 +19,8 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
-from hvgui.exchange.reports.maintenance_chart import (
-    ChartBox,
-    ChartCaption,
-    ChartPath,
-    NightChart,
-    NightScale,
-    night_chart,
-    visible_stretches,
-)
-from hvgui.exchange.reports.maintenance_report import text_width
+from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, NightScale, text_width
+from hvgui.exchange.reports.maintenance_chart import NightChart, night_chart, visible_stretches
 from made_up_night import START_NS, first_run_only, made_up_night, stopped_at, unfinished
 
 LINE = 15

@@ -13,9 +13,8 @@ from hvgui.cli import main
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.results.rating import Rating
+from hvgui.exchange.reports.chart_marks import ChartCaption, text_width
 from hvgui.exchange.reports.last_night_chart import last_night_chart
-from hvgui.exchange.reports.maintenance_chart import ChartCaption
-from hvgui.exchange.reports.maintenance_report import text_width
 from hvgui.lab.maintenance.basis import sources_of_plan
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import typical_night, world_at_start

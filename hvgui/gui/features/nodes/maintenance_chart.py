@@ -4,28 +4,19 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from functools import cache
 
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPen, QPolygonF, QRegion, QResizeEvent
+from PySide6.QtGui import QFontMetricsF, QPainter, QRegion, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, NodeNight
 from hvgui.cluster.results.night_comparison import NightComparison
+from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, ChartSpot
 from hvgui.exchange.reports.last_night_chart import last_night_chart
-from hvgui.exchange.reports.maintenance_chart import (
-    CHART_COLORS,
-    ChartBox,
-    ChartCaption,
-    ChartMark,
-    ChartPath,
-    ChartSpot,
-    NightChart,
-    night_chart_in_steps,
-)
+from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
+from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
 from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
 SpotIndex = tuple[int, int]
@@ -148,9 +139,8 @@ class MaintenanceChart(PaintedChart):
     def _laying_out(self) -> Iterator[None]:
         """The chart of a large cluster takes several turns. The one before is shown meanwhile."""
         chart = None
-        metrics = [QFontMetricsF(font) for font in self._fonts()]
-        measure = cache(lambda text, is_bold: metrics[is_bold].horizontalAdvance(text))
-        width, line = max(_MIN_WIDTH, self.width()), round(metrics[0].height())
+        measure = measure_in(self.font())
+        width, line = max(_MIN_WIDTH, self.width()), round(QFontMetricsF(self.font()).height())
         if self._comparison is not None:
             chart = last_night_chart(self._comparison, width, measure, line)
         elif self._forecast is not None:
@@ -167,35 +157,19 @@ class MaintenanceChart(PaintedChart):
         self.describe()
         self.update()
 
-    def _fonts(self) -> tuple[QFont, QFont]:
-        bold = QFont(self.font())
-        bold.setBold(True)
-        return self.font(), bold
-
     # Painting
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
         if self.chart is None:
             return
         painter.setOpacity(_STALE_OPACITY if self._is_stale else 1.0)
-        fonts, line = self._fonts(), self.fontMetrics().height()
-        first, last = sight.boundingRect().top() - line, sight.boundingRect().bottom() + line
-        for mark in self.chart.marks:
-            if not _is_between(mark, first, last):
-                continue
-            if isinstance(mark, ChartCaption):
-                painter.setFont(fonts[mark.is_bold])
-                _paint_caption(painter, mark)
-            elif isinstance(mark, ChartBox):
-                _paint_box(painter, mark)
-            else:
-                _paint_path(painter, mark)
-        painter.setFont(fonts[0])
-        self._paint_now(painter, self.chart)
+        marks = MarkPainter(painter, CHART_COLORS)
+        marks.paint_in_sight(self.chart.marks, sight)
+        self._paint_now(marks, self.chart)
         item = self.current or ((0, 0) if self.hasFocus() else None)
         if item is not None:
             place = self.place_of(item).adjusted(-2, -1, 1, 1) & QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5)
-            painter.setPen(_pen("text" if self.hasFocus() else "muted", 1.0, is_dashed=self.current is None))
+            painter.setPen(marks.pen("text" if self.hasFocus() else "muted", 1.0, is_dashed=self.current is None))
             painter.setBrush(Qt.BrushStyle.NoBrush)
             painter.drawRoundedRect(place, 3, 3)
 
@@ -205,58 +179,12 @@ class MaintenanceChart(PaintedChart):
             return None
         return round(chart.scale.x(now_ns))
 
-    def _paint_now(self, painter: QPainter, chart: NightChart) -> None:
+    def _paint_now(self, marks: MarkPainter, chart: NightChart) -> None:
         x = self._now_x()
         if x is not None:
             text, height = tr("Now"), self.fontMetrics().height() + 2
             width = self.fontMetrics().horizontalAdvance(text) + 12
             left = min(x - width / 2, chart.width - width)
-            _paint_path(painter, ChartPath([[(x, chart.top), (x, chart.bottom)]], "text", width=1.5))
-            _paint_box(painter, ChartBox(left, chart.top - height, width, height, "text", radius=4.0))
-            _paint_caption(painter, ChartCaption(left + 6, chart.top - height / 2, text, "base", False, "start", width))
-
-
-def _is_between(mark: ChartMark, top: float, bottom: float) -> bool:
-    if isinstance(mark, ChartPath):
-        heights = [y for run in mark.runs for _, y in run]
-    else:
-        heights = [mark.y, mark.y + mark.height] if isinstance(mark, ChartBox) else [mark.y]
-    return bool(heights) and min(heights) <= bottom and max(heights) >= top
-
-
-def _color(name: str) -> QColor:
-    scheme = colors()
-    if name == "border" and scheme.name == "contrast":
-        return QColor(Qt.GlobalColor.gray)  # White grid lines would look like the marks.
-    return QColor(CHART_COLORS[name][scheme.is_dark] if name in CHART_COLORS else getattr(scheme, name))
-
-
-def _pen(color: str, width: float, *, is_dashed: bool) -> QPen:
-    if not color:
-        return QPen(Qt.PenStyle.NoPen)
-    return QPen(
-        _color(color), width, Qt.PenStyle.DashLine if is_dashed else Qt.PenStyle.SolidLine, Qt.PenCapStyle.FlatCap
-    )
-
-
-def _paint_box(painter: QPainter, box: ChartBox) -> None:
-    painter.setPen(_pen(box.edge, 1.0, is_dashed=box.is_dashed))
-    painter.setBrush(QBrush(_color(box.fill)) if box.fill else QBrush())
-    painter.drawRoundedRect(QRectF(*box[:4]), box.radius, box.radius)
-
-
-def _paint_path(painter: QPainter, path: ChartPath) -> None:
-    painter.setPen(_pen(path.edge, path.width, is_dashed=path.is_dashed))
-    painter.setBrush(QBrush(_color(path.fill)) if path.fill else QBrush())
-    for run in path.runs:
-        points = QPolygonF([QPointF(x, y) for x, y in run])
-        if path.fill:
-            painter.drawPolygon(points)
-        else:
-            painter.drawPolyline(points)
-
-
-def _paint_caption(painter: QPainter, caption: ChartCaption) -> None:
-    painter.setPen(_color(caption.color))
-    flags = Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextDontClip
-    painter.drawText(QRectF(caption.left, caption.y - 20, caption.width, 40), flags, caption.text)
+            marks.paint(ChartPath([[(x, chart.top), (x, chart.bottom)]], "text", width=1.5))
+            marks.paint(ChartBox(left, chart.top - height, width, height, "text", radius=4.0))
+            marks.paint(ChartCaption(left + 6, chart.top - height / 2, text, "base", False, "start", width))
