@@ -1,0 +1,26 @@
+"""The forecast of how an incident in progress continues if no further request is made."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.results.incident import StateSpan
+from hvgui.cluster.values.ids import NodeId, VmId
+
+
+class ComingCourse(msgspec.Struct, frozen=True):
+    """The coming states of a VM or a node. If the last one ends, it's up afterward."""
+
+    spans: tuple[StateSpan, ...]
+    node: str = ""
+    """Where a VM runs in the end."""
+
+
+class RecoveryForecast(msgspec.Struct, frozen=True):
+    """Objects whose state doesn't change within the forecast are omitted."""
+
+    vms: dict[VmId, ComingCourse] = {}
+    nodes: dict[NodeId, ComingCourse] = {}
+
+
+NO_RECOVERY_FORECAST = RecoveryForecast()

@@ -1,0 +1,341 @@
+"""Lays out the rows of an incident on a time axis, for the window and for the report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.results.incident import IncidentAccount, SpanState, StateSpan, VmRecovery
+from hvgui.cluster.results.incident_text import duration_text, incident_title, span_label
+from hvgui.cluster.values.calendar import DAY_NS
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds, one_line
+from hvgui.exchange.reports.chart_marks import (
+    ChartBox,
+    ChartMark,
+    ChartPath,
+    ChartSpot,
+    MarkDrawing,
+    Measure,
+    NightScale,
+    hatching,
+)
+from hvgui.exchange.reports.incident_clock import IncidentClock
+from hvgui.exchange.reports.incident_rows import IncidentRow
+
+INCIDENT_COLORS = {
+    "up": ("#cfe8d9", "#224534"),
+    "down": ("#f4c4c4", "#6b2f2e"),
+    "waiting": ("#f8dcae", "#634a1c"),
+    "starting": ("#b9d3f6", "#2b4d7e"),
+    "hatching": ("#aab2bf", "#66707f"),
+}
+"""For a light and for a dark background."""
+
+
+class _StateLook(NamedTuple):
+    fill: str
+    edge: str
+    """The color of its forecast."""
+
+
+_LOOKS = {
+    None: _StateLook("up", "good"),
+    SpanState.DOWN: _StateLook("down", "bad"),
+    SpanState.STARTING: _StateLook("starting", "accent"),
+    SpanState.PAUSED: _StateLook("waiting", "warning"),
+    SpanState.ISOLATED: _StateLook("waiting", "warning"),
+    SpanState.QUARANTINED: _StateLook("waiting", "warning"),
+    SpanState.MOVING: _StateLook("starting", "accent"),
+    SpanState.UNKNOWN: _StateLook("base", "muted"),
+}
+_INSET, _PADDING, _INDENT = 2.0, 6.0, 14.0
+_MIN_BAR_WIDTH = 3.0
+_MIN_LENGTH_NS = 20 * NANOSECONDS
+_TICK_SECONDS = (5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200)
+_SHARE_BEFORE, _MIN_SHARE_AFTER, _MAX_SHARE_AFTER = 0.07, 0.1, 0.45
+_MAX_TITLE_SHARE = 0.28
+_MAX_STRETCH = 2
+"""A node that returns much later than its VMs would squeeze their bars. This limits the axis for it."""
+
+
+class ChartRoom(NamedTuple):
+    """The width and the font that a chart is laid out for."""
+
+    width: float
+    measure: Measure
+    line_height: float
+    can_unfold: bool = False
+
+
+class IncidentChart(NamedTuple):
+    """Everything that is drawn, from back to front."""
+
+    width: float
+    height: float
+    marks: tuple[ChartMark, ...]
+    spots: tuple[tuple[ChartSpot, ...], ...]
+    """By row. The first of a row covers it, and the others are its spans from left to right."""
+    scale: NightScale
+    summary: str
+
+
+class _Bar(NamedTuple):
+    span: StateSpan | None
+    """None: the object is up."""
+    began_ns: int
+    ended_ns: int
+    is_forecast: bool = False
+
+    @property
+    def state(self) -> SpanState | None:
+        if self.span is None:
+            return None
+        return self.span.state
+
+
+def is_growing(account: IncidentAccount) -> bool:
+    """Return whether an incident is in progress. One whose end merely isn't known doesn't grow."""
+    if account.ended_ns is not None:
+        return False
+    if any(vm.recovery is VmRecovery.WAITING for vm in account.vms):
+        return True
+    return any(part.spans[-1].ended_ns is None for part in account.parts if part.spans)
+
+
+def incident_chart(
+    account: IncidentAccount, rows: Sequence[IncidentRow], now_ns: int, clock: IncidentClock, room: ChartRoom
+) -> IncidentChart:
+    """Lay out at least one row. After `now_ns`, only forecasts are drawn."""
+    return _IncidentDrawing(account, rows, now_ns, clock, room).chart()
+
+
+def _moments(spans: Sequence[StateSpan]) -> Iterator[int]:
+    for span in spans:
+        yield span.began_ns
+        if span.ended_ns is not None:
+            yield span.ended_ns
+
+
+def _bars(spans: Sequence[StateSpan], from_ns: int, until_ns: int) -> Iterator[_Bar]:
+    """Yield the spans between two moments, and the times between them."""
+    reached_ns = from_ns
+    for span in spans:
+        began_ns = max(span.began_ns, from_ns)
+        ended_ns = until_ns
+        if span.ended_ns is not None:
+            ended_ns = min(span.ended_ns, until_ns)
+        if began_ns > ended_ns:
+            continue
+        if began_ns > reached_ns:
+            yield _Bar(None, reached_ns, began_ns)
+        yield _Bar(span, began_ns, ended_ns)
+        reached_ns = max(reached_ns, ended_ns)
+    if reached_ns < until_ns:
+        yield _Bar(None, reached_ns, until_ns)
+
+
+class _IncidentDrawing(MarkDrawing):
+    def __init__(
+        self, account: IncidentAccount, rows: Sequence[IncidentRow], now_ns: int, clock: IncidentClock, room: ChartRoom
+    ) -> None:
+        super().__init__(room.measure, room.line_height)
+        self._account = account
+        self._rows = rows
+        self._now_ns = now_ns
+        self._clock = clock
+        self._room = room
+        self._is_growing = is_growing(account)
+        self._bar_height = round(1.55 * room.line_height)
+        self._legend: dict[str, _Bar] = {}
+        self._y = 0.0
+        self._scale = self._time_scale()
+
+    def chart(self) -> IncidentChart:
+        ticks = self._add_axis()
+        top = self._y
+        spots = tuple(self._add_row(row) for row in self._rows)
+        grid = ChartPath(self._verticals(ticks, top, self._y + 3), "border")
+        if self._is_growing:
+            present = self._verticals([self._scale.x(self._now_ns)], top, self._y + 3)
+            self._marks.append(ChartPath(present, "text"))
+        self._y += 4
+        self._add_legend()
+        summary = f"{incident_title(self._account)}: {', '.join(row.title for row in self._rows)}."
+        return IncidentChart(self._room.width, self._y, (grid, *self._marks), spots, self._scale, summary)
+
+    # The time axis
+
+    def _time_scale(self) -> NightScale:
+        """Fit the axis beside the titles, with room for each row's ending."""
+        widest = max(self._title_left(row) + self._measure(one_line(row.title), row.is_part) for row in self._rows)
+        left = round(min(widest, _MAX_TITLE_SHARE * self._room.width) + 3 * _PADDING)
+        right = self._room.width - _INSET
+        first_ns, last_ns = self._extent()
+        start_ns = first_ns - round(_SHARE_BEFORE * (last_ns - first_ns))
+        length_ns = (last_ns - start_ns) / (1 - _MIN_SHARE_AFTER)
+        for row in self._rows:
+            back_ns = self._back_ns(row)
+            if back_ns is not None and back_ns <= last_ns:
+                share = (self._measure(row.ending, False) + 2 * _PADDING + 2) / (right - left)
+                length_ns = max(length_ns, (back_ns - start_ns) / (1 - min(share, _MAX_SHARE_AFTER)))
+        return NightScale(start_ns, start_ns + round(length_ns), left, right)
+
+    def _extent(self) -> tuple[int, int]:
+        of_parts_ns: list[int] = []
+        needed_ns = [self._account.began_ns, self._account.ended_ns or self._account.began_ns]
+        if self._is_growing:
+            needed_ns.append(self._now_ns)
+        for row in self._rows:
+            if row.is_part and self._account.vms:
+                of_parts_ns += _moments(row.spans + row.coming)
+            else:
+                needed_ns += _moments(row.spans + row.coming)
+        first_ns = min(needed_ns + of_parts_ns)
+        last_ns = max(*needed_ns, first_ns + _MIN_LENGTH_NS)
+        limit_ns = first_ns + _MAX_STRETCH * (last_ns - first_ns)
+        return first_ns, max([last_ns, *(time_ns for time_ns in of_parts_ns if time_ns <= limit_ns)])
+
+    def _add_axis(self) -> list[float]:
+        scale = self._scale
+        label_width = self._measure(self._clock.tick(scale.end_ns, NANOSECONDS), False)
+        least_ns = round(1.4 * label_width * (scale.end_ns - scale.start_ns) / (scale.right - scale.left))
+        fitting = (seconds * NANOSECONDS for seconds in _TICK_SECONDS if seconds * NANOSECONDS >= least_ns)
+        step_ns = next(fitting, (least_ns // DAY_NS + 1) * DAY_NS)
+        first_ns = scale.start_ns + -self._clock.local_ns(scale.start_ns) % step_ns
+        places = []
+        for time_ns in range(first_ns, scale.end_ns, step_ns):
+            x = scale.x(time_ns)
+            text = self._clock.tick(time_ns, step_ns)
+            if x + self._measure(text, False) / 2 <= self._room.width:
+                self._write(x, self._line / 2 + 1, text, anchor="middle")
+                places.append(x)
+        self._y = self._line + 4
+        return places
+
+    # Rows
+
+    def _add_row(self, row: IncidentRow) -> tuple[ChartSpot, ...]:
+        whole = ChartBox(0, self._y, self._room.width, self._bar_height + 6)
+        middle = whole.y + whole.height / 2
+        self._y += whole.height
+        self._add_title(row, middle)
+        spots = []
+        # A short interruption is widened to stay visible, so it has to lie on top.
+        for bar in sorted(self._bars_of(row), key=lambda bar: bar.span is not None):
+            left = round(self._scale.x(bar.began_ns))
+            width = max(_MIN_BAR_WIDTH, round(self._scale.x(bar.ended_ns)) - left - 1)
+            box = ChartBox(left, whole.y + 3, width, self._bar_height)
+            self._add_bar(bar, box, self._caption(bar, width))
+            if bar.span is not None:
+                spots.append(ChartSpot(box, f"{row.title}\n{self._span_text(bar.span, is_forecast=bar.is_forecast)}"))
+        self._add_ending(row, middle)
+        return ChartSpot(whole, row.tip), *spots
+
+    def _title_left(self, row: IncidentRow) -> float:
+        has_arrow = row.fold is not None and self._room.can_unfold
+        return _INSET + _INDENT * (row.is_member + has_arrow)
+
+    def _add_title(self, row: IncidentRow, y: float) -> None:
+        x = self._title_left(row)
+        title = one_line(row.title)
+        room = self._scale.left - x - _PADDING
+        if self._measure(title, row.is_part) > room:
+            title = self._elided(title, room)
+        self._write(x, y, title, "text", is_bold=row.is_part)
+        if row.fold is None or not self._room.can_unfold:
+            return
+        x -= _INDENT - 1
+        if row.fold.shown:
+            arrow = [(x + 1, y - 4), (x + 6, y), (x + 1, y + 4)]
+        else:
+            arrow = [(x, y - 2), (x + 8, y - 2), (x + 4, y + 3)]
+        self._marks.append(ChartPath([arrow], fill="muted"))
+
+    def _bars_of(self, row: IncidentRow) -> Iterator[_Bar]:
+        if not row.spans:
+            return
+        until_ns = min(self._now_ns, self._scale.end_ns)
+        for bar in _bars(row.spans, self._scale.start_ns, until_ns):
+            if bar.span is not None or row.is_up_otherwise:
+                yield bar
+        if row.coming and until_ns < self._scale.end_ns:
+            for bar in _bars(row.coming, max(until_ns, row.coming[0].began_ns), self._scale.end_ns):
+                yield bar._replace(is_forecast=True)
+
+    def _caption(self, bar: _Bar, width: float) -> str:
+        """Return the longest caption that fits. The legend explains a bar that has none."""
+        if bar.span is None:
+            return ""
+        word = span_label(bar.span)
+        texts = [word]
+        if bar.is_forecast:
+            self._legend["Forecast"] = bar._replace(span=None)
+        elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
+            texts.insert(0, f"{word}: the cluster waited {duration_text(in_seconds(bar.span.ended_ns - bar.began_ns))}")
+        for text in texts:
+            if self._measure(text, False) + 2 * _PADDING <= width:
+                return text
+        self._legend[word] = bar._replace(is_forecast=False)
+        return ""
+
+    def _add_bar(self, bar: _Bar, box: ChartBox, caption: str = "") -> None:
+        look = _LOOKS[bar.state]
+        outline = ChartBox(box.x + 0.5, box.y + 0.5, box.width - 1, box.height - 1, "base", radius=2.0)
+        if bar.is_forecast:
+            self._marks.append(outline._replace(edge=look.edge, is_dashed=True))
+        elif bar.state is SpanState.UNKNOWN:
+            self._marks.append(outline._replace(edge="hatching"))
+            taken = self._measure(caption, False) + 2 * _PADDING if caption else 0.0
+            rest = outline._replace(x=outline.x + taken, width=max(0.0, outline.width - taken))
+            self._marks.append(ChartPath(list(hatching(rest, 7.0)), "hatching"))
+        else:
+            self._marks.append(box._replace(fill=look.fill, radius=2.0))
+        if caption:
+            self._write(box.x + _PADDING, box.y + box.height / 2, caption, "muted" if bar.is_forecast else "text")
+
+    def _back_ns(self, row: IncidentRow) -> int | None:
+        """Return from when a row is up for good, or is expected to be."""
+        spans = row.coming or row.spans
+        if not spans:
+            return None
+        return spans[-1].ended_ns
+
+    def _add_ending(self, row: IncidentRow, y: float) -> None:
+        back_ns = self._back_ns(row)
+        if back_ns is None or not row.ending:
+            return
+        x = self._scale.x(back_ns) + _PADDING
+        room = self._scale.right - x
+        text = one_line(row.ending)
+        if self._measure(text, False) > room:
+            text = self._elided(text, room)
+        if self._measure(text, False) <= room:
+            self._write(x, y, text, "muted" if row.coming else "text")
+
+    def _span_text(self, span: StateSpan, *, is_forecast: bool) -> str:
+        word = span_label(span)
+        began = self._clock.exact(span.began_ns)
+        if span.ended_ns is None and is_forecast:
+            return f"Forecast: stays {word.lower()}"
+        if span.ended_ns is None:
+            return f"{word} since {began}"
+        ended = self._clock.exact(span.ended_ns)
+        if is_forecast:
+            return f"Forecast: {word.lower()} until {ended}"
+        return f"{word} from {began} to {ended} ({duration_text(in_seconds(span.ended_ns - span.began_ns))})"
+
+    def _add_legend(self) -> None:
+        if not self._legend and not self._is_growing:  # What is below a growing chart must not jump.
+            return
+        size = round(0.85 * self._line)
+        x = self._scale.left
+        self._y += 4
+        for text, bar in sorted(self._legend.items()):
+            width = size + _PADDING + self._measure(text, False)
+            if x + width > self._room.width:
+                x = self._scale.left
+                self._y += self._line + 4
+            self._add_bar(bar, ChartBox(round(x), round(self._y + (self._line - size) / 2), size, size))
+            self._write(x + size + _PADDING, self._y + self._line / 2, text)
+            x += width + 3 * _PADDING
+        self._y += self._line + 2

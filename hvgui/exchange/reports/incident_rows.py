@@ -1,0 +1,275 @@
+"""Selects the rows of an incident's chart: what failed, and then the VMs by priority, with similar ones gathered."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.results.incident import (
+    BlindSpotKind,
+    IncidentAccount,
+    IncidentCause,
+    IncidentKind,
+    IncidentPart,
+    IncidentPartKind,
+    SpanState,
+    StateSpan,
+    VmOutage,
+    VmRecovery,
+)
+from hvgui.cluster.results.incident_text import cause_text, down_text, part_label, vm_line, vm_sentence
+from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+
+UNFOLDED_AT_ONCE = 50
+_MAX_UNGATHERED = 6
+_NAMED_VMS = 3
+_MAX_ROWS = 16
+"""Of parts, and of groups. Further ones are behind a row that shows more."""
+_SAME_MOMENT_NS = nanoseconds(60.0)
+_SIMILAR_SECONDS = 120.0
+_PRIORITY_WORDS = {
+    Priority.HIGH: "of high priority",
+    Priority.LOW: "of low priority",
+    Priority.NO_AUTO_START: "without auto start",
+}
+
+
+class RowFold(NamedTuple):
+    """What a click on a row does: it sets how many further rows of a list are shown."""
+
+    key: str
+    shown: int
+
+
+class IncidentRow(NamedTuple):
+    """A row without spans has no bar."""
+
+    key: str
+    title: str
+    tip: str
+    spans: tuple[StateSpan, ...] = ()
+    coming: tuple[StateSpan, ...] = ()
+    """The forecast, which continues the span that lasts."""
+    ending: str = ""
+    """The caption after the last span."""
+    is_up_otherwise: bool = True
+    """False: nothing is said about the time outside its spans."""
+    is_part: bool = False
+    is_member: bool = False
+    fold: RowFold | None = None
+    vm: VmId | None = None
+    node: NodeId | None = None
+
+
+def incident_rows(
+    account: IncidentAccount, unfolded: Mapping[str, int], forecast: RecoveryForecast
+) -> list[IncidentRow]:
+    """Return the rows from top to bottom. `unfolded` has the folds that the user has clicked."""
+    if account.kind is IncidentKind.CHANGES:
+        return []
+    if account.kind is IncidentKind.GAP:
+        return _first_rows(_gap_rows(account), "sources", unfolded)
+    vm_names = {vm.name for vm in account.vms}
+    parts = [
+        _part_row(number, part, forecast)
+        for number, part in enumerate(account.parts)
+        if part.spans and not (part.kind is IncidentPartKind.VM and part.name in vm_names)
+    ]
+    rows = _first_rows(parts, "parts", unfolded)
+    rows += _VmRows(account, unfolded, forecast).rows()
+    if not account.has_all_vms:
+        rows.append(_unknown_vms_row(account))
+    return rows
+
+
+def by_priority(vms: Sequence[VmOutage]) -> list[VmOutage]:
+    """Sort VMs in an order that stays the same while they come back."""
+    return sorted(vms, key=lambda vm: (-_priority(vm), vm.name))
+
+
+def _priority(vm: VmOutage) -> Priority:
+    if vm.priority is None:
+        return Priority.MEDIUM
+    return vm.priority
+
+
+def _first_rows(rows: list[IncidentRow], key: str, unfolded: Mapping[str, int]) -> list[IncidentRow]:
+    shown = unfolded.get(key, _MAX_ROWS)
+    if len(rows) <= shown:
+        return rows
+    return [*rows[:shown], _more_row(key, shown, len(rows) - shown)]
+
+
+def _more_row(key: str, shown: int, hidden: int) -> IncidentRow:
+    title = f"{hidden:,} not shown"
+    return IncidentRow(f"more {key}", title, title, fold=RowFold(key, shown + UNFOLDED_AT_ONCE))
+
+
+def _gap_rows(account: IncidentAccount) -> list[IncidentRow]:
+    missing: dict[str, set[tuple[int, int]]] = {}
+    for spot in account.blind_spots:
+        if spot.kind is BlindSpotKind.NOT_FOLLOWED:
+            title = "Readings"
+        elif spot.node:
+            title = f"Log of {spot.node}"
+        else:
+            title = "Logs"
+        began_ns = max(spot.began_ns, account.began_ns)
+        ended_ns = min(spot.ended_ns, account.ended_ns or spot.ended_ns)
+        if began_ns < ended_ns:
+            missing.setdefault(title, set()).add((began_ns, ended_ns))
+    rows = []
+    for title, times in missing.items():
+        spans = tuple(StateSpan(SpanState.UNKNOWN, *time) for time in sorted(times))
+        rows.append(IncidentRow(title, title, title, spans, is_up_otherwise=False))
+    return rows
+
+
+def _part_row(number: int, part: IncidentPart, forecast: RecoveryForecast) -> IncidentRow:
+    title = tip = part_label(part)
+    if part.cause is not IncidentCause.UNKNOWN:
+        tip = f"{title}\n{cause_text(part)}"
+    row = IncidentRow(f"part {number}", title, tip, part.spans, is_part=True, node=part.node)
+    if part.spans[-1].ended_ns is not None:
+        return row._replace(ending="Up")
+    if part.kind is IncidentPartKind.NODE and part.node in forecast.nodes:
+        return row._replace(coming=forecast.nodes[part.node].spans)
+    return row
+
+
+def _unknown_vms_row(account: IncidentAccount) -> IncidentRow:
+    title = "Other VMs" if account.vms else "VMs"
+    tip = "The evidence doesn't name every VM that may have been interrupted."
+    spans = (StateSpan(SpanState.UNKNOWN, account.began_ns, None),)
+    return IncidentRow("unknown vms", title, tip, spans, is_up_otherwise=False)
+
+
+class _VmRows:
+    def __init__(self, account: IncidentAccount, unfolded: Mapping[str, int], forecast: RecoveryForecast) -> None:
+        self._account = account
+        self._unfolded = unfolded
+        self._forecast = forecast
+
+    def rows(self) -> Iterator[IncidentRow]:
+        vms = by_priority(self._account.vms)
+        if len(vms) <= _MAX_UNGATHERED:
+            yield from map(self._vm_row, vms)
+            return
+        yield from map(self._vm_row, vms[:_NAMED_VMS])
+        groups = list(self._groups(vms[_NAMED_VMS:]))
+        shown = self._unfolded.get("groups", _MAX_ROWS)
+        for key, members in groups[:shown]:
+            yield from self._group_rows(key, members)
+        if len(groups) > shown:
+            yield _more_row("groups", shown, sum(len(members) for _, members in groups[shown:]))
+
+    def _groups(self, vms: Sequence[VmOutage]) -> Iterator[tuple[str, list[VmOutage]]]:
+        """Yield the VMs that have one priority and one fate, and that stopped together for a similar time."""
+        alike: dict[tuple[object, ...], list[VmOutage]] = {}
+        for vm in vms:
+            first_state = vm.spans[0].state if vm.spans else None
+            fate = (vm.recovery, first_state, vm.down_seconds is None, self._course(vm) is None)
+            alike.setdefault((_priority(vm), *fate), []).append(vm)
+        for likeness, members in alike.items():
+            groups = [group for wave in self._waves(members) for group in _by_downtime(wave)]
+            for number, group in enumerate(groups):
+                yield f"{likeness} {number}", group
+
+    def _waves(self, vms: list[VmOutage]) -> list[list[VmOutage]]:
+        waves: list[list[VmOutage]] = []
+        for vm in sorted(vms, key=self._stopped_ns):
+            if not waves or self._stopped_ns(vm) - self._stopped_ns(waves[-1][0]) > _SAME_MOMENT_NS:
+                waves.append([])
+            waves[-1].append(vm)
+        return waves
+
+    def _group_rows(self, key: str, members: list[VmOutage]) -> Iterator[IncidentRow]:
+        if len(members) == 1:
+            yield self._vm_row(members[0])
+            return
+        shown = self._unfolded.get(key, 0)
+        # The bar of a group must not look better than that of any member.
+        slowest = max(members, key=self._lateness)
+        names = list_names([vm.name for vm in members], _MAX_UNGATHERED)
+        yield self._vm_row(slowest)._replace(
+            key=key,
+            title=f"{len(members):,} {_PRIORITY_WORDS.get(_priority(slowest), 'more')}",
+            tip=f"{names}\nThe bar is that of the slowest, {slowest.name}.",
+            ending=self._group_ending(members, slowest),
+            fold=RowFold(key, 0 if shown else UNFOLDED_AT_ONCE),
+            vm=None,
+        )
+        for vm in members[:shown]:
+            yield self._vm_row(vm)._replace(is_member=True)
+        if 0 < shown < len(members):
+            yield _more_row(key, shown, len(members) - shown)._replace(is_member=True)
+
+    def _group_ending(self, members: list[VmOutage], slowest: VmOutage) -> str:
+        if expected := self._expected_downtime(slowest):
+            return f"Expected within {expected}"
+        if slowest.down_seconds is None:
+            return ""
+        return f"After {down_text(members)}"
+
+    def _vm_row(self, vm: VmOutage) -> IncidentRow:
+        key = f"vm {vm.vm} {vm.name} {self._stopped_ns(vm)}"
+        row = IncidentRow(key, vm.name, vm_sentence(vm), self._spans(vm), ending=vm_line(vm), vm=vm.vm)
+        course = self._course(vm)
+        if course is None:
+            return row
+        return row._replace(coming=course.spans, ending=f"Expected on {course.node}")
+
+    def _spans(self, vm: VmOutage) -> tuple[StateSpan, ...]:
+        """Return a VM's spans. They only end, which draws it as running, if it's known to have come back."""
+        if not vm.spans:
+            return (StateSpan(SpanState.UNKNOWN, self._account.began_ns, None),)
+        if vm.recovery in (VmRecovery.RESTARTED, VmRecovery.RESUMED):
+            return vm.spans
+        *earlier, last = vm.spans
+        if vm.recovery is not VmRecovery.UNKNOWN:
+            return (*earlier, replace(last, ended_ns=None))
+        if last.ended_ns is None:
+            return (*earlier, replace(last, state=SpanState.UNKNOWN))
+        return (*vm.spans, StateSpan(SpanState.UNKNOWN, last.ended_ns, None))
+
+    def _course(self, vm: VmOutage) -> ComingCourse | None:
+        if vm.vm is None or vm.recovery is not VmRecovery.WAITING:
+            return None
+        return self._forecast.vms.get(vm.vm)
+
+    def _expected_downtime(self, vm: VmOutage) -> str:
+        course = self._course(vm)
+        if course is None or course.spans[-1].ended_ns is None:
+            return ""
+        return format_seconds(in_seconds(course.spans[-1].ended_ns - self._stopped_ns(vm)))
+
+    def _stopped_ns(self, vm: VmOutage) -> int:
+        if not vm.spans:
+            return self._account.began_ns
+        return vm.spans[0].began_ns
+
+    def _lateness(self, vm: VmOutage) -> tuple[bool, bool, int]:
+        """Return a value that is greater for a VM that comes back later."""
+        course = self._course(vm)
+        last = self._spans(vm)[-1] if course is None else course.spans[-1]
+        if last.ended_ns is None:
+            return True, last.state is not SpanState.STARTING, last.began_ns
+        return False, False, last.ended_ns
+
+
+def _by_downtime(vms: list[VmOutage]) -> list[list[VmOutage]]:
+    groups: list[list[VmOutage]] = []
+    limit_seconds = 0.0
+    for vm in sorted(vms, key=lambda vm: vm.down_seconds or 0.0):
+        down_seconds = vm.down_seconds or 0.0
+        if not groups or down_seconds > limit_seconds:
+            groups.append([])
+            limit_seconds = max(2 * down_seconds, down_seconds + _SIMILAR_SECONDS)
+        groups[-1].append(vm)
+    return groups
