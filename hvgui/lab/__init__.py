@@ -13,5 +13,6 @@ Begin with `running/session`. The folders, from the top down:
 - `file`: `schema` (the format), `opening`, `autosave` (what is saved, and when) -> `lab_file` (the one writer),
   `reading`, `locking`, `upgrade` and `salvage`.
 - `workers`: `pacing` (how fast time passes), `process_pool` and `progress`.
-- `messages`: the `frames` that the window receives, `incidents` and `errors`.
+- `incidents`: what happened, from a lab's events (`incident_log` -> `from_events`) and from Windows' (`from_logs`).
+- `messages`: the `frames` that the window receives, and `errors`.
 """

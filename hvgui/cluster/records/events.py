@@ -75,6 +75,12 @@ class EventReason(enum.Enum):
     """`drain-began`: the node will be turned off to save power."""
     NO_QUORUM_ANYWHERE = "no quorum anywhere"
     """`quorum-lost`: the whole cluster has lost quorum, not only the part that this node is in."""
+    STORAGE_FULL = "storage full"
+    """`paused-critical`: its disks can be accessed, but can't grow."""
+    VM_FAILED = "VM failed"
+    """The end of a task: its VM has failed with it, on the node in the details."""
+    VM_INTERRUPTED = "VM interrupted"
+    """The end of a migration that wasn't live, or has lost connections. The details have its source and downtime."""
 
 
 class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -96,6 +102,13 @@ class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     reason: EventReason | None = None
     is_observed: bool = False
     """Whether hvgui has only seen it in the readings of a real cluster. What Windows has logged isn't known then."""
+    vms: tuple[VmId, ...] = ()
+    """Those that were saved to make room, or the one that was renamed or deleted."""
+    nodes: tuple[NodeId, ...] = ()
+    """The server that was removed, or the node that `reason` refers to."""
+    former_name: str = ""
+    """Of what was renamed, deleted or removed."""
+    down_seconds: float = 0.0
 
 
 NO_DETAILS = EventDetails()

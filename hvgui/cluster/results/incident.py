@@ -216,7 +216,7 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def nodes(self) -> tuple[str, ...]:
         """Return the names of the nodes that failed or were drained."""
-        return tuple(part.name for part in self.parts if part.kind is IncidentPartKind.NODE)
+        return tuple(dict.fromkeys(part.name for part in self.parts if part.kind is IncidentPartKind.NODE))
 
 
 class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):

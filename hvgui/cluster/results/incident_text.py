@@ -55,7 +55,7 @@ _CAUSES = {
     IncidentCause.POWER_BUTTON: "The power button was held down.",
     IncidentCause.REQUESTED_RESTART: "A restart or a shutdown was requested.",
     IncidentCause.CUT_OFF: "It kept running, but had lost communication with the other nodes.",
-    IncidentCause.CLUSTER_SERVICE: "The Cluster service crashed or stopped responding.",
+    IncidentCause.CLUSTER_SERVICE: "The Cluster service stopped, or stopped responding.",
     IncidentCause.NETWORK: "Communication over a network was lost.",
     IncidentCause.STORAGE: "Storage couldn't be accessed.",
     IncidentCause.VOLUME_FULL: "There was no space for disks to grow.",
@@ -202,7 +202,9 @@ def part_label(part: IncidentPart) -> str:
         return f"{part.reached_from} to {part.name}"
     if part.is_partitioned:
         return part.name or "All networks"
-    return part.name[:1].upper() + part.name[1:] if part.kind is IncidentPartKind.PLACE else part.name
+    if part.kind is IncidentPartKind.PLACE:
+        return part.name[:1].upper() + part.name[1:]
+    return part.name
 
 
 def _outage_title(incident: IncidentAccount) -> str:
@@ -242,6 +244,8 @@ def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:
 def _failure_pattern(part: IncidentPart) -> str:
     pattern = _OTHER_FAILURES.get(part.cause, "{name} failed")
     match part.kind:
+        case IncidentPartKind.NODE if part.cause is IncidentCause.CLUSTER_SERVICE and part.requested_by:
+            pattern = "The Cluster service on {name} was stopped"
         case IncidentPartKind.NODE:
             # It may have kept running, so "failed" would say too much.
             pattern = _NODE_FAILURES.get(part.cause, "{name} dropped out of the cluster")
@@ -386,10 +390,14 @@ def _rough_seconds(seconds: float) -> float:
 
 
 def _without_vms(incident: IncidentAccount) -> str:
+    if incident.ending is WorkEnding.INTERRUPTED:
+        return "The node left the cluster meanwhile"
     if not incident.has_all_vms:
         return "It isn't known whether VMs were interrupted"
     if incident.ended_ns is None:
         return "No VM has been interrupted so far"
+    if incident.kind is IncidentKind.MAINTENANCE:
+        return "No VM was interrupted by it"  # A failure in the same night has its own account.
     return "No VM was interrupted"
 
 

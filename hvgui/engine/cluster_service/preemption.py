@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import EventDetails, Level
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
@@ -36,7 +36,9 @@ class Preemption(RoomMaking):
         world, preempted = self._world, [other.id for other in giving]
         subject = f"{vm_names(world.cluster, preempted)} {plural(len(preempted), 'is', 'are')}"
         text = f"{subject} saved to make room for {vm.name}, whose priority is higher"
-        world.log_event("preempted", text, Level.WARNING, vm=vm.id, node=node)
+        world.log_event(
+            "preempted", text, Level.WARNING, vm=vm.id, node=node, details=EventDetails(vms=tuple(preempted))
+        )
         for other in preempted:
             _begin_save(world, other)
 

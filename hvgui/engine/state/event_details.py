@@ -9,11 +9,11 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import NO_DETAILS, EventDetails
+from hvgui.cluster.records.events import NO_DETAILS, EventDetails, EventReason
 from hvgui.cluster.records.storage import VirtualDisk, Volume
 from hvgui.cluster.records.storage_pool import Drive, Health
-from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.quorum import FaultDomain, places
 from hvgui.cluster.rules.storage_access import disk_access
@@ -114,7 +114,24 @@ def _has_less_room(cluster: Cluster, disk: VirtualDisk, least_bytes: int) -> boo
 
 
 def about_ended_task(cluster: Cluster, task: Task) -> EventDetails:
-    """Return the details of the event with which a task ends: its network, and the storage that made it fail."""
+    """Return the details of the event with which a task ends. No other event tells what it has done to its VM."""
+    details = _about_hardware_of(cluster, task)
+    vm = cluster.vms.get(task.vm)
+    if vm is None or task.kind is TaskKind.FAILOVER:
+        return details
+    result = task.result
+    is_offline_move = task.kind.is_migration and task.kind is not TaskKind.LIVE_MIGRATION
+    is_stranded = is_offline_move and task.state is TaskState.FAILED and not vm.state.holds_memory
+    if vm.state is VmState.CRITICAL or (is_stranded and result is not None and result.blackout_seconds):
+        return replace(details, reason=EventReason.VM_FAILED, nodes=(vm.owner,))
+    if task.state is TaskState.SUCCEEDED and result is not None and (is_offline_move or result.connections_lost):
+        reason = EventReason.VM_INTERRUPTED
+        return replace(details, reason=reason, nodes=(task.source,), down_seconds=result.blackout_seconds)
+    return details
+
+
+def _about_hardware_of(cluster: Cluster, task: Task) -> EventDetails:
+    """Return the network of a task, and the storage that made it fail."""
     details = NO_DETAILS if task.network is None else about_networks(task.network)
     if task.state is not TaskState.FAILED or task.vm not in cluster.vms or task.target not in cluster.nodes:
         return details

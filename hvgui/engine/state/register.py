@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import NO_DETAILS, Level
+from hvgui.cluster.records.events import NO_DETAILS, EventReason, Level
 from hvgui.cluster.records.snapshots import taken_up_again
 from hvgui.cluster.records.storage import Lun, Volume
 from hvgui.cluster.records.tasks import EndedTask, MigrationResult, Phase, Task, TaskKind, TaskState
@@ -220,17 +220,23 @@ def _update_stream(world: World, vm: VirtualMachine) -> None:
         streams.update_vm(world, vm)
 
 
-def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False) -> None:
-    """Pause a VM that can't write to its disks. It keeps its memory (paused-critical)."""
+def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False, is_full: bool = False) -> None:
+    """Pause a VM that can't write to its disks. It keeps its memory (paused-critical).
+
+    `lacks_room`: its disks can't grow, and it has to be resumed. `is_full`: its volume is full, and it resumes itself.
+    """
     record = replace(world.cluster.vms[vm], state=VmState.PAUSED_CRITICAL, lacks_room=lacks_room)
     keep_vm(world, record)
+    details = about_paused_vm(world.cluster, record, CRITICAL_FREE_BYTES)
+    if lacks_room or is_full:
+        details = replace(details, reason=EventReason.STORAGE_FULL)
     world.log_event(
         "paused-critical",
         f"{record.name} is paused because {cause}",
         Level.ERROR,
         vm=vm,
         node=record.owner,
-        details=about_paused_vm(world.cluster, record, CRITICAL_FREE_BYTES),
+        details=details,
     )
 
 

@@ -204,7 +204,7 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     cause = lost or full_storage(world.cluster, vm)
     runs_without = bool(lost) and vm.state is VmState.RUNNING and not pauses_without_storage(world.cluster, vm)
     if cause and vm.state is VmState.RUNNING and not runs_without:
-        register.stop_critical(world, vm_id, cause)
+        register.stop_critical(world, vm_id, cause, is_full=not lost)
     if not lost:
         world.waiting_for_disk.pop(vm_id, None)
     elif vm_id not in world.waiting_for_disk and (

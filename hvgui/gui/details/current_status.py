@@ -37,8 +37,8 @@ from hvgui.gui.model.migration import steps_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.incidents.incident_log import is_restarting
 from hvgui.lab.messages.frames import CommandMark
-from hvgui.lab.messages.incidents import is_restarting
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip
 from hvgui.requests.checks.storage_checks import lost_disk
 from hvgui.requests.nodes.membership import why_node_waits

@@ -12,6 +12,7 @@ from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.incident import WorkEnding
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.ids import NodeId
@@ -39,7 +40,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
+from hvgui.lab.incidents.tracked import DrainIncident, Maintenance
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
@@ -357,7 +358,7 @@ def _noticed(moves: list[Task], *, had_downtime: bool, also_lost: int = 0) -> st
 def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | None:
     cluster = view.cluster
     node = cluster.nodes.get(drain.node)
-    if node is None or not node.is_member or drain.last is None or drain.ending is Ending.INTERRUPTED:
+    if node is None or not node.is_member or drain.last is None or drain.ending is WorkEnding.INTERRUPTED:
         return None
     work, moves, me = view.bridge.session.measured_work, list(drain.moves.values()), (node_ref(node.id),)
     measured, forecast, knows_pauses = work.drain(node.id), "", True
@@ -383,7 +384,7 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
         text = joined(text, tr("Its Cluster service is stopped."))
         ways = [StatusAction(tr("Start Cluster Service"), "node.start-service", me)]
     ways += _drain_graphs(view, [node])
-    if drain.ending is not Ending.COMPLETED:
+    if drain.ending is not WorkEnding.COMPLETED:
         title = tr("The drain of {name} failed after {span}.", name=node.name, span=took)
         text = joined(sentence(drain.last.message), text)
         return Status(title, text, "bad", "circle-x", ways=tuple(ways), result_of=drain)
@@ -412,7 +413,7 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
     interrupted = (Remark(Rating.WARNING, words) for words in what_was_interrupted(view.cluster, moves))
     findings = tuple(sorted((*interrupted, *troubles), key=lambda remark: -remark.rating.rank))
-    if maintenance.ending is Ending.COMPLETED:
+    if maintenance.ending is WorkEnding.COMPLETED:
         words = (
             "{plan} succeeded in {span}, but not without interruptions."
             if had_downtime
@@ -422,7 +423,7 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
         tone, icon = (
             ("warning", ALERT) if findings or had_downtime or any(map(is_noticed, moves)) else ("good", "circle-check")
         )
-    elif maintenance.ending is Ending.CANCELLED:
+    elif maintenance.ending is WorkEnding.CANCELLED:
         title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:
         title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"

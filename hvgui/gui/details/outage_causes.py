@@ -19,7 +19,7 @@ from hvgui.gui.details.status import StatusAction, clock, joined, listed, senten
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.messages.incidents import Outage
+from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.old_events import failed_objects
 from hvgui.requests.storage.sans import RestorePath
 

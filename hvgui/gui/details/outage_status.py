@@ -34,7 +34,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.messages.incidents import Outage, is_restarting
+from hvgui.lab.incidents.incident_log import is_restarting
+from hvgui.lab.incidents.tracked import Outage
 from hvgui.requests.checks.storage_checks import storage_pause_seconds
 from hvgui.requests.verdicts.network_statements import without_network
 

@@ -18,7 +18,7 @@ from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.messages.incidents import DrainIncident, Incident, Maintenance, Outage
+from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage
 from hvgui.requests.core.request import Request
 from hvgui.requests.verdicts.assessment import placement_troubles
 from hvgui.requests.verdicts.node_statements import cpu_shares_of

@@ -21,10 +21,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.gui.model.scheduling import SleepingTimer, Slices
+from hvgui.gui.model.shown_account import ShownAccount
 from hvgui.gui.model.task_log import TaskLog
 from hvgui.gui.style.translate import tr
+from hvgui.lab.incidents.incident_log import IncidentLog
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Receipt, Timeline
-from hvgui.lab.messages.incidents import IncidentLog
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 
@@ -146,6 +147,7 @@ class Bridge(QObject):
         self.earlier_events: tuple[Event, ...] = opening.earlier
         self.incidents = self._incidents_at(opening)
         """The outages and maintenance up to the moment that is shown."""
+        self.account = ShownAccount(self)
         self._followed: list[tuple[Future[Any], weakref.WeakMethod[Callable[[Future[Any]], None]]]] = []
         self._sent: list[tuple[Future[Receipt], Submission]] = []
         self._to_send: deque[tuple[Request, object, bool]] = deque()

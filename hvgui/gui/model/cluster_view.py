@@ -28,6 +28,7 @@ from hvgui.cluster.records.storage_pool import StoragePool
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -41,8 +42,9 @@ from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.model.terms import use_terms_for
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
+from hvgui.lab.incidents.incident_log import IncidentLog, is_restarting
+from hvgui.lab.incidents.tracked import Incident, Outage
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
-from hvgui.lab.messages.incidents import Incident, IncidentLog, Outage, is_restarting
 from hvgui.requests.verdicts.assessment import assess
 
 _T = TypeVar("_T")
@@ -93,6 +95,10 @@ class ClusterView(QObject):
 
     refreshed = Signal(object)
     """Emits a `Refresh`."""
+    happened_changed = Signal()
+    """Emitted when `what_happened` has changed, at most as often as `refreshed`."""
+    incident_wanted = Signal(str)
+    """Emits the key of an incident that the user wants to see."""
 
     def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
         super().__init__(parent)
@@ -110,6 +116,7 @@ class ClusterView(QObject):
         self._begin()
         self._new = Refresh()
         self._turns = 0
+        self._account_revision = bridge.account.revision()
         self._timer = SleepingTimer("cluster view refresh", REFRESH_MS, self, self.flush)
         bridge.world_replaced.connect(self._take_world)
         bridge.cluster_changed.connect(self._take_changes)
@@ -166,6 +173,10 @@ class ClusterView(QObject):
         """The simulated time in ns."""
         return self.bridge.time_ns
 
+    def what_happened(self) -> WhatHappened:
+        """Return the incidents up to the moment that is shown."""
+        return self.bridge.account.what_happened()
+
     def rest_ms(self, in_lab_ms: int) -> int:
         """Return how long an answer stays while only loads drift. A followed cluster is watched all day."""
         return in_lab_ms if self.bridge.following is None else _FOLLOWED_REST_MS
@@ -186,6 +197,13 @@ class ClusterView(QObject):
 
     def flush(self) -> None:
         """Emit what has changed, if anything."""
+        self._emit_refresh()
+        revision = self.bridge.account.revision()
+        if revision != self._account_revision:
+            self._account_revision = revision
+            self.happened_changed.emit()
+
+    def _emit_refresh(self) -> None:
         if not self._new:
             return
         refresh, self._new = self._new, Refresh()

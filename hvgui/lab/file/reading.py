@@ -7,12 +7,11 @@ and its result as text. They don't give a migration's source node or any data fo
 from __future__ import annotations
 
 import contextlib
-import json
 import logging
 import sqlite3
 import time
 import zlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -41,18 +40,21 @@ from hvgui.lab.file.schema import (
     version_of,
 )
 from hvgui.lab.file.upgrade import upgrade_in_memory
+from hvgui.lab.incidents.event_codes import CAUSES, NEEDED_CODES, left_out_mark
 from hvgui.lab.messages.errors import DamagedLabError, LabError, RestoreCanceledError, UnwritableLabError
-from hvgui.lab.messages.incidents import CAUSES, NEEDED_CODES
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.core.request import Request
 
 MAX_REQUEST_BYTES = 16 * 1024 * 1024
 OPENING_EVENTS = 1_000
 """How many of the latest events a window starts with."""
-_SEARCHED_EVENTS = 60_000
-"""How far back to search for the start of an incident. An outage has up to five events per VM."""
-_MAX_CAUSES = 100
-"""Enough for the failure of a site with all nodes of a cluster."""
+_SEARCHED_EVENTS = 300_000
+"""How far back to search for incidents."""
+_MAX_EARLIER_EVENTS = 60_000
+"""Enough for the largest outage, which has up to seven events per VM."""
+_ENOUGH_CAUSES = 100
+_ENOUGH_EARLIER_EVENTS = 8_000
+"""The search ends at a cause once it has both, so that undo stays quick after weeks of random failures."""
 
 MAX_SECONDS = 8.0
 """Measured in processor time, so that a busy machine doesn't open a lab at an earlier moment than it was left at.
@@ -335,28 +337,44 @@ def last_events(
 
 
 def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
-    """Return the events before the last ones that the latest incidents need, oldest first.
+    """Return the events before the last ones that incidents need, oldest first.
 
-    One failure in a large cluster has more events than a window starts with. Raises LabError, msgspec.MsgspecError.
+    If a limit ends the search, a mark with the code `LEFT_OUT` comes first. Raises LabError, msgspec.MsgspecError.
     """
     if len(last) < OPENING_EVENTS:
         return ()
-    events: list[Event] = []
-    codes, causes = json.dumps(sorted(NEEDED_CODES)), 0
+    events = [last[0]]
+    causes = 0
+    is_cut = last[0].serial > _SEARCHED_EVENTS
+    with contextlib.closing(_needed_events(connection, line, last[0].serial)) as needed:
+        for event in needed:
+            events.append(event)
+            causes += event.code in CAUSES
+            has_enough = causes >= _ENOUGH_CAUSES and len(events) >= _ENOUGH_EARLIER_EVENTS
+            if (has_enough and event.code in CAUSES) or len(events) >= _MAX_EARLIER_EVENTS:
+                is_cut = True
+                break
+    if is_cut:
+        events.append(left_out_mark(events[-1].time_ns))
+    return tuple(reversed(events[1:]))
+
+
+def _needed_events(connection: sqlite3.Connection, line: Line, before_serial: int) -> Generator[Event]:
+    """Yield the events before a serial that incidents need, newest first."""
+    from_serial = before_serial - _SEARCHED_EVENTS
+    placeholders = ", ".join("?" * len(NEEDED_CODES))
     for stretch in line:
-        before = (events[-1] if events else last[0]).serial
         rows = connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
-            " AND instr(?, '\"' || code || '\"') ORDER BY serial DESC",
-            (stretch.branch, stretch.until_ns, before, last[0].serial - _SEARCHED_EVENTS, codes),
+            f" AND (code IN ({placeholders}) OR instr(details, '\"reason\"')) ORDER BY serial DESC",
+            (stretch.branch, stretch.until_ns, before_serial, from_serial, *NEEDED_CODES),
         )
         with contextlib.closing(rows):
-            for row in rows:
-                events.append(event_of(row))
-                causes += events[-1].code in CAUSES
-                if causes >= _MAX_CAUSES:
-                    return tuple(reversed(events))
-    return tuple(reversed(events))
+            yield from map(event_of, rows)
+        # After an undo, the parent has gone on at the same time with other events of the same numbers.
+        first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (stretch.branch,)).fetchone()[0]
+        if first is not None:
+            before_serial = min(before_serial, int(first))
 
 
 def restore_world(

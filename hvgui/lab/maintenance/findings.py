@@ -37,6 +37,7 @@ from hvgui.cluster.rules.quorum import has_lost_witness
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND, Candidates
 from hvgui.lab.maintenance.choices import requests_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
@@ -52,7 +53,6 @@ from hvgui.lab.maintenance.watching import (
     StopCause,
     Trouble,
 )
-from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.checks.damaged_chains import emptied_node_problems, fragile_vms
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions

@@ -20,10 +20,10 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
+from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
 from hvgui.lab.maintenance.findings import findings_of
 from hvgui.lab.maintenance.watching import NightWatch
-from hvgui.lab.messages.incidents import is_noticed
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_name

@@ -24,7 +24,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.messages.incidents import is_noticed
+from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, why_it_stays
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.stays import Stay

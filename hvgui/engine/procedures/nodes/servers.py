@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.balancing import PowerStep, Tips
+from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.procedures.nodes import membership
 from hvgui.engine.state import register
@@ -63,7 +64,8 @@ def remove_server(world: World, request: RemoveServer) -> None:
     world.watch.narrow(max(world.cluster.nodes, default=-1) + 1)
     # The reasons why VMs can't start list every existing server.
     world.pending.placement_changed()
-    world.log_event("server-left", f"The server {name} was removed from the lab")
+    details = EventDetails(nodes=(node,), former_name=name)
+    world.log_event("server-left", f"The server {name} was removed from the lab", details=details)
 
 
 def _forget_owner(world: World, node: NodeId) -> None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
+from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.values.ids import TaskId
@@ -54,4 +55,5 @@ def _delete(world: World, request: DeleteVm) -> None:
     vm = world.cluster.vms[request.vm]
     remove(world, vm, deletes_files=request.delete_files)
     more = " with its files" if request.delete_files else ""
-    world.log_event("vm-deleted", f"{vm.name} was deleted{more}", node=vm.owner)
+    details = EventDetails(vms=(vm.id,), former_name=vm.name)
+    world.log_event("vm-deleted", f"{vm.name} was deleted{more}", node=vm.owner, details=details)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
@@ -49,7 +50,8 @@ def rename(world: World, request: RenameVm) -> None:
     )
     role = "" if request.role_after(vm) == request.name else request.role_after(vm)
     register.keep_vm(world, replace(vm, name=request.name, role=role, guest=named(vm.guest), snapshots=snapshots))
-    world.log_event("vm-renamed", f"{vm.name} was renamed to {request.name}", vm=vm.id, node=vm.owner)
+    details = EventDetails(vms=(vm.id,), former_name=vm.name)
+    world.log_event("vm-renamed", f"{vm.name} was renamed to {request.name}", vm=vm.id, node=vm.owner, details=details)
 
 
 @handles(ChangeTags)

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.quorum import FaultDomain, quorum_status
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
 from hvgui.gui.style.translate import tr
-from hvgui.lab.messages.incidents import is_noticed
+from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
 

@@ -11,8 +11,9 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.file.reading import OPENING_EVENTS
+from hvgui.lab.incidents.incident_log import IncidentLog
+from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.frames import Opening
-from hvgui.lab.messages.incidents import IncidentLog, Outage
 from hvgui.lab.running.session import Session
 from hvgui.requests.storage.sans import FailSan
 from small_cluster import small_record

@@ -1,0 +1,46 @@
+"""The names that the objects of a lab had at the time of an event, although they were renamed or deleted since."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.values.ids import NodeId, VmId
+
+
+class FormerNames:
+    """Learns them from the events that end a name."""
+
+    def __init__(self) -> None:
+        self._of_vms: dict[VmId, list[tuple[int, str]]] = {}
+        """Each name with the serial of the event that ended it."""
+        self._of_nodes: dict[NodeId, list[tuple[int, str]]] = {}
+
+    def take(self, event: Event) -> None:
+        """Note the name that an event ends, if any."""
+        details = event.details
+        if details is None or not details.former_name:
+            return
+        for vm in details.vms:
+            self._of_vms.setdefault(vm, []).append((event.serial, details.former_name))
+        for node in details.nodes:
+            self._of_nodes.setdefault(node, []).append((event.serial, details.former_name))
+
+    def vm(self, cluster: Cluster, vm: VmId, at: Event) -> str:
+        """Return the name of a VM at an event."""
+        for until_serial, name in self._of_vms.get(vm, ()):
+            if at.serial <= until_serial:
+                return name
+        if vm in cluster.vms:
+            return cluster.vms[vm].name
+        return "A deleted VM"
+
+    def node(self, cluster: Cluster, node: NodeId | None, at: Event) -> str:
+        """Return the name of a node at an event. Empty: there is no node."""
+        if node is None:
+            return ""
+        for until_serial, name in self._of_nodes.get(node, ()):
+            if at.serial <= until_serial:
+                return name
+        if node in cluster.nodes:
+            return cluster.nodes[node].name
+        return "A removed server"

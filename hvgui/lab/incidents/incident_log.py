@@ -1,0 +1,460 @@
+"""Reads outages, drains, rolling maintenance and changes of settings from a lab's events.
+
+The same events always give the same incidents, so these are right after undo, in the past and after a lab is reopened.
+Failures that overlap are one outage: a new one only begins when no VM or node of the last one is waited for.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Mapping
+from itertools import islice
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventReason, Level
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.incident import IncidentCause
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.physics.clients import connections_lost
+from hvgui.lab.incidents import event_codes as codes
+from hvgui.lab.incidents.failed_parts import FailedParts, add_storage_of_vm
+from hvgui.lab.incidents.former_names import FormerNames
+from hvgui.lab.incidents.stopped_vms import StoppedVms
+from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage, SettingChanges
+from hvgui.lab.messages.old_events import reason_of
+
+_TOGETHER_NS = nanoseconds(15.0)
+"""Failures that follow each other within this time are one outage."""
+_EFFECT_NS = nanoseconds(65.0)
+"""A VM that stops within this time after a failure is attributed to it. A guest waits 60 seconds for its disks."""
+_DETECTION_NS = nanoseconds(300.0)
+"""No heartbeat settings take longer to notice a failure."""
+_MAX_EVENTS = 128_000
+"""Half of them are forgotten at a time, which leaves more than the window's event log has."""
+_MAX_TASKS = 1_000
+"""How many finished tasks a saved state includes."""
+_MAX_INCIDENTS = 2_000
+_CHANGES_TOGETHER_NS = nanoseconds(600.0)
+
+
+class IncidentLog:
+    """Has all incidents, and knows the latest outage, rolling maintenance and drain of each node."""
+
+    def __init__(self) -> None:
+        self.history: list[Incident] = []
+        """Oldest first. The drains of a rolling maintenance are part of that."""
+        self.known_from_ns = 0
+        """Incidents before this time may be missing."""
+        self.tasks_from_ns = 0
+        """The same for finished tasks."""
+        self.names = FormerNames()
+        self._stopped = StoppedVms()
+        self._failed = FailedParts()
+        self._drains_of: dict[NodeId, list[DrainIncident]] = {}
+        self._plans: list[Maintenance] = []
+        self.outage: Outage | None = None
+        self.maintenance: Maintenance | None = None
+        self.drains: dict[NodeId, DrainIncident] = {}
+        self.failback: Incident | None = None
+        """The end of the latest failback outside a rolling maintenance, until a node leaves again."""
+        self.shut_down_ns: int | None = None
+        """When the whole cluster was stopped on purpose. None: it wasn't, or a node has joined since."""
+        self.of_event: dict[int, Incident] = {}
+        """The incident that each event belongs to, by serial."""
+        self.revision = 0
+        """Increases whenever an incident changes."""
+        self._of_task: dict[TaskId, Incident] = {}
+        self._resumed_ns: dict[NodeId, int] = {}
+        self._noticed_arrivals: dict[NodeId, list[Task]] = {}
+        """By resumed node: the migrations to it that have lost connections."""
+
+    @classmethod
+    def at(cls, cluster: Cluster, now_ns: int, events: Iterable[Event], ended: Iterable[Task]) -> IncidentLog:
+        """Return the incidents of a moment, from the events and finished tasks up to it."""
+        log, tasks = cls(), tuple(ended)
+        log.take(cluster, events, tasks)
+        # A lab can begin in the middle of an incident, and the first event of a long one may be too far back.
+        if cluster.maintenance.present is not None and (log.maintenance is None or log.maintenance.ending):
+            log._take(_assumed("maintenance-began", cluster.maintenance.began_ns), {})
+        for node in cluster.nodes.values():
+            if node.isolated_since_ns is not None and (log.outage is None or node.id not in log.outage.absent):
+                failed = [vm for vm in sorted(cluster.vms_on(node.id)) if cluster.vms[vm].state is VmState.CRITICAL]
+                log._assume_isolation(node.id, max(0, node.isolated_since_ns), failed)
+            if node.drain is DrainState.IN_PROGRESS and log._open_drain(node.id) is None:
+                log._take(_assumed("drain-began", now_ns, node.id), {})
+        if len(tasks) >= _MAX_TASKS:
+            log.tasks_from_ns = tasks[0].ended_ns or 0
+        if log.maintenance is not None:
+            has_gap = log.tasks_from_ns > log.maintenance.first.time_ns
+            log.maintenance.is_partial = has_gap or not log.maintenance.first.serial
+        return log
+
+    def take(self, cluster: Cluster, events: Iterable[Event], ended: Iterable[Task]) -> None:
+        """Add new events and finished tasks, oldest first."""
+        moves = [task for task in ended if task.kind.is_migration]
+        sources = {task.id: task.source for task in (*cluster.tasks.values(), *moves) if task.kind.is_migration}
+        for event in events:
+            if event.code in codes.MOVES and event.task is not None and event.vm in cluster.vms:
+                # An event can arrive before the record of its task.
+                sources.setdefault(event.task, cluster.vms[event.vm].owner)
+            if event.code == codes.LEFT_OUT:
+                self.known_from_ns = event.time_ns
+            if event.serial > 0 and (incident := self._take(event, sources)) is not None:
+                self.of_event[event.serial] = incident
+                self.revision += 1
+        for task in moves:
+            self._take_ended_move(task)
+        if len(self.history) > _MAX_INCIDENTS:
+            del self.history[:-_MAX_INCIDENTS]
+            self.known_from_ns = self.history[0].first.time_ns
+        if len(self.of_event) > _MAX_EVENTS:
+            self.of_event = dict(islice(self.of_event.items(), _MAX_EVENTS // 2, None))
+            self._of_task.clear()
+
+    def _take_ended_move(self, task: Task) -> None:
+        if task.target in self._noticed_arrivals and task.result is not None and task.result.connections_lost:
+            self._noticed_arrivals[task.target].append(task)
+            self.revision += 1
+        if task.state is not TaskState.SUCCEEDED:
+            return
+        plan = next((plan for plan in reversed(self._plans) if plan.includes(task)), None)
+        if plan is not None:
+            plan.moves[task.id] = task
+            plan.told = None
+            self.revision += 1
+        drains = self._drains_of.get(task.source, [])
+        begun = bisect_right(drains, task.ended_ns or 0, key=lambda drain: drain.first.time_ns)
+        if not begun:
+            return
+        drain = drains[begun - 1]
+        if drain.last is None or task.asked_ns < drain.last.time_ns or task.ended_ns == drain.last.time_ns:
+            drain.moves[task.vm] = task
+            drain.told = None
+            self.revision += 1
+
+    def noticed_failbacks(self) -> list[Task]:
+        """Return the migrations of `failback` that have lost connections."""
+        end = None if self.failback is None else self.failback.first
+        if end is None or end.node is None or end.node not in self._resumed_ns:
+            return []
+        began_ns = self._resumed_ns[end.node]
+        return [task for task in self._noticed_arrivals[end.node] if began_ns <= task.asked_ns < end.time_ns]
+
+    def _take(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
+        self.names.take(event)
+        if event.code in codes.SETTINGS:
+            self._take_setting(event)
+        if event.vm is not None:
+            return self._take_of_vm(event, event.vm) or self._take_of_task(event, sources)
+        if event.code == "vm-deleted" and event.details is not None and event.details.vms:
+            return self._take_of_vm(event, event.details.vms[0])
+        if event.code in ("cluster-stopped", "node-up"):
+            self.shut_down_ns = event.time_ns if event.code == "cluster-stopped" else None
+        if event.code == "node-resumed" and event.node is not None:
+            self._resumed_ns[event.node], self._noticed_arrivals[event.node] = event.time_ns, []
+        if event.code == "failed-back" and (self.maintenance is None or self.maintenance.ending):
+            self.failback = Incident(event)
+        elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *codes.ON_NODE):
+            self.failback = None
+        maintained = self._take_maintenance(event)
+        outage = self._take_failure(event)
+        if self._failed.follow(event):
+            self.revision += 1
+        if event.code in codes.NEEDED_CODES:
+            for incident in filter(None, (outage, maintained)):
+                incident.note(event)
+        return outage or maintained
+
+    def _take_setting(self, event: Event) -> None:
+        latest = next(reversed(self.history), None)
+        if not isinstance(latest, SettingChanges) or event.time_ns - latest.changes[-1].time_ns > _CHANGES_TOGETHER_NS:
+            latest = SettingChanges(event)
+            self.history.append(latest)
+        latest.changes.append(event)
+        latest.told = None
+        self.revision += 1
+
+    # Outages
+
+    def _take_failure(self, event: Event) -> Outage | None:
+        if event.code in ("isolation-over", "isolation-ended") and event.node is not None and self.outage is None:
+            self._assume_isolation(event.node, self.known_from_ns)
+        code, outage = event.code, self.outage
+        if code in codes.CAUSES:
+            outage = self._add_cause(event)
+            self._failed.fail(outage, event)
+            if code in codes.ON_NODE and event.node is not None:
+                outage.nodes.add(event.node)
+                outage.absent.add(event.node)
+            return outage
+        if code in codes.REMOVALS:
+            return self._take_removal(event)
+        if outage is None:
+            return None
+        if code == "service-stopped" and not outage.parts and outage.first.time_ns == event.time_ns:
+            # Its VMs have just failed, because it wasn't drained.
+            self._failed.fail_node(outage, event, IncidentCause.CLUSTER_SERVICE)
+            return outage
+        if code in codes.OF_LOST_NODE and event.node in outage.absent:
+            outage.stirred_ns = event.time_ns
+            outage.absent.difference_update((event.node,) if code == "node-up" else ())
+            return outage
+        is_effect = code in codes.SIDE_EFFECTS and event.time_ns - outage.stirred_ns <= _TOGETHER_NS
+        return outage if is_effect or (code in codes.REPAIRS and outage.waiting) else None
+
+    def _add_cause(self, event: Event, *, joins: bool = False) -> Outage:
+        outage = self.outage
+        if outage is None or not (joins or _goes_on(outage, event.time_ns)):
+            outage = self.outage = Outage(event)
+            self.history.append(outage)
+        outage.causes.append(event)
+        outage.stirred_ns = event.time_ns
+        return outage
+
+    def _take_removal(self, event: Event, *, joins: bool = False) -> Outage:
+        outage = self.outage
+        if outage is None or (event.node not in outage.absent and event.time_ns - outage.stirred_ns > _DETECTION_NS):
+            outage = self._add_cause(event, joins=joins)
+        outage.stirred_ns = max(outage.stirred_ns, event.time_ns)
+        outage.lost_quorum |= reason_of(event) is EventReason.NO_QUORUM_ANYWHERE
+        if event.node is not None:
+            outage.nodes.add(event.node)
+            outage.absent.add(event.node)
+        if not event.serial:
+            self._failed.fail_node(outage, event, IncidentCause.UNKNOWN)
+        elif not self._failed.has_node(event.node) and reason_of(event) is not EventReason.NO_QUORUM_ANYWHERE:
+            self._failed.fail_node(outage, event, IncidentCause.CUT_OFF)
+        return outage
+
+    def _assume_isolation(self, node: NodeId, time_ns: int, failed: Iterable[VmId] = ()) -> None:
+        """Add the failure that the cluster was already in before its first event."""
+        event = _assumed("node-isolated", time_ns, node)
+        outage = self._take_removal(event, joins=True)
+        self._failed.follow(event)
+        for vm in failed:
+            self._stopped.stop(outage, vm, event, node).is_stop_unknown = True
+
+    def _take_of_vm(self, event: Event, vm: VmId) -> Outage | None:
+        code, outage = event.code, self.outage
+        if code in codes.STOPS:
+            return self._take_stop(event, vm, event.node)
+        details = event.details or NO_DETAILS
+        is_recent = outage is not None and event.time_ns - outage.stirred_ns <= _EFFECT_NS
+        if is_recent and details.reason is EventReason.VM_FAILED and vm not in self._stopped:
+            return self._take_stop(event, vm, next(iter(details.nodes), event.node))
+        if outage is not None and code == "failover-began":
+            self._take_failover(outage, event, vm, is_recent=is_recent)
+        if self._stopped.follow(vm, event) is not None:
+            self.revision += 1
+        elif code == "preempted":
+            self._take_preemption(event, vm, details.vms)
+        else:
+            self._take_interruption_by_work(event, vm)
+        if outage is None:
+            return None
+        if vm not in outage.waiting and not (vm in outage.left_off and code in codes.RESTARTS):
+            return outage if is_recent and code in codes.SIDE_EFFECTS else None
+        _recover(outage, event, vm)
+        return outage
+
+    def _take_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage:
+        outage = self.outage
+        if outage is None or not _explains_stop(outage, event, vm):
+            # For example, a volume is full.
+            outage = self._add_cause(event)
+            if event.code != "vm-lost":
+                add_storage_of_vm(outage, event)
+        if event.code == "runs-without-disks":
+            outage.without_disks.setdefault(vm, event.time_ns)
+            outage.note(event)
+        else:
+            outage.waiting.setdefault(vm, event.time_ns)
+            self._stopped.stop(outage, vm, event, node)
+        return outage
+
+    def _take_failover(self, outage: Outage, event: Event, vm: VmId, *, is_recent: bool) -> None:
+        """Add a VM whose stop has no event: the lab began after it, or an earlier version didn't mark it."""
+        cause = outage.causes[-1]
+        # A node that is back also starts VMs that were off before.
+        is_failover = is_recent and (event.node not in outage.nodes or not cause.serial)
+        if is_failover and vm not in self._stopped:
+            self._stopped.stop(outage, vm, cause, cause.node).is_stop_unknown = not cause.serial
+        if vm in outage.vms and vm in self._stopped:
+            outage.waiting.setdefault(vm, cause.time_ns)
+
+    def _take_preemption(self, event: Event, for_vm: VmId, saved: tuple[VmId, ...]) -> None:
+        incident = self._stopped.incident_of(for_vm)
+        if incident is None:
+            incident = next((drain.plan or drain for drain in self.drains.values() if drain.ending is None), None)
+        if incident is None:
+            return
+        # Earlier versions didn't store which VMs were saved.
+        incident.has_all_vms &= bool(saved)
+        incident.note(event)
+        for vm in saved:
+            self._stopped.stop(incident, vm, event, event.node)
+        self.revision += 1
+
+    # Maintenance
+
+    def _take_interruption_by_work(self, event: Event, vm: VmId) -> None:
+        """Note a VM that a drain or a rolling maintenance stops, or moves in a way that its clients notice."""
+        details = event.details or NO_DETAILS
+        if details.reason is EventReason.VM_INTERRUPTED and details.nodes:
+            work = self._work_on(details.nodes[0]) or self._open_plan()
+            if work is not None and details.down_seconds:
+                self._stopped.take_move(work, vm, event, details.nodes[0], details.down_seconds)
+                self.revision += 1
+        elif event.code in codes.STOPPING_MOVES:
+            # Earlier versions didn't store whether the VM was running.
+            for work in filter(None, map(self._work_on, self.drains)):
+                work.has_all_vms = False
+                work.note(event)
+        elif event.code in codes.ORDERLY_STOPS and vm not in self._stopped and (work := self._work_on(event.node)):
+            self._stopped.stop(work, vm, event, event.node)
+            self.revision += 1
+
+    def _work_on(self, node: NodeId | None) -> Incident | None:
+        """Return the drain or the rolling maintenance that is busy with a node."""
+        if node is None or node not in self.drains:
+            return None
+        drain = self.drains[node]
+        if drain.ending is None:
+            return drain.plan or drain
+        if not drain.is_past and drain.plan is self._open_plan():
+            return drain.plan
+        return None
+
+    def _open_plan(self) -> Maintenance | None:
+        if self.maintenance is not None and self.maintenance.ending is None:
+            return self.maintenance
+        return None
+
+    def _open_drain(self, node: NodeId | None) -> DrainIncident | None:
+        drain = None if node is None else self.drains.get(node)
+        return drain if drain is not None and drain.ending is None else None
+
+    def _take_maintenance(self, event: Event) -> Incident | None:
+        code, node = event.code, event.node
+        plan = self._open_plan()
+        if code == "maintenance-began":
+            self.maintenance = Maintenance(event)
+            self._plans.append(self.maintenance)
+            self.history.append(self.maintenance)
+            return self.maintenance
+        if plan is not None and code in codes.PLAN_ENDINGS:
+            plan.ending, plan.last = codes.PLAN_ENDINGS[code], event
+            return plan
+        if code == "coordinator-changed":
+            return next((one.plan or one for one in self.drains.values() if one.ending is None), None)
+        return None if node is None else self._take_drain(event, node, plan)
+
+    def _take_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident | None:
+        code = event.code
+        if code == "drain-began":
+            return self._begin_drain(event, node, plan)
+        drain = self.drains.get(node)
+        if code == "node-up" and drain is not None and drain.left_ns is not None and drain.rejoined_ns is None:
+            drain.rejoined_ns = event.time_ns
+            (drain.plan or drain).note(event)
+            self.revision += 1
+        if drain is None or drain.is_past:
+            return None
+        if code == "service-stopped" and drain.left_ns is None:
+            drain.left_ns = event.time_ns
+            (drain.plan or drain).note(event)
+            self.revision += 1
+        if code in ("node-resumed", "node-down") or (code == "node-up" and drain.plan is None):
+            drain.is_past = code != "node-down" or drain.plan is None
+            self.revision += 1
+        if drain.ending is None and code in codes.DRAIN_ENDINGS:
+            drain.ending, drain.last = codes.DRAIN_ENDINGS[code], event
+            return drain.plan or drain
+        return drain.plan if code in codes.OF_PLAN else None
+
+    def _begin_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident:
+        if (running := self._open_drain(node)) is not None:
+            return running.plan or running  # For example, a shutdown takes it over.
+        drain = self.drains[node] = DrainIncident(event, node)
+        self._drains_of.setdefault(node, []).append(drain)
+        if plan is not None and _is_turn_of_plan(plan, event):
+            drain.plan = plan
+            plan.drains.append(drain)
+            return plan
+        self.history.append(drain)
+        return drain
+
+    def _take_of_task(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
+        """Return the drain that a migration's event belongs to."""
+        if event.task is None:
+            return None
+        drain = self._open_drain(sources.get(event.task))
+        if drain is not None:
+            self._of_task[event.task] = drain.plan or drain
+        return self._of_task.get(event.task)
+
+
+def _is_turn_of_plan(plan: Maintenance, began: Event) -> bool:
+    """A plan drains nodes at its beginning or when it has resumed those before, and tries a failed drain again."""
+    if not plan.drains:
+        return True
+    latest = plan.drains[-1]
+    return latest.is_past or latest.first.time_ns == began.time_ns or latest.node == began.node
+
+
+def _goes_on(outage: Outage, time_ns: int) -> bool:
+    return bool(outage.waiting) or time_ns - outage.stirred_ns <= _TOGETHER_NS or outage.has_isolated_node
+
+
+def _explains_stop(outage: Outage, stop: Event, vm: VmId) -> bool:
+    if reason_of(stop) is EventReason.STORAGE_FULL:
+        # No failure fills a volume, and its VMs stop one by one as they write.
+        return bool(outage.waiting) and any(part.first.details == stop.details for part in outage.parts)
+    return stop.time_ns - outage.stirred_ns <= _EFFECT_NS or vm in outage.waiting or stop.node in outage.absent
+
+
+def _recover(outage: Outage, event: Event, vm: VmId) -> None:
+    """Note that a waiting VM runs again or stays off, if the event says so."""
+    if event.code in codes.GIVEN_UP:
+        outage.restarted.pop(vm, None)
+        outage.resumed.pop(vm, None)
+        outage.left_off.update(() if event.code == "vm-deleted" else (vm,))
+        del outage.waiting[vm]
+        return
+    if event.code in codes.RESTARTS:
+        outage.resumed.pop(vm, None)
+        outage.restarted[vm] = event.node
+        if vm in outage.vms:
+            outage.downtime_ns[vm] = outage.vms[vm].down_ns
+    elif event.code not in codes.RESUMPTIONS:
+        return
+    elif vm not in outage.restarted:
+        outage.resumed[vm] = max(outage.resumed.get(vm, 0), event.time_ns - outage.waiting[vm])
+    outage.waiting.pop(vm, None)
+    outage.left_off.discard(vm)
+    outage.recovered_ns = event.time_ns
+
+
+def _assumed(code: str, time_ns: int, node: NodeId | None = None) -> Event:
+    return Event(0, time_ns, Level.WARNING, code, "", node=node, details=NO_DETAILS)
+
+
+def is_restarting(cluster: Cluster, task: TaskId | None) -> bool:
+    """Return whether a VM's task is a failover."""
+    return task is not None and task in cluster.tasks and cluster.tasks[task].kind is TaskKind.FAILOVER
+
+
+def is_noticed(cluster: Cluster, task: Task) -> bool:
+    """Return whether a live migration ends connections or stalls a video. A long blackout alone doesn't count."""
+    result = task.result
+    if result is None:
+        return False
+    # Imported VMs have no clients in the lab, but their real ones would time out all the same.
+    one_client = replace(cluster.vms[task.vm].clients, connections=1)
+    times_out = connections_lost(one_client, result.blackout_seconds, cluster.profile)
+    return bool(result.connections_lost or result.streams_stalled or times_out)
