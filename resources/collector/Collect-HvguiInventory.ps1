@@ -8,7 +8,7 @@
     virtual machines. It only reads, and writes nothing but the output file. Nodes are queried in parallel. Every query
     that fails is listed in the file under "problems", with a remedy, and everything else is still collected.
 
-    It also measures the load of the nodes and VMs for 10 seconds, and reads migrations, patch nights and errors in
+    It also measures the load of the nodes and VMs for 10 seconds, and reads migrations, patch nights and failures in
     the event logs and, with Storage Spaces Direct from 2019 on, the performance history. The last two use PowerShell
     remoting. Run it within a day of a patch night, or at least within a week, to measure its storage repairs.
 
@@ -20,8 +20,9 @@
     It works from Windows Server 2008 R2 to 2025. Without the Hyper-V module, as on 2008 R2, it queries the WMI
     provider of each node instead. That returns less detail, and hvgui lists what it had to assume.
 
-    The file contains names, addresses, sizes, serial numbers of drives and VM notes, but no passwords. Of what is
-    inside a guest, it has only the name of the operating system and the IP addresses. Review it before you share it.
+    The file contains names, addresses, sizes, serial numbers of drives and VM notes, and the account and comment of
+    each restart of a node, but no passwords. Of what is inside a guest, it has only the name of the operating system,
+    the IP addresses and the codes of crashes. Review it before you share it.
     -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
 
 .PARAMETER Cluster
@@ -46,7 +47,7 @@
     How long to measure the load, up to 3600 seconds. With 0, it isn't measured.
 
 .PARAMETER WithoutHistory
-    Omits the performance history, and the past live migrations, patch nights, failed checkpoints and other errors.
+    Omits the performance history, and the past live migrations, patch nights, incidents and other errors.
 
 .PARAMETER InParts
     For hvgui, while it follows a cluster: also writes the cluster and each node as soon as they are read, to
@@ -1780,6 +1781,185 @@ function Get-ErrorEvents {
     @{ Entries = @($entries); Failure = $failure }
 }
 
+# Returns a result for each log that tells incidents: its Events of the last week, or a Failure. It runs on the node.
+# $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
+# Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
+function Get-IncidentEvents {
+    param([string] $After)
+    $ErrorActionPreference = 'Stop'
+    $prefix = 'Microsoft-Windows-'
+    # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
+    $ofCluster = @(
+        @{ Provider = $prefix + 'FailoverClustering'; Ids = 1061, 1062, 1063, 1135, 1177, 1672, 1673, 1675, 1676, 1680, 1681, 1682 },
+        @{ Provider = $prefix + 'FailoverClustering'; Ids = 1125, 1126, 1127, 1128, 1129, 1130, 1558, 1562, 1564, 1650, 1658, 1659 },
+        @{ Provider = $prefix + 'FailoverClustering'; Ids = 5120, 5121, 5122, 5136, 5137, 5142, 5157 },
+        @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 }
+    )
+    $ofNode = @(
+        @{ Provider = $prefix + 'Kernel-General'; Ids = 1, 12, 13 },
+        @{ Provider = $prefix + 'Kernel-Power'; Ids = 41 },
+        @{ Provider = $prefix + 'WER-SystemErrorReporting'; Ids = 1001 },
+        @{ Provider = 'User32'; Ids = 1074 },
+        @{ Provider = 'EventLog'; Ids = 6008 }
+    )
+    $ofVms = @(
+        @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18500, 18502, 18504, 18508, 18510, 18512, 18514, 18515, 18516, 18518, 18596 },
+        @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 }
+    )
+    $logs = @(
+        @{ Name = 'System'; Selections = $ofCluster + $ofNode },
+        @{ Name = $prefix + 'FailoverClustering/Operational'; Selections = $ofCluster },
+        @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
+        @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 21024 } }
+    )
+    $batchSizes = 2000, 500, 500, 500, 500
+    $ticksOf1970 = 621355968000000000
+
+    # The format s is the same in every culture and calendar.
+    function Get-UtcText {
+        param([datetime] $Utc)
+        '{0:s}.{0:fff}Z' -f $Utc
+    }
+
+    # The newest records with this condition, without the skipped IDs.
+    function Get-LogRecords {
+        param($Log, [string] $Condition, $Skipped, [int] $Most)
+        $selects = foreach ($selection in $Log.Selections) {
+            $ids = foreach ($id in $selection.Ids) {
+                if ($Skipped -notcontains $id) {
+                    'EventID=' + $id
+                }
+            }
+            if ($ids) {
+                '<Select Path="{0}">*[System[Provider[@Name=''{1}''] and ({2}) and {3}]]</Select>' -f $Log.Name, $selection.Provider, ($ids -join ' or '), $Condition
+            }
+        }
+        if (-not $selects) {
+            return
+        }
+        $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
+        try {
+            Get-WinEvent -FilterXml $xml -MaxEvents $Most
+        }
+        catch {
+            if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                throw
+            }
+        }
+    }
+
+    # Messages are translated, so only the fields are read.
+    function Get-EventEntries {
+        param($Records)
+        foreach ($record in $Records) {
+            $texts = @()
+            foreach ($property in $record.Properties) {
+                $value = $property.Value
+                $isCrash = 18590, 18602 -contains $record.Id
+                if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
+                    # Only the codes: VmErrorMessage is the log of the guest's kernel.
+                    $value = ''
+                }
+                elseif ($value -is [datetime]) {
+                    $value = Get-UtcText ($value.ToUniversalTime())
+                }
+                elseif ($value -is [byte[]]) {
+                    $value = [System.BitConverter]::ToString($value) -replace '-'
+                }
+                $texts += [string] $value
+            }
+            $value = $record.TimeCreated
+            @{
+                'RecordId' = [long] $record.RecordId
+                'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
+                'ProviderName' = [string] $record.ProviderName
+                'Id' = [int] $record.Id
+                'Version' = [int] $record.Version
+                'Properties' = $texts
+            }
+        }
+    }
+
+    # The IDs that have at least their share of these records.
+    function Get-FrequentIds {
+        param($Records)
+        $counts = @{}
+        foreach ($record in $Records) {
+            $counts[$record.Id] += 1
+        }
+        foreach ($id in $counts.Keys) {
+            if ($counts[$id] * $counts.Count -ge $Records.Count) {
+                $id
+            }
+        }
+    }
+
+    function Get-LogExcerpt {
+        param($Log, [datetime] $Now)
+        # Unlike a structured query, these fail if access is denied.
+        $oldest = Get-WinEvent -LogName $Log.Name -MaxEvents 1 -Oldest
+        $newest = Get-WinEvent -LogName $Log.Name -MaxEvents 1
+        $begins = $oldest.TimeCreated.ToUniversalTime()
+        $from = $Now.AddDays(-7)
+        $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
+        $sizes = $batchSizes
+        if ($After -match ('(?:^|;)' + $Log.Name + ',(\d+),(\d+)')) {
+            $lastId = [long] $Matches[1]
+            $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
+            if ($newest.RecordId -lt $lastId) {
+                $lastId = 0
+            }
+            # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
+            $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
+            if ($newest.RecordId -eq $lastId -and $newest.TimeCreated.ToUniversalTime() -le $from) {
+                $sizes = @()
+            }
+        }
+        $entries = @()
+        $skipped = @()
+        $topId = $newest.RecordId
+        # After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
+        foreach ($size in $sizes) {
+            $records = @(Get-LogRecords $Log ($condition + ' and EventRecordID&lt;=' + $topId) $skipped $size)
+            $entries += @(Get-EventEntries $records)
+            if ($records.Count -lt $size) {
+                break
+            }
+            $oldest = $records[$size - 1]
+            if ($skipped.Count -eq 0) {
+                $begins = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
+            }
+            $skipped += @(Get-FrequentIds $records)
+            $topId = $oldest.RecordId - 1
+        }
+        if ($begins -gt $from) {
+            $from = $begins
+        }
+        # A log that is turned off keeps its old events, and doesn't say since when it has missed new ones.
+        if (-not (Get-WinEvent -ListLog $Log.Name).IsEnabled) {
+            $from = $Now
+        }
+        @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $skipped.Count -gt 0; Events = $entries }
+    }
+
+    foreach ($log in $logs) {
+        $now = [datetime]::UtcNow
+        $result = @{ LogName = $log.Name; CompleteUntil = Get-UtcText $now }
+        try {
+            $result + (Get-LogExcerpt $log $now)
+        }
+        catch {
+            if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+                # An empty log may have been cleared a moment ago.
+                $result + @{ CompleteFrom = $result.CompleteUntil; LastRecordId = 0; IsCut = $false; Events = @() }
+            }
+            else {
+                $result + @{ Failure = [string] $_.Exception.Message; ErrorId = [string] $_.FullyQualifiedErrorId }
+            }
+        }
+    }
+}
+
 # Opening a remote shell takes seconds, so the functions that read logs share one. They run on the node, where nothing
 # else of this script exists. Each result gets the Subject that it belongs to.
 function Get-NodeLogs {
@@ -1789,6 +1969,7 @@ function Get-NodeLogs {
         Migrations = ${function:Get-MigrationEvents}
         Maintenance = ${function:Get-MaintenanceEvents}
         Errors = ${function:Get-ErrorEvents}
+        Incidents = ${function:Get-IncidentEvents}
     }
     $lines = foreach ($subject in $Subjects) {
         '$subject = "' + $subject + '"'
@@ -2752,6 +2933,10 @@ function Get-LogTasks {
         # Windows logs the other events from 2012 R2 on.
         if ($answers['Version'] -notmatch '^6\.[12]\.') {
             $subjects += @('Migrations', 'Maintenance', 'Errors')
+            # While hvgui follows a cluster, its other script reads on in these logs.
+            if (-not $InParts) {
+                $subjects += 'Incidents'
+            }
         }
         if ($subjects.Count -gt 0) {
             New-Task $answers['Node'] 'Get-NodeLogs' @(, $subjects)
@@ -2860,6 +3045,27 @@ function Get-ErrorLogTables {
             }
             elseif ($null -ne $result) {
                 Add-Problem $place $result['Failure'] ('Check that your account can open the logs System and Hyper-V-VMMS/Admin of ' + $task['Node'] + ' in Event Viewer.')
+            }
+        }
+    }
+}
+
+# One table for each log that could be read. A node whose logs couldn't be read before isn't reported again.
+function Get-IncidentLogTables {
+    param($LogTasks)
+    $reported = @($Problems | ForEach-Object { $_['where'] })
+    foreach ($task in @(Get-TasksAbout $LogTasks 'Incidents')) {
+        foreach ($result in $task['Results'].ToArray()) {
+            if (-not $result.ContainsKey('Failure')) {
+                $table = New-Table
+                $table['ComputerName'] = $task['Node']
+                foreach ($name in @('LogName', 'CompleteFrom', 'CompleteUntil', 'LastRecordId', 'IsCut', 'Events')) {
+                    $table[$name] = $result[$name]
+                }
+                $table
+            }
+            elseif ($reported -notcontains ($task['Node'] + ': event log')) {
+                Add-Problem ($task['Node'] + ': incidents') $result['Failure'] ('Check that your account can open the log ' + $result['LogName'] + ' of ' + $task['Node'] + ' in Event Viewer.')
             }
         }
     }
@@ -3319,6 +3525,7 @@ try {
             $inventory['eventLogs'] = $nights['Logs']
         }
         Add-Answers 'recent errors' $inventory 'errorLogs' { Get-ErrorLogTables $logTasks }
+        $inventory['incidentLogs'] = Invoke-Question 'incidents' { Get-IncidentLogTables $logTasks }
         # Only Storage Spaces Direct keeps a history, from 2019 on.
         if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10) {
             $inventory['history'] = Invoke-Question 'performance history' { Get-HistoryTables $answered $inventory['sharedVolumes'] }

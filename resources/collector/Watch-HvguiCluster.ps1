@@ -5,7 +5,7 @@
 
 .DESCRIPTION
     hvgui starts this script once, under your own account, when it connects to a cluster. It only reads: every WMI query
-    that it can send is listed below, and the only other thing that it reads is Hyper-V's event log. It writes no file.
+    that it can send is listed below, and apart from those it only reads the nodes' event logs. It writes no file.
 
     Each line on its standard input asks one computer for one part, and gets one line of JSON on its standard output:
 
@@ -90,11 +90,14 @@ $Parts = @{
     log = @(
         @{ Name = 'Blackouts'; Columns = 'TimeCreated, VmId, Seconds' }
     )
+    events = @(
+        @{ Name = 'Logs'; Columns = 'LogName, CompleteFrom, CompleteUntil, LastRecordId, IsCut, Events' }
+    )
 }
 
 # Answers one question on a thread of its own, where the variables above don't exist.
 $Answerer = {
-    param([long] $Ask, [string] $Computer, $Session, $Queries, [int] $TimeoutSeconds)
+    param([long] $Ask, [string] $Computer, $Session, $Queries, [int] $TimeoutSeconds, [string] $After)
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
     Import-Module -Name CimCmdlets
@@ -138,6 +141,200 @@ $Answerer = {
         }
     }
 
+    # Returns a result for each log that tells incidents: its Events of the last week, or a Failure. It runs on the node.
+    # $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
+    # Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
+    function Get-IncidentEvents {
+        param([string] $After)
+        $ErrorActionPreference = 'Stop'
+        $prefix = 'Microsoft-Windows-'
+        # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
+        $ofCluster = @(
+            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1061, 1062, 1063, 1135, 1177, 1672, 1673, 1675, 1676, 1680, 1681, 1682 },
+            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1125, 1126, 1127, 1128, 1129, 1130, 1558, 1562, 1564, 1650, 1658, 1659 },
+            @{ Provider = $prefix + 'FailoverClustering'; Ids = 5120, 5121, 5122, 5136, 5137, 5142, 5157 },
+            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 }
+        )
+        $ofNode = @(
+            @{ Provider = $prefix + 'Kernel-General'; Ids = 1, 12, 13 },
+            @{ Provider = $prefix + 'Kernel-Power'; Ids = 41 },
+            @{ Provider = $prefix + 'WER-SystemErrorReporting'; Ids = 1001 },
+            @{ Provider = 'User32'; Ids = 1074 },
+            @{ Provider = 'EventLog'; Ids = 6008 }
+        )
+        $ofVms = @(
+            @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18500, 18502, 18504, 18508, 18510, 18512, 18514, 18515, 18516, 18518, 18596 },
+            @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 }
+        )
+        $logs = @(
+            @{ Name = 'System'; Selections = $ofCluster + $ofNode },
+            @{ Name = $prefix + 'FailoverClustering/Operational'; Selections = $ofCluster },
+            @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
+            @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 21024 } }
+        )
+        $batchSizes = 2000, 500, 500, 500, 500
+        $ticksOf1970 = 621355968000000000
+
+        # The format s is the same in every culture and calendar.
+        function Get-UtcText {
+            param([datetime] $Utc)
+            '{0:s}.{0:fff}Z' -f $Utc
+        }
+
+        # The newest records with this condition, without the skipped IDs.
+        function Get-LogRecords {
+            param($Log, [string] $Condition, $Skipped, [int] $Most)
+            $selects = foreach ($selection in $Log.Selections) {
+                $ids = foreach ($id in $selection.Ids) {
+                    if ($Skipped -notcontains $id) {
+                        'EventID=' + $id
+                    }
+                }
+                if ($ids) {
+                    '<Select Path="{0}">*[System[Provider[@Name=''{1}''] and ({2}) and {3}]]</Select>' -f $Log.Name, $selection.Provider, ($ids -join ' or '), $Condition
+                }
+            }
+            if (-not $selects) {
+                return
+            }
+            $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
+            try {
+                Get-WinEvent -FilterXml $xml -MaxEvents $Most
+            }
+            catch {
+                if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                    throw
+                }
+            }
+        }
+
+        # Messages are translated, so only the fields are read.
+        function Get-EventEntries {
+            param($Records)
+            foreach ($record in $Records) {
+                $texts = @()
+                foreach ($property in $record.Properties) {
+                    $value = $property.Value
+                    $isCrash = 18590, 18602 -contains $record.Id
+                    if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
+                        # Only the codes: VmErrorMessage is the log of the guest's kernel.
+                        $value = ''
+                    }
+                    elseif ($value -is [datetime]) {
+                        $value = Get-UtcText ($value.ToUniversalTime())
+                    }
+                    elseif ($value -is [byte[]]) {
+                        $value = [System.BitConverter]::ToString($value) -replace '-'
+                    }
+                    $texts += [string] $value
+                }
+                $value = $record.TimeCreated
+                @{
+                    'RecordId' = [long] $record.RecordId
+                    'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
+                    'ProviderName' = [string] $record.ProviderName
+                    'Id' = [int] $record.Id
+                    'Version' = [int] $record.Version
+                    'Properties' = $texts
+                }
+            }
+        }
+
+        # The IDs that have at least their share of these records.
+        function Get-FrequentIds {
+            param($Records)
+            $counts = @{}
+            foreach ($record in $Records) {
+                $counts[$record.Id] += 1
+            }
+            foreach ($id in $counts.Keys) {
+                if ($counts[$id] * $counts.Count -ge $Records.Count) {
+                    $id
+                }
+            }
+        }
+
+        function Get-LogExcerpt {
+            param($Log, [datetime] $Now)
+            # Unlike a structured query, these fail if access is denied.
+            $oldest = Get-WinEvent -LogName $Log.Name -MaxEvents 1 -Oldest
+            $newest = Get-WinEvent -LogName $Log.Name -MaxEvents 1
+            $begins = $oldest.TimeCreated.ToUniversalTime()
+            $from = $Now.AddDays(-7)
+            $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
+            $sizes = $batchSizes
+            if ($After -match ('(?:^|;)' + $Log.Name + ',(\d+),(\d+)')) {
+                $lastId = [long] $Matches[1]
+                $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
+                if ($newest.RecordId -lt $lastId) {
+                    $lastId = 0
+                }
+                # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
+                $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
+                if ($newest.RecordId -eq $lastId -and $newest.TimeCreated.ToUniversalTime() -le $from) {
+                    $sizes = @()
+                }
+            }
+            $entries = @()
+            $skipped = @()
+            $topId = $newest.RecordId
+            # After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
+            foreach ($size in $sizes) {
+                $records = @(Get-LogRecords $Log ($condition + ' and EventRecordID&lt;=' + $topId) $skipped $size)
+                $entries += @(Get-EventEntries $records)
+                if ($records.Count -lt $size) {
+                    break
+                }
+                $oldest = $records[$size - 1]
+                if ($skipped.Count -eq 0) {
+                    $begins = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
+                }
+                $skipped += @(Get-FrequentIds $records)
+                $topId = $oldest.RecordId - 1
+            }
+            if ($begins -gt $from) {
+                $from = $begins
+            }
+            # A log that is turned off keeps its old events, and doesn't say since when it has missed new ones.
+            if (-not (Get-WinEvent -ListLog $Log.Name).IsEnabled) {
+                $from = $Now
+            }
+            @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $skipped.Count -gt 0; Events = $entries }
+        }
+
+        foreach ($log in $logs) {
+            $now = [datetime]::UtcNow
+            $result = @{ LogName = $log.Name; CompleteUntil = Get-UtcText $now }
+            try {
+                $result + (Get-LogExcerpt $log $now)
+            }
+            catch {
+                if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+                    # An empty log may have been cleared a moment ago.
+                    $result + @{ CompleteFrom = $result.CompleteUntil; LastRecordId = 0; IsCut = $false; Events = @() }
+                }
+                else {
+                    $result + @{ Failure = [string] $_.Exception.Message; ErrorId = [string] $_.FullyQualifiedErrorId }
+                }
+            }
+        }
+    }
+
+    # A log that can't be read is the query's failure, and the others are still its rows.
+    function Get-Logs {
+        # By default, a shell would try for four minutes to reach a node that fails meanwhile.
+        $option = New-PSSessionOption -NoMachineProfile -OpenTimeout (1000 * $TimeoutSeconds) -OperationTimeout (1000 * $TimeoutSeconds) -MaxConnectionRetryCount 0
+        $results = Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock ${function:Get-IncidentEvents} -ArgumentList $After
+        foreach ($result in $results) {
+            if ($null -eq $result.Failure) {
+                $result
+            }
+            else {
+                $failures[$query.Name] = @{ id = [string] $result.ErrorId; message = $result.LogName + ': ' + $result.Failure }
+            }
+        }
+    }
+
     # Moments become milliseconds since 1970, spans milliseconds, and embedded jobs their IDs. Nulls are left out.
     function Add-Rows {
         param($List, $Instances, [string[]] $Columns)
@@ -157,7 +354,7 @@ $Answerer = {
                 elseif ($value -is [array] -and $value[0] -is [string]) {
                     $value = [string] ($value -join ' ')
                 }
-                elseif ($value -is [array]) {
+                elseif ($value -is [array] -and $column -ne 'Events') {
                     $value = [string] ($value.InstanceID -join ' ')
                 }
                 $row[$column] = $value
@@ -172,7 +369,11 @@ $Answerer = {
     foreach ($query in $Queries) {
         $began = [datetime]::UtcNow
         try {
-            $instances = if ($query.Class) { Get-Instances $query $query.Columns } else { Get-Blackouts }
+            $instances = switch ($query.Name) {
+                'Blackouts' { Get-Blackouts }
+                'Logs' { Get-Logs }
+                default { Get-Instances $query $query.Columns }
+            }
             $list = [System.Collections.Generic.List[object]]::new()
             Add-Rows $list $instances ($query.Columns -split ', ')
             $rows[$query.Name] = $list
@@ -191,7 +392,7 @@ $Answerer = {
             $took[$query.Name] = [long] ([datetime]::UtcNow - $began).TotalMilliseconds
         }
     }
-    $line = ConvertTo-Json -InputObject ([ordered] @{ ask = $Ask; rows = $rows; failures = $failures; took = $took }) -Depth 5 -Compress
+    $line = ConvertTo-Json -InputObject ([ordered] @{ ask = $Ask; rows = $rows; failures = $failures; took = $took }) -Depth 10 -Compress
     # Only ASCII passes every code page of the console, and half of a surrogate pair isn't text.
     $line = $line -creplace '[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]', '?'
     $line = [regex]::Replace($line, '[^\x20-\x7E]', { param($match) '\u{0:x4}' -f [int] [char] $match.Value })
@@ -230,7 +431,7 @@ while ($null -ne ($text = [Console]::In.ReadLine())) {
     [void] $worker.AddScript($Answerer)
     [void] $worker.AddParameters(@{
             Ask = $question.ask; Computer = $computer; Session = $sessions[$computer]
-            Queries = $Parts[[string] $question.part]; TimeoutSeconds = $TimeoutSeconds
+            Queries = $Parts[[string] $question.part]; TimeoutSeconds = $TimeoutSeconds; After = [string] $question.after
         })
     $running[$question.ask] = @{ Worker = $worker; Handle = $worker.BeginInvoke() }
 }

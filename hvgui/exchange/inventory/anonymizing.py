@@ -13,6 +13,7 @@ import re
 import uuid
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -35,6 +36,8 @@ from hvgui.exchange.inventory.format.powershell_json import (
     read_json_file,
 )
 from hvgui.exchange.inventory.format.properties import failed_queries, properties
+from hvgui.exchange.inventory.history.anonymous_events import EventNames, anonymous_excerpt
+from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_in, excerpt_table
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections
@@ -131,8 +134,23 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
+    if root.has(INCIDENT_LOGS):
+        told[INCIDENT_LOGS] = [*_incident_logs(names, root)]
     told["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
     return msgspec.json.format(msgspec.json.encode(told), indent=indent)
+
+
+def event_names(names: ReplacedNames) -> EventNames:
+    """Return the replacements for the fields of Windows' events."""
+    return EventNames(
+        lambda text: _named("name")(names, text) or "", partial(_computer, names), names.guid, names.knows
+    )
+
+
+def _incident_logs(names: ReplacedNames, root: PsObject) -> Iterator[Value]:
+    for entry in root.objects(INCIDENT_LOGS):
+        if excerpt := excerpt_in(entry, entry.text("ComputerName")):
+            yield excerpt_table(anonymous_excerpt(excerpt, event_names(names)))
 
 
 def _name_first(names: ReplacedNames, root: PsObject) -> None:

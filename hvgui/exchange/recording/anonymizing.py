@@ -17,6 +17,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.anonymizing import (
     REMOVED_MESSAGE,
@@ -24,6 +25,7 @@ from hvgui.exchange.inventory.anonymizing import (
     ReplacedNames,
     anonymized,
     default_key_path,
+    event_names,
     key_bytes,
     names_for,
     read_key,
@@ -31,11 +33,12 @@ from hvgui.exchange.inventory.anonymizing import (
     sections_in,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.history.anonymous_events import anonymous_excerpt
 from hvgui.exchange.recording.differences import ReadingDifference
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.inventories import InventoryWriter
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.readings import FullReading, LogReading
 from hvgui.exchange.recording.recording import MALFORMED, Recording
 from hvgui.exchange.recording.rewriting import clock_rows, write_recording
 from hvgui.exchange.recording.row_reader import RecordedRows
@@ -48,6 +51,7 @@ _PAYLOADS: dict[RowKind, Any] = {
     RowKind.FIVE_MINUTES: StoredAverage,
     RowKind.HOUR: StoredAverage,
     RowKind.HAPPENING: Happening,
+    RowKind.LOG_READING: LogReading,
 }
 _PROGRESS_BEFORE = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.35), RowKind.FIVE_MINUTES: (0.95, 0.05)}
 """Where the tables that take time begin in the progress, and their share of it."""
@@ -157,6 +161,8 @@ class _Texts:
             return self._known[field, value]
         if isinstance(value, list | tuple):
             return [self.replaced(item, field) for item in value]
+        if isinstance(value, LogExcerpt):
+            return anonymous_excerpt(value, event_names(self.names))
         kind = type(value).__name__
         fields = {
             name: self.replaced(getattr(value, name), f"{kind}.name" if name == "name" else name)

@@ -51,9 +51,9 @@ def _check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
     if name in answer.took_ms:
         check = replace(check, seconds=answer.took_ms[name] / 1000)
     rows = getattr(answer.rows, _FIELDS[name])
-    if rows is not None:
-        return replace(check, result=f"Answered. Rows: {len(rows):,}.")
     failure = answer.failures.get(name)
+    if rows is not None and failure is None:
+        return replace(check, result=f"Answered. Rows: {len(rows):,}.")
     if failure is None:
         result = "Not sent, because the query before it failed."
         return replace(check, is_ok=False, result=result, missing=query.shows, remedy="Fix that query first.")

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.recording.readings import UnansweredQuery
 from hvgui.real_cluster.powershell.powershell_lines import Part, QueryFailure
-from hvgui.real_cluster.powershell.powershell_queries import COUNTERS, WATCH_QUERIES, WatchQuery
+from hvgui.real_cluster.powershell.powershell_queries import COUNTERS, EVENT_LOGS, WATCH_QUERIES, WatchQuery
 from hvgui.real_cluster.powershell.powershell_questions import Heard
 
 _LONGEST_MESSAGE = 600
@@ -67,6 +67,7 @@ _REMEDIES_BY_CLASS = {
     "MSCluster_": "Check that this is a node of a cluster, and that its Cluster service is running.",
     "Msvm_": "Check that the service Hyper-V Virtual Machine Management is running on the node.",
     "Hyper-V-VMMS": "Check that your account can open the node's log Hyper-V-VMMS/Admin in Event Viewer.",
+    EVENT_LOGS: "Check that your account can open the node's logs in Event Viewer.",
 }
 
 

@@ -9,7 +9,7 @@ import enum
 import json
 import re
 from collections.abc import Iterator
-from typing import IO, Annotated
+from typing import IO, Annotated, Any
 
 import msgspec
 from msgspec import field
@@ -44,19 +44,22 @@ class Part(enum.Enum):
     DOMAIN = "domain"
     LOG = "log"
     GUESTS = "guests"
+    EVENTS = "events"
 
 
-class ScriptQuestion(msgspec.Struct, frozen=True):
+class ScriptQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line to the script."""
 
     ask: int
     """Its number, which the answer repeats."""
     computer: str
     part: Part
+    after: str = ""
+    """For events: where each log was read last."""
 
     def line(self) -> bytes:
         """Return it in ASCII, which is the same in every code page."""
-        return json.dumps({"ask": self.ask, "computer": self.computer, "part": self.part.value}).encode() + b"\n"
+        return json.dumps(msgspec.to_builtins(self)).encode() + b"\n"
 
 
 class _WmiRow(msgspec.Struct, frozen=True, rename="pascal", gc=False):
@@ -244,6 +247,17 @@ class BlackoutRow(_WmiRow, frozen=True):
     """With the node's decimal separator."""
 
 
+class EventLogRow(_WmiRow, frozen=True):
+    """What a log has gained, like an entry of an inventory's `incidentLogs`. That reader knows PowerShell's forms."""
+
+    log_name: Any = None
+    complete_from: Any = None
+    complete_until: Any = None
+    last_record_id: Any = None
+    is_cut: Any = None
+    events: Any = None
+
+
 class Rows(_WmiRow, frozen=True):
     """The results of queries. None: the query has failed, or belongs to another part."""
 
@@ -268,6 +282,7 @@ class Rows(_WmiRow, frozen=True):
     virtual_processors: tuple[ProcessorRow, ...] | None = None
     rdma: tuple[RdmaRow, ...] | None = None
     domains: tuple[DomainRow, ...] | None = None
+    logs: tuple[EventLogRow, ...] | None = None
 
 
 class QueryFailure(msgspec.Struct, frozen=True):

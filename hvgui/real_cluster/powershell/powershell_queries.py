@@ -7,6 +7,7 @@ from typing import NamedTuple
 from hvgui.real_cluster.powershell.powershell_lines import Part
 
 COUNTERS = "Win32_PerfRawData_"
+EVENT_LOGS = "event logs"
 CLUSTER_PARTS = (Part.CLUSTER, Part.DOMAIN, Part.STORAGE)
 """Any node answers these for the whole cluster."""
 
@@ -73,5 +74,6 @@ WATCH_QUERIES = {
         "the passes of live migrations",
     ),
     "Blackouts": WatchQuery(Part.LOG, "Hyper-V-VMMS-Admin", "Event log", "the blackouts of live migrations"),
+    "Logs": WatchQuery(Part.EVENTS, EVENT_LOGS, "Events of incidents", "the causes of failures, or earlier incidents"),
 }
 """By their names in the script."""

@@ -24,7 +24,10 @@ _INTERVALS_MS = {
     Part.CLOCK: 600_000,
     Part.GUESTS: 60_000,
     Part.DOMAIN: 600_000,
+    Part.EVENTS: 300_000,
 }
+_EVENTS_GRACE_MS = 900_000
+"""A week of events can take long, and no reading waits for them."""
 _SLOWDOWN = 5
 """A computer spends at most a fifth of its time on a question, unless that would exceed the longest pause."""
 _LONGEST_PAUSE_MS = 60_000
@@ -136,10 +139,16 @@ class ScriptQuestions:
         return now_ms - lane.open_since_ms >= ROUND_MS + 2 * lane.took_ms[1] - FAST_ROUND_MS // 2
 
     def longest_wait_ms(self, now_ms: int) -> int:
-        """Return the age of the oldest open question."""
-        oldest = next(iter(self._open.values()), None)
-        since_ms = None if oldest is None else self.open_since_ms(oldest.computer, oldest.part)
-        return 0 if since_ms is None else now_ms - since_ms
+        """Return the age of the oldest open question. One for events only begins to age after a while."""
+        longest_ms = 0
+        for question in self._open.values():
+            since_ms = self.open_since_ms(question.computer, question.part)
+            if since_ms is None:
+                continue
+            if question.part is not Part.EVENTS:
+                return max(longest_ms, now_ms - since_ms)
+            longest_ms = max(longest_ms, now_ms - since_ms - _EVENTS_GRACE_MS)
+        return longest_ms
 
     def outdate(self, now_ms: int) -> None:
         """Forget every answer, also those that are still to come, because the clock has jumped."""

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.exchange.recording.readings import LightReading
 from hvgui.real_cluster.powershell.powershell_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.powershell_events import EventWatch
 from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, QueryFailure, ScriptQuestion
 from hvgui.real_cluster.powershell.powershell_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
 from hvgui.real_cluster.powershell.powershell_readings import Assembler
@@ -26,6 +29,7 @@ class Rounds:
     def __init__(self, cluster_name: str, send: Callable[[ScriptQuestion], None]) -> None:
         self.questions = ScriptQuestions()
         self.assembler = Assembler(self.questions)
+        self.events = EventWatch()
         self.host = cluster_name
         """The computer that is asked about the cluster as a whole. Every active node can answer."""
         self.cluster_failure: QueryFailure | None = None
@@ -73,6 +77,7 @@ class Rounds:
         self._has_news = True
         before = self.assembler.cluster_nodes
         self.assembler.take(heard)
+        self.events.take(heard)
         if heard.part is Part.STATES and heard.failure is None and self._read_ms == 0 and self._ends_ms is not None:
             self._ends_ms = min(now_ms + STRAGGLER_MS, self._began_ms + FIRST_WAIT_MS)
         if heard.part is Part.CLUSTER:
@@ -96,6 +101,7 @@ class Rounds:
             return None
         reading = self.assembler.reading(now_ms)
         self._read_ms, self._has_news, self._moving = now_ms, False, _moving_nodes(reading)
+        self.events.notice_changes(reading)
         return reading
 
     def _begin(self, now_ms: int) -> None:
@@ -131,6 +137,17 @@ class Rounds:
                 self._ask(node, Part.JOB_OWNERS, now_ms)
             if node in unlogged:
                 self._ask(node, Part.LOG, now_ms)
+            if self.events.has_begun:
+                self._ask_events(node, now_ms)
+
+    def _ask_events(self, node: str, now_ms: int) -> None:
+        """No round waits for this answer. The node's clock is read with it, because a restart may have changed that."""
+        if self.questions.is_late(node, Part.STATES, now_ms):
+            return
+        is_urgent = self.events.is_urgent(self.questions.last(node, Part.EVENTS), now_ms)
+        if question := self.questions.ask(node, Part.EVENTS, now_ms, at_once=is_urgent):
+            self._ask(node, Part.CLOCK, now_ms, at_once=is_urgent)
+            self.addresses.send(replace(question, after=self.events.marks_of(node)))
 
     def _ask_next_host(self, now_ms: int) -> None:
         """Turn to another computer, first to nodes that answer. The cluster's name moves when its node fails."""

@@ -9,11 +9,12 @@ import contextlib
 import logging
 import queue
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.inventory.collector import (
     ScriptError,
     checked_name,
@@ -22,7 +23,7 @@ from hvgui.exchange.inventory.collector import (
     script_error,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.readings import LightReading, LogReading
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
 from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.real_cluster.powershell import powershell_troubles as troubles
@@ -127,6 +128,10 @@ class PowerShellSource:
         """See VmSource.read_vm."""
         self._inbox.put(partial(self._configuration.vm_plan.request, node, vm, is_urgent=True))
 
+    def read_logs_after(self, known: Sequence[LogExcerpt]) -> None:
+        """See LogSource.read_logs_after."""
+        self._inbox.put(partial(self._rounds.events.begin_after, known))
+
     def address_of(self, node: str) -> str:
         """See VmSource.address_of."""
         return self._rounds.addresses.address_of(node)
@@ -204,6 +209,8 @@ class PowerShellSource:
         now_ms = self._clock()
         if self._is_reached:
             self._configuration.begin_what_is_due(self._rounds.addresses.address_of(self._rounds.host))
+        if excerpts := self._rounds.events.take_excerpts():
+            self._deliver(LogReading(now_ms, excerpts))
         if self._script is None:
             return
         if not self._is_probed:

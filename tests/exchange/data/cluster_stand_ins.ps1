@@ -224,8 +224,17 @@ function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {
 function Write-NoEvents($Cmdlet) {
     $Cmdlet.ThrowTerminatingError([System.Management.Automation.ErrorRecord]::new([exception] 'Es wurden keine Ereignisse gefunden.', 'NoMatchingEventsFound', 'ObjectNotFound', $null))
 }
+. (Join-Path $PSScriptRoot '../../harness/powershell/stand_in_events.ps1')
 function Get-WinEvent {
-    [CmdletBinding()] param($LogName, $FilterXPath, $MaxEvents)
+    [CmdletBinding()] param($ListLog, $LogName, $FilterXPath, $FilterXml, $MaxEvents, [switch] $Oldest)
+    if ($ListLog) { return @{ IsEnabled = $true } }
+    if (-not $FilterXPath) {
+        $records = if ($env:OFFICE_NEGLECTED -and $NodeHere -eq 'HV1' -and ($FilterXml -or $LogName -eq 'System')) {
+            New-StandInRecord 1 ([datetime]::UtcNow.AddDays(-9)) 'Microsoft-Windows-FailoverClustering' 1135 'HV2'
+            New-StandInRecord 2 ([datetime]::UtcNow.AddDays(-1)) 'Microsoft-Windows-FailoverClustering' 1135 'HV3'
+        }
+        return Select-StandInRecords $records $FilterXml $MaxEvents $Oldest
+    }
     if ($env:OFFICE_MORE -and $NodeHere -eq 'HV1' -and $LogName -like '*Worker*') {
         $values = 'COPY', 'A1B2C3D4-0001-4000-8000-000000000004' | ForEach-Object { New-Answer @{ Value = $_ } }
         return 3216, 3280 | ForEach-Object { New-Answer @{ Id = $_; TimeCreated = [datetime]::Now.AddDays(-2); Properties = $values } }

@@ -193,6 +193,7 @@ function Get-PlantNight($Cmdlet, $LogName, $FilterXPath) {
 function Get-WinEvent {
     [CmdletBinding()] param($LogName, $FilterXPath, $MaxEvents, [switch] $Oldest)
     if ($Oldest) { return New-Answer @{ TimeCreated = $PlantNow.AddDays(-50).ToLocalTime(); MachineName = "$NodeHere.werk.example" } }
+    if (-not $FilterXPath) { Write-NoEvents $PSCmdlet }
     if ($LogName -notlike '*VMMS*') { return Get-PlantNight $PSCmdlet $LogName $FilterXPath }
     if (Test-Fault $NodeHere 'events') { throw 'Das Protokoll ist besch' + [char] 0xE4 + 'digt.' }
     if ($NodeHere -eq 'HV3') { Write-NoEvents $PSCmdlet }

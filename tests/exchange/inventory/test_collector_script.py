@@ -34,7 +34,7 @@ OTHERS = {
     "ConvertTo-HgsKeyProtector": "Bytes",
     "Get-HgsClientConfiguration": "",
     "Get-ChildItem": "Path LiteralPath",
-    "Get-WinEvent": "LogName FilterXPath MaxEvents Oldest",
+    "Get-WinEvent": "ListLog LogName FilterXml FilterXPath MaxEvents Oldest",
     "Get-Module": "ListAvailable Name",
     "Get-WmiObject": "List Class Namespace ComputerName",
     "Import-Module": "Name RequiredVersion",
@@ -111,7 +111,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
         "groupSets",
         *("storagePool", "physicalDisks", "virtualDisks", "storageJobs"),
         *("utcOffsetMinutes", "samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs"),
-        *("replicaCertificates", "checkpointEvents"),
+        *("replicaCertificates", "checkpointEvents", "incidentLogs"),
         "hosts",
         "vms",
     }
@@ -336,6 +336,11 @@ def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
     events = [(event["Id"], event.get("Code"), event.get("VmId")) for event in inventory["errorLogs"][0]["Events"]]
     assert events == [(5120, "c0130021", None), (21024, None, "A1B2C3D4-0001-4000-8000-000000000001")]
     record = read_inventory(path).record
+    (system,) = (excerpt for excerpt in record.readings.logs() if excerpt.events)
+    assert (system.node, [(event.number, event.fields) for event in system.events]) == ("HV1", [(1135, ("HV3",))])
+    assert (system.until_ms - system.from_ms, system.clock_ahead_ms) == pytest.approx(
+        (7 * 86_400_000, 420_000), abs=30_000
+    )
     assert [node.paths_per_lun for node in record.nodes] == [(1,), (), (), (4,)]
     assert {(fault.kind.value, fault.name, fault.part) for fault in record.gaps.faults if fault.vm is None} == {
         *((kind, "HV1", "") for kind in ("restart pending", "clock", "system drive full", "iscsi not persistent")),

@@ -8,11 +8,12 @@ from msgspec.structs import replace
 
 from hvgui.cli import main
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Change, DrainOutcome, JobOutcome, SeenChange
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.row_reader import RecordedRows
@@ -49,6 +50,8 @@ def source(tmp_path_factory):
     with RecordingWriter.open(path, ReadingOrigin("SecretCluster.secret.example")) as recorder:
         recorder.add_all(map(with_errors, cluster.during(HOUR_MS + 120_000, 60_000)))
         recorder.add(SeenChange(START_MS, Change.VM_REMOVED, GONE, "Secret gone", "SECRET-GONE", "SecretGoneVolume"))
+        started = WindowsEvent(1, START_MS, EventProvider.WORKER, 18500, ("Secret gone", GONE))
+        recorder.add(LogReading(START_MS, (LogExcerpt("SECRET-GONE", WindowsLog.WORKER, 0, START_MS, (started,)),)))
         recorder.add(ClockSetting(0, 60))
         recorder.add(DrainOutcome(START_MS, cluster.nodes[0].name, START_MS, TaskState.FAILED))
         goal = StepGoal(RealStepKind.ADD_DISK, cluster.nodes[0].name, cluster.vms[0].id, paths=("C:\\secret.vhdx",))
@@ -67,6 +70,14 @@ def decoded(path):
     content[RowKind.SPARE] = b"".join(unsealed(row.packed).payload for row in rows.rows(RowKind.SPARE))
     rows.close()
     return content
+
+
+def test_events_name_a_deleted_vm_as_the_rest_of_the_recording_does(source, tmp_path):
+    anonymize_recording(source, tmp_path / "shared.hvrec")
+    with Recording.open(tmp_path / "shared.hvrec") as shared:
+        (excerpt,) = shared.log_excerpts()
+        (removal,) = (seen for seen in shared.happenings(START_MS, START_MS) if isinstance(seen, SeenChange))
+    assert (excerpt.node, excerpt.events[0].fields) == (removal.node, (removal.vm_name, removal.vm))
 
 
 def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):

@@ -363,6 +363,8 @@ FAILURES: dict[str, Failure] = {
     "performance history of volumes": _history("{node}: performance history of Volume.Size.Total", "Volume.Size.Total"),
     "event logs": _emptying("event logs", "migrationEvents"),
     ": event log": _of_logs("event log", "migrationEvents"),
+    "incidents": _emptying("incidents", "incidentLogs"),
+    ": incidents": _of_logs("incidents", "incidentLogs"),
     "patch nights": _emptying("patch nights", "maintenanceEvents", "eventLogs"),
     ": patch nights": _of_logs("patch nights", "maintenanceEvents", "eventLogs"),
 }

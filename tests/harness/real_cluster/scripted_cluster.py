@@ -90,7 +90,8 @@ class Query(NamedTuple):
 def _queries(text: str) -> Iterator[Query]:
     for entry in re.findall(r"@\{(.*?)\}", text, re.DOTALL):
         fields = dict(re.findall(r"(\w+) = '([^']*)'", entry))
-        place = fields["Name"], fields.get("Namespace", ""), fields.get("Class", "Log")
+        wmi_class = fields.get("Class") or {"Blackouts": "Log", "Logs": "Events"}[fields["Name"]]
+        place = fields["Name"], fields.get("Namespace", ""), wmi_class
         yield Query(*place, fields["Columns"].split(", "), fields.get("Filter", ""), "IsNeeded = $true" in entry)
 
 
@@ -119,6 +120,9 @@ def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
     rows, failures = {}, {}
     for query in QUERIES[question.part.value]:
         table = tables(question.computer, query.wmi_class)
+        if isinstance(table, list) and query.name == "Logs":
+            rows[query.name] = [_log_after(question.after, log) for log in table]
+            continue
         if isinstance(table, list):
             rows[query.name] = [
                 {name: _plain(row[name]) for name in query.columns if row.get(name) is not None} for row in table
@@ -128,6 +132,14 @@ def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
         if query.is_needed or table.get("category") == "ConnectionError":
             break
     return {"ask": question.ask, "rows": rows, "failures": failures, "took": dict.fromkeys((*rows, *failures), 20)}
+
+
+def _log_after(marks: str, log: dict[str, Any]) -> dict[str, Any]:
+    mark = re.search(rf"{log['LogName']},(\d+),(\d+)", marks)
+    if mark is None:
+        return log
+    events = [event for event in log["Events"] if event["RecordId"] > int(mark[1])]
+    return log | {"CompleteFrom": f"/Date({mark[2]})/", "Events": events}
 
 
 def _plain(value: Any) -> Any:

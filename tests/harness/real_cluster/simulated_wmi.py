@@ -16,7 +16,9 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.values.units import MIB
+from hvgui.exchange.inventory.history.incident_logs import excerpt_table
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.exchange.recording.readings import JobReading, LightReading, VmReading
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -64,6 +66,8 @@ class SimulatedWmi:
         """Error records by node and the beginning of a class's name."""
         self.resolves: Callable[[str], bool] = lambda _name: True
         """Whether DNS knows a name."""
+        self.events: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
+        """What each node has logged."""
         self._witness: Any = inventory_of(simulated.world.cluster.record())["quorum"]
         self._totals: defaultdict[tuple[str, str], float] = defaultdict(float)
         self._disks: dict[tuple[str, str], tuple[float, float]] = {}
@@ -103,7 +107,7 @@ class SimulatedWmi:
             self._log[node].append(event | {"TimeCreated": logged.time_ms + self._ahead_ms(node)})
 
     def table(self, computer: str, wmi_class: str) -> Table:
-        """Return what a computer answers about a class. `Log` stands for Hyper-V's event log."""
+        """Return what a computer answers about a class. `Log` stands for blackouts, and `Events` for incidents."""
         nodes = {node.name: node for node in self.truth.nodes}
         if not self.resolves(computer):
             return UNKNOWN_NAME
@@ -169,7 +173,14 @@ class SimulatedWmi:
     def _vms(self) -> list[Any]:
         return list(self.simulated.world.cluster.vms.values())
 
+    def _whole_log(self, node: str, log: WindowsLog) -> Row:
+        now_ms = self.truth.time_ms + self._ahead_ms(node)
+        events = tuple(self.events[node, log])
+        return excerpt_table(LogExcerpt(node, log, now_ms - 86_400_000, now_ms, events, last_record_id=len(events)))
+
     def _node_rows(self, node: str, wmi_class: str) -> list[Row]:
+        if wmi_class == "Events":
+            return [self._whole_log(node, log) for log in WindowsLog]
         jobs = [job for job in self.truth.jobs if job.node == node]
         if wmi_class == "Msvm_SummaryInformation":
             moves = self._moves()

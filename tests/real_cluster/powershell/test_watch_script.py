@@ -24,10 +24,15 @@ ALL_QUERIES = [query for queries in QUERIES.values() for query in queries]
 COMMANDS = {
     *("CimCmdlets\\Get-CimInstance", "Get-WinEvent", "CimCmdlets\\New-CimSession", "New-PSSessionOption"),
     *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
+    *("Get-Logs", "Get-LogExcerpt", "Get-LogRecords", "Get-EventEntries", "Get-FrequentIds", "Get-UtcText"),
 }
 WHOLE_COMMANDS = (
     r"Import-Module -Name CimCmdlets",
     r"Invoke-Command -ComputerName \$Computer -SessionOption \$option -ScriptBlock \{.*\}",
+    (
+        r"Invoke-Command -ComputerName \$Computer -SessionOption \$option "
+        r"-ScriptBlock \$\{function:Get-IncidentEvents\} -ArgumentList \$After"
+    ),
 )
 """These could run other code, so their arguments are fixed too. The block is checked like the rest."""
 METHODS = {
@@ -35,6 +40,8 @@ METHODS = {
     *("[System.Collections.Generic.List[object]]::new", "$List.Add", "$value.ToUniversalTime"),
     *("[runspacefactory]::CreateRunspacePool", "$pool.Open", "[powershell]::Create", "$worker.AddParameters"),
     "$worker.Invoke",
+    *("$oldest.TimeCreated.ToUniversalTime", "$newest.TimeCreated.ToUniversalTime", "$Now.AddDays"),
+    "[System.BitConverter]::ToString",
     *("$worker.BeginInvoke", "$running[$ask].Worker.Dispose", "$running.Remove", "$sessions.ContainsKey"),
 }
 WHOLE_CALLS = ("$worker.AddScript($Answerer)", "$worker.AddScript('$ExecutionContext.SessionState.LanguageMode')")
@@ -44,7 +51,9 @@ TYPES = {
         "Environment",
         "System.Collections.Generic.List[object]",
         "ValidateRange",
+        "System.BitConverter",
         "array",
+        "byte[]",
         "char",
         "datetime",
     ),
@@ -62,7 +71,7 @@ TYPES = {
         "void",
     ),
 }
-ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|took|sessions|running)\[[$\w.]+\]|\$worker\.RunspacePool")
+ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|took|sessions|running|counts)\[[$\w.]+\]|\$worker\.RunspacePool")
 """Its own variables and tables. `${C:\\file}` or a property of a WMI object would be something else."""
 OUTSIDE_THE_EXTRACT = {
     "Win32_OperatingSystem": "LocalDateTime CurrentTimeZone",
@@ -129,6 +138,8 @@ def test_script_holds_nothing_that_could_change_anything() -> None:
         "[IO.File]::Delete('a')",
         "$worker.AddScript($text)",
         "$Answerer = $text",
+        "${function:Get-IncidentEvents} = $text",
+        "$function:Get = $text",
         "$instance.State = 3",
         "$line > 'a.txt'",
         "${C:\\a.txt} = 1",
@@ -174,5 +185,6 @@ def test_script_and_decoder_agree_on_parts_and_columns() -> None:
 
 def test_each_query_says_what_it_shows() -> None:
     in_script = {query.name: (part, query.wmi_class) for part, queries in QUERIES.items() for query in queries}
+    in_script["Logs"] = ("events", "event logs")
     in_script["Blackouts"] = ("log", "Hyper-V-VMMS-Admin")
     assert {name: (query.part.value, query.wmi_class) for name, query in WATCH_QUERIES.items()} == in_script

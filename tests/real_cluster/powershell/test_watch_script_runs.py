@@ -75,12 +75,14 @@ def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
         simulated.advance(seconds)
         wmi.refresh()
     wmi.failures = {("HV02", "Msvm_Summary"): DENIED, ("HV03", "Msvm_MigrationJob"): DENIED}
-    asked = [("HV01", part) for part in Part] + [("HV02", Part.STATES), ("HV03", Part.STATES)]
+    # Logs are read by the real clock. test_event_script.py compares those.
+    parts = [part for part in Part if part is not Part.EVENTS]
+    asked = [("HV01", part) for part in parts] + [("HV02", Part.STATES), ("HV03", Part.STATES)]
     questions = [ScriptQuestion(number, *pair) for number, pair in enumerate(asked)]
     answers = [without_times(line) for line in script.answers(questions, wmi.table)]
     assert answers == [without_times(line) for line in ImitatedScript().answers(questions, wmi.table)]
-    assert all(rows for answer in answers[: len(Part)] for rows in answer["rows"].values()), "Each query has rows."
-    assert [list(answer["failures"]) for answer in answers[len(Part) :]] == [["Summaries"], ["Migrations"]]
+    assert all(rows for answer in answers[: len(parts)] for rows in answer["rows"].values()), "Each query has rows."
+    assert [list(answer["failures"]) for answer in answers[len(parts) :]] == [["Summaries"], ["Migrations"]]
 
 
 def test_names_in_any_language_come_as_ascii(script: RealScript) -> None:

@@ -3,6 +3,7 @@
 # A query hangs for as long as the file "<computer>.hangs" exists. A row's "Lacks" names a column that its class lacks.
 
 . "$PSScriptRoot/../../../powershell/stand_in_json.ps1"
+. "$PSScriptRoot/../../../powershell/stand_in_events.ps1"
 
 function Read-Rows([string] $Computer, [string] $Class) {
     $path = "$env:HVGUI_STAND_INS/$Computer $Class.json"
@@ -53,18 +54,46 @@ function Get-CimInstance {
 }
 
 function New-PSSessionOption {
-    param([switch] $NoMachineProfile, [int] $OpenTimeout, [int] $OperationTimeout)
+    param([switch] $NoMachineProfile, [int] $OpenTimeout, [int] $OperationTimeout, [int] $MaxConnectionRetryCount)
     @{}
 }
 
 function Invoke-Command {
-    param([Parameter(Mandatory)] [string] $ComputerName, $SessionOption, [scriptblock] $ScriptBlock)
+    param([Parameter(Mandatory)] [string] $ComputerName, $SessionOption, [scriptblock] $ScriptBlock, $ArgumentList)
     $script:Computer = $ComputerName
-    & $ScriptBlock
+    $script:Logs = $null
+    $culture = [cultureinfo]::InvariantCulture.Clone()
+    $culture.DateTimeFormat.TimeSeparator = '.'
+    $culture.NumberFormat.NumberDecimalSeparator = ','
+    [cultureinfo]::CurrentCulture = $culture
+    $serializer = [Management.Automation.PSSerializer]
+    & ([scriptblock]::Create("$ScriptBlock")) $ArgumentList | ForEach-Object { $serializer::Deserialize($serializer::Serialize($_)) }
+}
+
+# A field of an event can also be {"Hex": ...} or {"Ms": ...}, for bytes or a moment.
+function Read-Logs {
+    foreach ($log in (Read-Rows $script:Computer 'Events')) {
+        $log.Records = foreach ($entry in $log.Events) {
+            $values = @(foreach ($value in $entry.Properties) {
+                if ($value.Hex) { , [Convert]::FromHexString($value.Hex) } elseif ($value.Ms) { Get-Moment $value.Ms } else { $value }
+            })
+            New-StandInRecord $entry.RecordId ([datetimeoffset] $entry.TimeCreated).UtcDateTime $entry.ProviderName $entry.Id $values $entry.Version
+        }
+        $log
+    }
 }
 
 function Get-WinEvent {
-    param([Parameter(Mandatory)] [string] $LogName, [string] $FilterXPath, [long] $MaxEvents)
+    [CmdletBinding()] param([string] $ListLog, [string] $LogName, [string] $FilterXPath, [xml] $FilterXml, [long] $MaxEvents, [switch] $Oldest)
+    if (-not $FilterXPath) {
+        if (-not $script:Logs) { $script:Logs = Read-Logs }
+        $log = $script:Logs | Where-Object { $_.LogName -eq $ListLog + $LogName + $FilterXml.QueryList.Query.Path }
+        if ($log.IsDenied) {
+            throw [Management.Automation.ErrorRecord]::new([exception] 'Verweigert.', 'System.UnauthorizedAccessException,GetWinEventCommand', 'NotSpecified', $null)
+        }
+        if ($ListLog) { return @{ IsEnabled = -not $log.IsOff } }
+        return Select-StandInRecords $log.Records $FilterXml $MaxEvents $Oldest
+    }
     foreach ($row in (Read-Rows $script:Computer 'Log')) {
         @{ TimeCreated = Get-Moment $row.TimeCreated; Properties = @{ Value = 'a name' }, @{ Value = $row.VmId }, @{ Value = $row.Seconds } }
     }

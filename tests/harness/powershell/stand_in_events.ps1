@@ -1,0 +1,30 @@
+# Answers Get-WinEvent from a list of records, the oldest first. A structured query is evaluated as XPath.
+
+function New-StandInRecord([long] $RecordId, [datetime] $Utc, [string] $Provider, [int] $Id, $Values, [byte] $Version) {
+    $properties = @(foreach ($value in $Values) { @{ Value = $value } })
+    @{ RecordId = $RecordId; TimeCreated = $Utc.ToLocalTime(); ProviderName = $Provider; Id = $Id; Version = $Version; Properties = $properties }
+}
+
+function Select-StandInRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [bool] $Oldest) {
+    $chosen = @($Records | Where-Object { $_ })
+    if ($FilterXml) {
+        $lines = for ($row = 0; $row -lt $chosen.Count; $row++) {
+            $record = $chosen[$row]
+            $timeMs = ([datetimeoffset] $record.TimeCreated).ToUnixTimeMilliseconds()
+            "<Event Row='$row'><System><Provider Name='$($record.ProviderName)'/><EventID>$($record.Id)</EventID>"
+            "<EventRecordID>$($record.RecordId)</EventRecordID><TimeCreated SystemTime='$timeMs'/></System></Event>"
+        }
+        $paths = foreach ($select in $FilterXml.QueryList.Query.Select) {
+            if (($select.InnerText -split ' (?:or|and) ').Count -gt 20) { throw 'Die Abfrage ist zu lang.' }
+            # Plain XPath only compares numbers.
+            $select.InnerText -replace "'(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)'", { ([datetimeoffset] $_.Groups[1].Value).ToUnixTimeMilliseconds() }
+        }
+        $log = [xml] "<Log>$lines</Log>"
+        $chosen = @(foreach ($node in $log.DocumentElement.SelectNodes($paths -join ' | ')) { $chosen[[int] $node.GetAttribute('Row')] })
+    }
+    if (-not $chosen) {
+        throw [Management.Automation.ErrorRecord]::new([exception] 'Keine Ereignisse.', 'NoMatchingEventsFound', 'ObjectNotFound', $null)
+    }
+    if (-not $Oldest) { [array]::Reverse($chosen) }
+    $chosen[0..($MaxEvents - 1)]
+}

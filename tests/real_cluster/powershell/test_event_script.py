@@ -1,0 +1,119 @@
+"""Get-IncidentEvents in PowerShell, on logs that evaluate its queries."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import textwrap
+import time
+from datetime import UTC, datetime
+
+import pytest
+
+from collector_runs import COLLECTOR, needs_powershell
+from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsLog
+from hvgui.real_cluster.checking.query_checks import query_checks
+from hvgui.real_cluster.powershell.powershell_events import EventWatch
+from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion, decoded
+from hvgui.real_cluster.powershell.powershell_questions import Heard
+from scripted_cluster import SCRIPT, ImitatedScript, RealScript
+
+DAY_MS = 86_400_000
+YESTERDAY_MS = round(time.time()) * 1000 - DAY_MS
+
+
+def test_both_scripts_have_the_same_function() -> None:
+    pattern = re.compile(r"(?ms)^( *)function Get-IncidentEvents \{$.*?^\1\}$")
+    watching, collecting = (pattern.search(path.read_text(encoding="ascii"))[0] for path in (SCRIPT, COLLECTOR))
+    assert textwrap.dedent(watching) == collecting
+
+
+@pytest.fixture(scope="module")
+def script(tmp_path_factory):
+    with contextlib.closing(RealScript(tmp_path_factory.mktemp("logs"))) as running:
+        yield running
+
+
+def logged(record_id, second, number=1135, *fields, provider=EventProvider.CLUSTER):
+    moment = datetime.fromtimestamp(YESTERDAY_MS / 1000 + second, UTC).isoformat()
+    head = {"RecordId": record_id, "TimeCreated": moment, "ProviderName": provider}
+    return head | {"Id": number, "Version": 3, "Properties": fields}
+
+
+def read(script, events, *known, log=WindowsLog.SYSTEM, **settings) -> LogExcerpt:
+    watch = EventWatch()
+    watch.begin_after(known)
+    question = ScriptQuestion(1, "HV01", Part.EVENTS, watch.marks_of("HV01"))
+    table = {"LogName": log.value, "CompleteUntil": datetime.now(UTC).isoformat(), "Events": events, **settings}
+    (answer,) = map(decoded, script.answers([question], lambda *_: [table]))
+    assert answer.failures == {}
+    watch.take(Heard("HV01", Part.EVENTS, 0, 0, answer.rows, None))
+    return next(excerpt for excerpt in watch.take_excerpts() if excerpt.log is log)
+
+
+@pytest.mark.thorough
+@needs_powershell
+class TestInPowerShell:
+    def test_week_is_read_by_provider_and_id_with_plain_fields(self, script) -> None:
+        events = [
+            logged(1, -8 * 86_400),
+            logged(2, 0, 1135, '東京 "$(a)" <b>'),
+            logged(3, 1, 41, provider="Another"),
+            logged(4, 2, 9999),
+            logged(5, 3, 6008, 1.5, None, {"Ms": 1_000}, {"Hex": "EA07"}, provider=EventProvider.EVENT_LOG),
+            logged(6, 4, 1177),
+            logged(7, 5, 9999),
+        ]
+        excerpt = read(script, events)
+        assert [(event.record_id, event.time_ms - YESTERDAY_MS, event.fields) for event in excerpt.events] == [
+            (2, 0, ('東京 "$(a)" <b>',)),
+            (5, 3_000, ("1.5", "", "1970-01-01T00:00:01.000Z", "EA07")),
+            (6, 4_000, ()),
+        ]
+        assert (excerpt.until_ms - excerpt.from_ms, excerpt.last_record_id, excerpt.is_cut) == (7 * DAY_MS, 7, False)
+        assert excerpt.events[0].version == 3
+
+    def test_log_of_a_guests_kernel_is_left_out(self, script) -> None:
+        crash = logged(1, 0, 18590, "WEB01", "id", "0x7e", 1, 2, 3, 4, "panic", provider=EventProvider.WORKER)
+        (event,) = read(script, [crash], log=WindowsLog.WORKER).events
+        assert event.fields == ("WEB01", "id", "0x7e", "1", "2", "3", "4", "")
+
+    @pytest.mark.parametrize(
+        ("seconds_by_id", "new_ids", "from_second"),
+        [
+            pytest.param({4: 0, 5: 1}, [], 10, id="quiet"),
+            pytest.param({5: 1, 6: 2, 7: 20}, [6, 7], 10, id="written late"),
+            pytest.param({8: 30}, [8], 30, id="wrapped"),
+            pytest.param({1: 5, 2: 30}, [1, 2], 10, id="fallen"),
+            pytest.param({1: 20, 6: 30}, [1, 6], 20, id="cleared and grown"),
+            pytest.param({4: 0, 5: 20}, [5], 10, id="end lost in a crash"),
+        ],
+    )
+    def test_reading_goes_on_from_the_last_record(self, script, seconds_by_id, new_ids, from_second) -> None:
+        known = LogExcerpt("hv01", WindowsLog.SYSTEM, 0, YESTERDAY_MS + 10_000, last_record_id=5)
+        excerpt = read(script, [logged(*pair) for pair in seconds_by_id.items()], known)
+        assert [event.record_id for event in excerpt.events] == new_ids
+        assert excerpt.from_ms == YESTERDAY_MS + 1000 * from_second
+
+    def test_imitation_reads_on_as_the_script_does(self, script) -> None:
+        known = LogExcerpt("HV01", WindowsLog.SYSTEM, 0, YESTERDAY_MS, last_record_id=1)
+        real, imitated = (read(each, [logged(1, 0), logged(2, 1)], known) for each in (script, ImitatedScript()))
+        assert (real.from_ms, real.events) == (imitated.from_ms, imitated.events)
+
+    def test_flood_is_cut_and_leaves_the_rare_events(self, script) -> None:
+        excerpt = read(script, [logged(1, 0), *(logged(row, row, 1069) for row in range(2, 2_102))])
+        assert [event.number for event in excerpt.events] == [1135] + [1069] * 2_000
+        assert (excerpt.is_cut, excerpt.from_ms) == (True, YESTERDAY_MS + 102_001)
+
+    def test_log_that_is_empty_or_turned_off_covers_no_time(self, script) -> None:
+        for excerpt in (read(script, []), read(script, [logged(1, 0)], IsOff=True)):
+            assert excerpt.from_ms == excerpt.until_ms
+
+    def test_log_that_refuses_fails_the_connection_check_and_costs_no_other(self, script) -> None:
+        questions = [ScriptQuestion(1, "HV01", part) for part in (Part.EVENTS, Part.CLOCK)]
+        row = {"LogName": "System", "IsDenied": True, "LocalDateTime": 1}
+        events, clock = map(decoded, script.answers(questions, lambda *_: [row]))
+        assert {log.log_name for log in events.rows.logs} == {log.value for log in WindowsLog} - {"System"}
+        _, check = query_checks("HV01", {Part.EVENTS: events, Part.CLOCK: clock})
+        assert (check.name, check.is_ok, check.result) == ("Events of incidents", False, "Access was denied.")
+        assert "System: Verweigert" in check.details
