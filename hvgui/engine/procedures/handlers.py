@@ -21,6 +21,7 @@ import hvgui.engine.procedures.nodes.failures
 import hvgui.engine.procedures.nodes.maintenance
 import hvgui.engine.procedures.nodes.membership
 import hvgui.engine.procedures.nodes.pause_and_drain
+import hvgui.engine.procedures.nodes.planned_requests
 import hvgui.engine.procedures.nodes.random_failures
 import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.servicing

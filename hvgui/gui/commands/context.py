@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.labels.sources import SourceMark
     from hvgui.gui.model.undo import UndoController
     from hvgui.gui.style.theme import Theme
+    from hvgui.lab.replay.advice import ReplayLab
 
 
 class Window(Protocol):
@@ -164,6 +165,9 @@ class Window(Protocol):
 
     def open_latest_job(self, vm: VmId) -> None:
         """Open the running job of a VM, or else its last one."""
+
+    def open_replay(self, lab: ReplayLab) -> None:
+        """Play the lab of a replay in a window of its own."""
 
     def can_skip_ahead(self) -> bool:
         """Return whether the band shows a wait that can be skipped."""

@@ -26,6 +26,7 @@ from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
     LAB_SUFFIX,
+    REPLAY_END_VARIABLE,
     SPEED_VARIABLE,
     Opened,
     Opener,
@@ -364,6 +365,10 @@ class Application(QObject):
         with contextlib.suppress(KeyError, ValueError):
             session.set_speed(float(os.environ.pop(SPEED_VARIABLE)))
             session.play()
+        if (replay_end := os.environ.pop(REPLAY_END_VARIABLE, "")).isdecimal():
+            from hvgui.gui.shell.replaying import ReplayEnding  # noqa: PLC0415  only a replay needs it
+
+            ReplayEnding(self.window, bridge, int(replay_end))
         if path is None or path.suffix.lower() != LAB_SUFFIX:
             # A new lab starts running. A saved one stays paused until the user continues.
             session.play()

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 LAB_SUFFIX, RECORDING_SUFFIX = ".hvlab", ".hvrec"
 SPEED_VARIABLE = "HVGUI_REHEARSAL_SPEED"
 """Tells the window that Rehearse from here starts to let its lab play."""
+REPLAY_END_VARIABLE = "HVGUI_REPLAY_END_NS"
+"""Tells the window that Replay in a lab starts when to pause."""
 TOUR_SAMPLE = "article-lab"
 """The sample that has the tour of the article."""
 _POLL_MS = 40

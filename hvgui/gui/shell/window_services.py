@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.labels.sources import SourceMark
     from hvgui.gui.shell.main_window import MainWindow
     from hvgui.gui.tables.table_view import TableView
+    from hvgui.lab.replay.advice import ReplayLab
 
 
 class WindowServices(QObject):
@@ -216,6 +217,12 @@ class WindowServices(QObject):
         self.offer_recovery(Path(path), "")
 
     # The past
+
+    def open_replay(self, lab: ReplayLab) -> None:
+        """Play the lab of a replay in a window of its own."""
+        from hvgui.gui.shell.replaying import open_replay  # noqa: PLC0415  not before it is wanted
+
+        open_replay(self._window, lab)
 
     def can_skip_ahead(self) -> bool:
         """Return whether the band shows a wait that can be skipped."""

@@ -34,6 +34,7 @@ WORKERS = 2
 """Maximum processes. The second starts only if a past state or a plan is needed while a forecast is running."""
 
 _T = TypeVar("_T")
+_Data = TypeVar("_Data")
 Work = Callable[[bytes, Callable[[float], None]], _T]
 """A question about a world, which it gets as a saved state."""
 
@@ -108,7 +109,7 @@ class ForecastPool:
             return RemoteCalculation(self._workers.submit(function, kept, path))
         return self._workers.calculate(partial(function, kept, path))
 
-    def beside(self, work: Work[_T], data: bytes) -> RemoteCalculation[_T]:
+    def beside(self, work: Callable[[_Data, Callable[[float], None]], _T], data: _Data) -> RemoteCalculation[_T]:
         """Answer a question about a saved state alongside the forecasts. Raises RuntimeError after `close`."""
         return self._workers.calculate(partial(work, data))
 

@@ -62,7 +62,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             "The witness is only assumed" if is_assumed else "The cluster has no witness",
             stops if stopping else consequence,
             objects,
-            HealthFix(gap_remedy(cluster, _UNREAD_QUORUM)) if is_assumed else _add_witness(cluster),
+            HealthFix(gap_remedy(cluster, _UNREAD_QUORUM)) if is_assumed else witness_fix(cluster),
             Urgency.ON_FAILURE if stopping or is_pool_lost else Urgency.SOMEDAY,
             running,
             explains=("witness-missing", "pool-disk-witness"),
@@ -127,7 +127,7 @@ def _price(count: int) -> str:
     return f"It can stop when {losses_in_turn(count, has_witness=False) + 1} nodes fail one after the other."
 
 
-def _add_witness(cluster: Cluster) -> HealthFix:
+def witness_fix(cluster: Cluster) -> HealthFix:
     """Use a disk that is meant for it. Otherwise the name of the account or the share has to be made up."""
     if witness_lun(cluster) is not None and not SetQuorum(QuorumModel.NODE_AND_DISK).refusals(cluster):
         return offered(cluster, "Add witness", "Configure a disk witness.", [SetQuorum(QuorumModel.NODE_AND_DISK)])

@@ -31,6 +31,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing.planner import Wish
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
+from hvgui.lab.file.new_paths import free_path, labs_folder
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
@@ -45,9 +46,13 @@ if TYPE_CHECKING:
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
+    from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
+    from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.what_if.background import Study, StudyRunner
 
 _T = TypeVar("_T")
+_Data = TypeVar("_Data")
+_WorkOn = Callable[[_Data, Callable[[float], None]], _T]
 
 
 class QuestionsOnCopies(ABC):
@@ -73,12 +78,18 @@ class QuestionsOnCopies(ABC):
         self._last_nights: LongQuestions[NightComparison] = LongQuestions(pool, reader)
         self._capacities: LongQuestions[CapacityReport] = LongQuestions(pool, reader)
         self._options: LongQuestions[tuple[CapacityOption, ...]] = LongQuestions(pool, reader)
+        self._replays: LongQuestions[ReplayAdvice] = LongQuestions(pool, reader)
+        self._replay_labs: LongQuestions[ReplayLab] = LongQuestions(pool, reader)
         self._waiting: set[Future[Any]] = set()
         """Answers that callers are waiting for."""
 
     @abstractmethod
     def _forked(self) -> Future[World]:
         """A copy of the world that is shown."""
+
+    @abstractmethod
+    def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
+        """What is kept of the time of an outage."""
 
     def plan(self, wish: Wish, loads: LoadBasis = LoadBasis.USUAL) -> Future[BalancePlan]:
         """Return a plan that balances the cluster. A newer call cancels an older one. The future may have a
@@ -198,13 +209,31 @@ class QuestionsOnCopies(ABC):
         """Return the progress of the newest comparison of releases, 0..1. None: there is none."""
         return self._releases.fraction
 
+    def what_would_have_helped(self, question: ReplayQuestion) -> Future[ReplayAdvice]:
+        """Replay an outage with several changes. Canceling the future ends it, and so does a newer call."""
+        work = partial(worker_calls.what_would_have_helped, question=question)
+        return self._awaited(self._replays.ask_about(self._before_outage(question), work))
+
+    def replay_lab(self, question: ReplayQuestion, order: ReplayLabOrder) -> Future[ReplayLab]:
+        """Save a new lab in which an outage is about to happen again. The future may have a LabError."""
+        path = free_path(labs_folder(), order.name)
+        work = partial(worker_calls.replay_lab, question=question, order=order, path=path)
+        return self._awaited(self._replay_labs.ask_about(self._before_outage(question), work))
+
+    @property
+    def replay_fraction(self) -> float:
+        """Return the progress of the newest lab of a replay, or else of the newest advice, 0..1."""
+        return self._replay_labs.fraction or self._replays.fraction or 0.0
+
     def _close_runners(self) -> None:
         for runner in (self._studies, self._nights):
             if runner is not None:
                 runner.close()
 
     def _long(self, questions: LongQuestions[_T], work: Work[_T]) -> Future[_T]:
-        answer = questions.ask(self._forked(), work)
+        return self._awaited(questions.ask(self._forked(), work))
+
+    def _awaited(self, answer: Future[_T]) -> Future[_T]:
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
         return answer
@@ -237,6 +266,23 @@ class LongQuestions(Generic[_T]):
         fork.add_done_callback(lambda done: self._encode(done, work, answer))
         return answer
 
+    def ask_about(self, data: Future[_Data], work: _WorkOn[_Data, _T]) -> Future[_T]:
+        """Like `ask`, about something that can be sent to a process as it is."""
+        answer: Future[_T] = Future()
+        self._newest.offer(answer)
+
+        def send(done: Future[_Data]) -> None:
+            if done.cancelled():
+                _refused(answer, LabError(CLOSED))
+            elif (error := done.exception()) is not None:
+                _refused(answer, error)
+            else:
+                # Starting a process would hold up the thread that has delivered the data.
+                self._tried(answer, lambda: self._encoder.submit(lambda: self._begin(done.result(), work, answer)))
+
+        data.add_done_callback(send)
+        return answer
+
     def _encode(self, fork: Future[World], work: Work[_T], answer: Future[_T]) -> None:
         error = LabError(CLOSED) if fork.cancelled() else fork.exception()
         if error is not None:
@@ -256,7 +302,7 @@ class LongQuestions(Generic[_T]):
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(answer, error)
 
-    def _begin(self, data: bytes, work: Work[_T], answer: Future[_T]) -> None:
+    def _begin(self, data: _Data, work: _WorkOn[_Data, _T], answer: Future[_T]) -> None:
         def begin() -> None:
             if answer.done():
                 return

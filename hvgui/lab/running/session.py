@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-import datetime
 import logging
 import math
-import re
 import sqlite3
 import tempfile
 import threading
@@ -15,9 +13,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import CancelledError, Future
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
-
-import platformdirs
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
@@ -30,6 +26,7 @@ from hvgui.lab.file.drafts import remove_abandoned_drafts
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.locking import LabLock, lock_for_writing
 from hvgui.lab.file.metric_history import PackedMetrics, read_memory_by_vm, read_node_metrics, read_vm_metrics
+from hvgui.lab.file.new_paths import SUFFIX, free_path, labs_folder  # noqa: F401  SUFFIX is a released name here
 from hvgui.lab.file.opening import continue_with_this_version, resume_world
 from hvgui.lab.file.reading import (
     RestorePoint,
@@ -57,10 +54,12 @@ from hvgui.lab.workers.pacing import main_thread_clock
 from hvgui.lab.workers.progress import NewestOnly
 from hvgui.requests.core.request import Request
 
+if TYPE_CHECKING:
+    from hvgui.lab.replay.advice import ReplayQuestion
+    from hvgui.lab.replay.script import ReplaySource
+
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
-
-SUFFIX = ".hvlab"
 
 
 class Session(ClusterSession):
@@ -114,7 +113,7 @@ class Session(ClusterSession):
         world = new_world(record, seed, at_second=at_second)
         if path is not None:
             return cls._begun(world, path, name=name, seed=seed)
-        for folder in (platformdirs.user_data_path("hvgui") / "labs", Path(tempfile.gettempdir())):
+        for folder in (labs_folder(), Path(tempfile.gettempdir())):
             with contextlib.suppress(LabError):
                 return cls._begun(world, free_path(folder, name), name=name, seed=seed)
         raise LabError(
@@ -384,6 +383,9 @@ class Session(ClusterSession):
         packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, None, table="vm_sample"))
         return self._unpacked(packed, partial(read_memory_by_vm, node=node))
 
+    def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
+        return self._asked(partial(self._loop.past.before_outage, question))
+
     def _unpacked(self, packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T]) -> Future[_T]:
         answer: Future[_T] = Future()
         self._waiting.add(answer)
@@ -521,10 +523,3 @@ def copy_into_memory(path: Path) -> LabFile | None:
 def unchanged_since_ns(kept: RestorePoint) -> int:
     """Return the time of the last saved state if nothing has happened since. -1: something has."""
     return kept.checkpoint_ns if kept.is_stored else -1
-
-
-def free_path(folder: Path, name: str) -> Path:
-    """Return a free path for a new lab, with its name and the time."""
-    stem = re.sub(r"[^\w .-]", "_", name).strip(" .")[:60] or "Lab"
-    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H%M%S %f")
-    return folder / f"{stem} {moment}{SUFFIX}"

@@ -72,6 +72,8 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
+    from hvgui.lab.replay.advice import ReplayQuestion
+    from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.running.engine_loop import EngineLoop
 
 _T = TypeVar("_T")
@@ -355,6 +357,17 @@ class UndoHistory:
         resolve_future(
             answer, packed_up_to(lab, place, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table)
         )
+
+    def before_outage(self, question: ReplayQuestion, answer: Future[ReplaySource]) -> None:
+        """Answer with what the replay of an outage needs. The clock goes on, and nothing is written."""
+        from hvgui.lab.replay.from_lab import read_before_outage  # noqa: PLC0415  a lab opens without it
+
+        lab = self._lab
+        if lab is None:
+            fail_future(answer, LabError(str(NOTHING_KEPT)))
+            return
+        shown = self._looking or branches.present_of(lab.connection, lab.branch)
+        resolve_future(answer, read_before_outage(lab.connection, self._loop.autosave.path, shown, question))
 
     # Restoring another moment
 

@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.messages.frames import Milestones
+    from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
+    from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.workers.process_pool import ProgressCallback
     from hvgui.requests.capacity_options import CapacityOption, OptionWish
     from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
@@ -144,3 +146,21 @@ def milestones(data: bytes, on_progress: ProgressCallback) -> Milestones:
     from hvgui.lab.forecasts.nodes import milestones_from
 
     return milestones_from(data, on_progress)
+
+
+def what_would_have_helped(
+    source: ReplaySource, on_progress: ProgressCallback, *, question: ReplayQuestion
+) -> ReplayAdvice:
+    """Return the best changes for an outage."""
+    from hvgui.lab.replay import answers
+
+    return answers.what_would_have_helped(source, on_progress, question)
+
+
+def replay_lab(
+    source: ReplaySource, on_progress: ProgressCallback, *, question: ReplayQuestion, order: ReplayLabOrder, path: Path
+) -> ReplayLab:
+    """Save the lab of a replay."""
+    from hvgui.lab.replay.answers import write_replay_lab
+
+    return write_replay_lab(source, on_progress, question, order, path)

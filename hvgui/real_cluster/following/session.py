@@ -60,10 +60,13 @@ from hvgui.lab.messages.frames import (
     Timeline,
     VmFigures,
 )
+from hvgui.lab.replay.advice import ReplayQuestion
+from hvgui.lab.replay.script import ReplaySource, UnknownMoment
 from hvgui.lab.running.cluster_session import ClusterSession
 from hvgui.lab.running.questions import LongQuestions
 from hvgui.lab.workers.progress import NewestOnly
 from hvgui.real_cluster.following import recorded_loads
+from hvgui.real_cluster.following.before_outage import reading_before_outage
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.completing import without_answers
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
@@ -648,6 +651,11 @@ class FollowedSession(ClusterSession):
 
         self._inbox.put(arrive)
         return answer
+
+    def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
+        if self._past is None:
+            return self._on(self._reader, lambda: UnknownMoment("it isn't being recorded"))
+        return self._ask_past(lambda past: reading_before_outage(past, question.account))
 
     def recorded(self, from_ns: int, to_ns: int) -> Future[RecordedSpan]:
         """Return the gaps and events of the recording between two moments. The future may hold a LabError."""

@@ -5,22 +5,19 @@ That window is another process, so a lab at full speed can't hold up the reading
 
 from __future__ import annotations
 
-import sys
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QProcess, QProcessEnvironment
 from PySide6.QtWidgets import QProgressBar, QWidget
 
-import hvgui
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.model.terms import local_ns
-from hvgui.gui.shell.opening import SPEED_VARIABLE
+from hvgui.gui.shell.other_window import start_window
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
@@ -155,19 +152,3 @@ def _make_requests(lab: Session, midnight_ns: int, rehearsal: WantedRehearsal, c
         lab.work()
     if why := why_refused(answer):
         raise LabError(tr("This can't be rehearsed. {why}", why=" ".join(why)))
-
-
-def start_window(lab: Path, speed: float) -> bool:
-    """Start hvgui again with a lab that plays at this speed. Return whether that has worked."""
-    process, variables = QProcess(), QProcessEnvironment.systemEnvironment()
-    variables.insert(SPEED_VARIABLE, str(speed))
-    process.setProgram(sys.executable)
-    if getattr(sys, "frozen", False):
-        variables.insert("PYINSTALLER_RESET_ENVIRONMENT", "1")  # It outlives this process.
-        process.setArguments([str(lab)])
-    else:
-        process.setArguments(["-m", "hvgui", str(lab)])
-        process.setWorkingDirectory(str(Path(hvgui.__file__).parents[1]))
-    process.setProcessEnvironment(variables)
-    started: object = process.startDetached()  # Its stub promises a pair, which only the static form returns.
-    return started is True

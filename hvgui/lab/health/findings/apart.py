@@ -29,6 +29,12 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     yield from (_broken(evidence, found) for found in evidence.assessment.about(Aspect.RULES))
     if len(evidence.up) < 2:
         return
+    for name, vms in groups_on_one_node(cluster):
+        yield _together(evidence, name, vms)
+
+
+def groups_on_one_node(cluster: Cluster) -> Iterator[tuple[str, list[VirtualMachine]]]:
+    """Return the VMs that seem to stand in for each other, share a node and have no rule, with a name for them."""
     running = [vm for vm in cluster.vms.values() if vm.is_running]
     controllers = _controllers(running)
     groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS: controllers}
@@ -38,7 +44,7 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     for name, vms in groups.items():
         is_few = len(vms) <= _MAX_GUESSED or name == _CONTROLLERS
         if is_few and _share_a_node(vms) and not _is_ruled(cluster, vms):
-            yield _together(evidence, name, vms)
+            yield name, vms
 
 
 def _share_a_node(vms: Sequence[VirtualMachine]) -> bool:
@@ -80,17 +86,11 @@ def _together(evidence: HealthEvidence, name: str, vms: Sequence[VirtualMachine]
     who, is_known = some_vms(cluster, [vm.id for vm in vms]), all(vm.guest.is_domain_controller for vm in vms)
     what = "are domain controllers" if name == _CONTROLLERS else "stand in for each other"
     guess = f"Their names suggest that they {what}. That's a guess."
-    group = "Domain controllers" if name == _CONTROLLERS else name.upper()
-    classes = [
-        SetFailoverPolicy(vm.id, vm.failover, (*vm.anti_affinity, group), vm.start_delay_seconds, vm.priority)
-        for vm in vms
-        if vm.highly_available
-    ]
     fix = HealthFix("Move one of them to another node, and give them a common anti-affinity class.")
-    if moves := _spread(cluster, vms):
+    if moves := moves_apart(cluster, vms):
         advice = f"{_moves_text(cluster, moves)}, and keep them apart with an anti-affinity class."
         question = "" if is_known else f"Keep {who} apart? Only their names suggest that they {what}."
-        requests: list[Request] = [*classes, *moves]
+        requests: list[Request] = [*anti_affinity_requests(name, vms), *moves]
         fix = offered(cluster, "Keep apart", advice, requests, question)
     return HealthFinding(
         key_of("together", name),
@@ -105,6 +105,16 @@ def _together(evidence: HealthEvidence, name: str, vms: Sequence[VirtualMachine]
     )
 
 
+def anti_affinity_requests(name: str, vms: Sequence[VirtualMachine]) -> list[SetFailoverPolicy]:
+    """Return the requests that give one of `groups_on_one_node` a common class."""
+    group = "Domain controllers" if name == _CONTROLLERS else name.upper()
+    return [
+        SetFailoverPolicy(vm.id, vm.failover, (*vm.anti_affinity, group), vm.start_delay_seconds, vm.priority)
+        for vm in vms
+        if vm.highly_available
+    ]
+
+
 def _may(name: str) -> str:
     return "be domain controllers" if name == _CONTROLLERS else "belong apart"
 
@@ -115,7 +125,7 @@ def _broken(evidence: HealthEvidence, found: Statement) -> HealthFinding:
     rule = next((rule for rule in cluster.affinity.in_force if found.subject == f"rule {rule.name}"), None)
     crowd = [vm for vm in vms if vm.owner == found.node]
     is_apart = (rule is None or rule.kind is AffinityKind.DIFFERENT_NODE) and len(crowd) > 1
-    moves = _spread(cluster, vms) if is_apart else []
+    moves = moves_apart(cluster, vms) if is_apart else []
     fix = offered(cluster, "Move apart", f"{_moves_text(cluster, moves)}.", moves) if moves else None
     return HealthFinding(
         key_of("rule-broken", found.subject),
@@ -135,7 +145,7 @@ def _moves_text(cluster: Cluster, moves: Sequence[LiveMigrate]) -> str:
     return f"Live migrate {some_vms(cluster, [move.vm for move in moves])} to {where}"
 
 
-def _spread(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMigrate]:
+def moves_apart(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMigrate]:
     """Return moves that leave one of the VMs on each of their nodes, as far as other nodes take the rest."""
     used = {vm.owner for vm in vms}
     doubtful = doubtful_destinations(cluster)

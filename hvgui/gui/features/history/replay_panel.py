@@ -1,0 +1,150 @@
+"""What would have helped, with Try in a lab, and the button Replay in a lab."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QHideEvent, QShowEvent
+from PySide6.QtWidgets import QFrame, QProgressBar, QPushButton, QWidget
+
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
+from hvgui.gui.features.history.replay_work import ReplayWork
+from hvgui.gui.model.terms import clock_seconds
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, link_button, push_button, vbox, with_name
+from hvgui.lab.replay.advice import MAX_PRECAUTIONS, HelpfulPrecaution, ReplayLab, ReplayVerdict
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.bridge import Bridge
+
+_DOUBTS = (ReplayVerdict.DIFFERS, ReplayVerdict.CAUSE_MATTERS)
+_BAR_WIDTH = 120
+
+
+class PrecautionRow(QFrame):
+    """A change with its gain, its price and its button."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setProperty("role", "bottom row")
+        self.gain = WrappedLabel("", self, name="gain")
+        self.price = WrappedLabel("", self, role="muted", name="price")
+        self.button = push_button(tr("Try in a lab"), "try in a lab", parent=self)
+        keep_space(self.button)
+        self.setLayout(hbox((vbox(self.gain, self.price, spacing=2), 1), self.button, margins=(0, 6, 0, 6), spacing=12))
+
+    def show_precaution(self, helpful: HelpfulPrecaution) -> None:
+        """Fill the row."""
+        self.gain.setText(f"{helpful.precaution.title}: {helpful.gain}")
+        self.price.setText(helpful.price)
+        self.button.setAccessibleName(tr("Try in a lab: {change}", change=helpful.precaution.title))
+
+
+class ReplayPanel(QWidget):
+    """Only shown for an outage, and only calculates while it's visible. Its owner finds a place for `replay_button`."""
+
+    def __init__(self, context: CommandContext, bridge: Bridge, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("what would have helped")
+        self._window = context.window
+        self.work = ReplayWork(bridge, self)
+        self.replay_button = push_button(tr("Replay in a lab"), "replay in a lab", self.work.create_lab, parent)
+        self.replay_button.setIcon(icon("arrows-split-2"))
+        keep_space(self.replay_button)
+        self.basis = ElidedLabel(self)
+        self.basis.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+        self.bar = with_name(QProgressBar(self), "replay progress", tr("Progress"))
+        self.bar.setTextVisible(False)
+        self.bar.setFixedWidth(_BAR_WIDTH)
+        self.retry = link_button(tr("Try again"), "replay again", self.work.ask)
+        self.sentence = WrappedLabel("", self, role="muted", name="replay verdict")
+        self.rows = [PrecautionRow(self) for _ in range(MAX_PRECAUTIONS)]
+        for number, row in enumerate(self.rows):
+            row.button.clicked.connect(partial(self._try, number))
+        heading = Label(tr("What would have helped"), self, role="section")
+        top = hbox(heading, (self.basis, 1), self.bar, self.retry, margins=(0, 0, 0, 6), spacing=8)
+        self.setLayout(vbox(top, *self.rows, self.sentence, margins=0, spacing=0))
+        self.work.changed.connect(self._refresh)
+        self.work.progressed.connect(self.bar.setValue)
+        self.work.lab_created.connect(self._open_lab)
+        self.work.lab_failed.connect(self._show_failure)
+        self.show_incident(None)
+
+    def show_incident(self, account: IncidentAccount | None) -> None:
+        """Show another incident, or the same one after it has grown."""
+        if account is not None and account.kind is not IncidentKind.OUTAGE:
+            account = None
+        self.work.set_outage(account)
+        self.setVisible(account is not None)
+        self.replay_button.setVisible(account is not None)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Begin to calculate."""
+        super().showEvent(event)
+        self.work.set_wanted(is_wanted=True)
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Cancel the calculation, because the user has moved on."""
+        super().hideEvent(event)
+        self.work.set_wanted(is_wanted=False)
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Follow the theme."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange:
+            self.replay_button.setIcon(icon("arrows-split-2"))
+
+    def _refresh(self) -> None:
+        advice = self.work.advice
+        helpful: tuple[HelpfulPrecaution, ...] = ()
+        sentence = self.work.failure
+        tone = ""
+        if advice is not None:
+            helpful = advice.helpful
+            sentence = advice.sentence
+        if self.work.failure or (advice is not None and advice.verdict in _DOUBTS):
+            tone = "warning"
+        self.sentence.setText(sentence)
+        set_tone(self.sentence, tone)
+        self.basis.show_message(self._basis_text())
+        self.bar.setVisible(self.work.is_busy)
+        self.retry.setVisible(bool(self.work.failure))
+        for row, precaution in zip(self.rows, helpful, strict=False):
+            row.show_precaution(precaution)
+        for number, row in enumerate(self.rows):
+            row.setVisible(number < len(helpful))
+            self._enable(row.button, tr("Replays the failure with this change, in a new lab with its own window."))
+        self._enable(
+            self.replay_button, tr("Opens the cluster as it was before in a new lab, and repeats the failure.")
+        )
+
+    def _basis_text(self) -> str:
+        advice = self.work.advice
+        if self.work.is_creating_lab:
+            return tr("Creating the lab...")
+        if self.work.is_busy:
+            return tr("Replaying the failure...")
+        if advice is None or advice.cluster_ns is None:
+            return ""
+        return tr("Simulated on the cluster of {moment}", moment=clock_seconds(advice.cluster_ns))
+
+    def _enable(self, button: QPushButton, tip: str) -> None:
+        reason = self.work.why_no_lab()
+        button.setEnabled(not reason)
+        button.setToolTip(reason or tip)
+
+    def _try(self, number: int, _is_checked: bool = False) -> None:
+        if self.work.advice is not None:
+            self.work.create_lab(self.work.advice.helpful[number].precaution)
+
+    def _open_lab(self, lab: ReplayLab) -> None:
+        self._window.open_replay(lab)
+
+    def _show_failure(self, sentence: str) -> None:
+        self._window.show_message(sentence, "bad")
