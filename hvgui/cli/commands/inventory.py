@@ -238,7 +238,9 @@ def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
         help=f"how long to measure the load, up to 1h; 0 skips it (default: {USUAL_SAMPLE_SECONDS}s)",
     )
     parser.add_argument(
-        "--no-history", action="store_true", help="skip the performance history, past migrations and patch nights"
+        "--no-history",
+        action="store_true",
+        help="skip the performance history, past migrations, patch nights and incidents",
     )
     parser.add_argument(
         "--anonymize", action="store_true", help="replace names, addresses, MAC addresses and notes with generated ones"

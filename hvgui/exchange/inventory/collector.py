@@ -108,7 +108,7 @@ class CollectorOptions(msgspec.Struct, frozen=True):
     sample_seconds: int = USUAL_SAMPLE_SECONDS
     """How long it measures the load. With 0, it doesn't."""
     reads_history: bool = True
-    """Whether it reads the performance history, the past live migrations and the patch nights."""
+    """Whether it reads the performance history, and the event logs."""
     in_parts: bool = False
     """Whether the cluster and each node come as soon as they are read, and a silent node is given up sooner."""
     only_node: str = ""

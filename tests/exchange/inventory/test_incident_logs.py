@@ -1,0 +1,104 @@
+"""An inventory's excerpts of Windows' logs: they never cover more time than was read, and can be anonymized."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.joined_logs import MAX_EVENTS_OF_A_NUMBER, joined_excerpts, without_floods
+from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
+from hvgui.exchange.inventory.merging.merge import merged_inventory
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.inventory.writing import inventory_of
+from scripted_cluster import small_record
+
+RECORD = small_record()
+LOST = WindowsEvent(7, 5_000, EventProvider.CLUSTER, 1135, ("HV02",), 1)
+EXCERPT = LogExcerpt("HV01", WindowsLog.SYSTEM, 1_000, 9_000, (LOST,), -1_250, True, 12)
+
+
+def readings_in(inventory: dict) -> Readings:
+    return read_inventory(Path("a.json"), content=json.dumps(inventory).encode()).record.readings
+
+
+def test_excerpt_comes_back_also_in_powershells_other_forms() -> None:
+    inventory = inventory_of(RECORD, logs=[EXCERPT])
+    assert readings_in(inventory).logs() == (EXCERPT,)
+    (entry,) = inventory["incidentLogs"]
+    event = entry["Events"][0] | {"TimeCreated": "/Date(5000)/", "Properties": {"value": ["HV02"], "Count": 1}}
+    entry.update(ComputerName="hv01.practice.example", Events=event)
+    assert readings_in(inventory).logs() == (EXCERPT,)
+
+
+@pytest.mark.parametrize("damage", [{"Events": None}, {"Events": [{"Id": 41}]}, {"Events": [3]}, {"CompleteFrom": "?"}])
+def test_damaged_excerpt_covers_no_time(damage: dict) -> None:
+    inventory = inventory_of(RECORD, logs=[EXCERPT])
+    inventory["incidentLogs"][0].update(damage)
+    (excerpt,) = readings_in(inventory).logs()
+    assert excerpt.from_ms == excerpt.until_ms
+
+
+def test_earlier_inventory_gives_its_events_until_a_newer_one_has_them() -> None:
+    errors = {"errorLogs": [{"ComputerName": "HV01", "Events": [{"Id": 1135, "TimeCreated": "/Date(5000)/"}]}]}
+    earlier = readings_in(inventory_of(RECORD) | errors)
+    (excerpt,) = earlier.logs()
+    assert (excerpt.events, excerpt.from_ms) == ((WindowsEvent(0, 5_000, LOST.provider, 1135),), excerpt.until_ms)
+    both = earlier.plus(readings_in(inventory_of(RECORD, logs=[EXCERPT]) | errors))
+    assert [event for excerpt in both.logs() for event in excerpt.events] == [LOST]
+
+
+def test_merging_keeps_the_logs_of_a_silent_node() -> None:
+    other = replace(EXCERPT, node="HV02")
+    old, new = (inventory_of(RECORD, logs=[excerpt]) for excerpt in (EXCERPT, other))
+    del new["hosts"][0]
+    merged = merged_inventory(json.dumps(old).encode(), json.dumps(new).encode())
+    assert readings_in(json.loads(merged)).logs() == (EXCERPT, other)
+
+
+def test_excerpts_are_only_joined_without_a_hole_and_with_one_clock() -> None:
+    later = replace(EXCERPT, from_ms=4_000, until_ms=20_000, last_record_id=15)
+    assert joined_excerpts([later, EXCERPT]) == (replace(later, from_ms=1_000),)
+    for apart in (replace(later, from_ms=9_001), replace(later, clock_ahead_ms=-60_000)):
+        assert joined_excerpts([apart, EXCERPT]) == (EXCERPT, replace(apart, events=()))
+
+
+def test_kept_flood_is_limited_without_losing_the_rare_event() -> None:
+    flood = [replace(LOST, number=1069, time_ms=6_000 + row) for row in range(MAX_EVENTS_OF_A_NUMBER + 1)]
+    limited = without_floods(LogExcerpt("HV01", WindowsLog.SYSTEM, 0, 99_000, (LOST, *flood)))
+    assert (limited.events, limited.from_ms, limited.is_cut) == ((LOST, *flood[1:]), 6_001, True)
+
+
+def test_anonymizing_keeps_codes_and_replaces_names_consistently(tmp_path: Path) -> None:
+    vm = RECORD.vms[0]
+    kinds = [
+        (EventProvider.CLUSTER, 1681, ("hv02", f"{vm.name}, Secret gone")),
+        (EventProvider.WORKER, 18500, ("Secret gone", vm.guid.upper())),
+        (EventProvider.CLUSTER, 5120, ("Volume1", "Secret disk", "STATUS_IO_TIMEOUT(c00000b5)")),
+        (EventProvider.USER32, 1074, ("C:\\secret.exe (HV01)", "HV01", "", "0x5", "secret", "55501234", "SECRET\\ann")),
+        (EventProvider.CLUSTER, 1564, ("File Share Witness", "\\\\secret\\share")),
+        (EventProvider.CLUSTER, 1650, ("10.0.0.21:~3343~", "HV01.secret.example")),
+        (EventProvider.KERNEL_POWER, 41, ("159", "secret")),
+        (EventProvider.EVENT_LOG, 6008, ("0" * 64 + "55501234",)),
+        ("Secret-Provider", 41, ("55501234",)),
+    ]
+    events = tuple(WindowsEvent(row, 5_000, *kind) for row, kind in enumerate(kinds))
+    path = tmp_path / "office.json"
+    path.write_text(json.dumps(inventory_of(RECORD, logs=[replace(EXCERPT, events=events)])))
+    content, key = anonymize_inventory(path)
+    assert [
+        text for text in ("secret", "hv0", "55501234", "10.0.0.", vm.guid) if text in content.decode().lower()
+    ] == []
+    new = {original.lower(): name for name, original in key.originals.items()}
+    (excerpt,) = readings_in(json.loads(content)).logs()
+    assert replace(excerpt, events=()) == replace(EXCERPT, node=new["hv01"], events=())
+    assert [len(event.fields) for event in excerpt.events] == [len(event.fields) for event in events]
+    assert [event.fields for event in excerpt.events[:3]] == [
+        (new["hv02"], f"{new[vm.name.lower()]}, {new['secret gone']}"),
+        (new["secret gone"], new[vm.guid]),
+        (new["volume1"], new["secret disk"], "STATUS_IO_TIMEOUT(c00000b5)"),
+    ]
