@@ -69,8 +69,6 @@ class ReplayRun(msgspec.Struct, frozen=True, kw_only=True):
 
     outages: tuple[IncidentAccount, ...]
     downtimes: Downtimes
-    displaced_vms: frozenset[str]
-    """Those that were saved to make room, and still are."""
     has_come_to_rest: bool
     was_memory_short: bool
     was_node_isolated: bool
@@ -126,7 +124,6 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
     return ReplayRun(
         outages=outages,
         downtimes=downtimes_of(outages),
-        displaced_vms=_displaced_vms(world) - _displaced_vms(script.world),
         has_come_to_rest=has_come_to_rest,
         was_memory_short=was_memory_short,
         was_node_isolated=any(event.code == "node-isolated" for event in recorder.events),
@@ -142,7 +139,3 @@ def outages_in(world: World, recorder: Recorder) -> list[IncidentAccount]:
 def _belongs(outage: IncidentAccount, script: ReplayScript) -> bool:
     """With a precaution, one outage can fall into several. Random failures can add others before and after it."""
     return script.began_ns - _SLACK_NS <= outage.began_ns <= script.until_ns + _SLACK_NS
-
-
-def _displaced_vms(world: World) -> frozenset[str]:
-    return frozenset(vm.name for vm in world.cluster.vms.values() if vm.starts_again)

@@ -29,6 +29,8 @@ def best_precautions(
             continue
         changed = play(script, precaution, partial(on_progress, number / len(precautions)))
         has_enough_memory = is_memory and not changed.was_memory_short
+        if not all(outage.has_all_vms for outage in changed.outages):
+            continue  # A VM that isn't told of would seem to have been spared.
         effect = _effect(unchanged, changed)
         rival = best.get(precaution.kind)
         if _helps(precaution, effect) and (rival is None or _is_clearly_better(effect, rival.effect)):
@@ -49,7 +51,7 @@ def _effect(unchanged: ReplayRun, changed: ReplayRun) -> PrecautionEffect:
         if abs(seconds) >= _NOTICEABLE_SECONDS:
             saved_seconds[name] = seconds
     return PrecautionEffect(
-        spared=tuple(sorted((before.interrupted | down_before) - after.interrupted - down_after)),
+        spared=tuple(sorted(before.interrupted - after.interrupted - down_after)),
         rescued=tuple(sorted(down_before - down_after)),
         stranded=tuple(sorted(down_after - down_before)),
         restarted=tuple(sorted(before.resumed.intersection(after.seconds) - after.resumed)),
@@ -58,7 +60,7 @@ def _effect(unchanged: ReplayRun, changed: ReplayRun) -> PrecautionEffect:
 
 
 def _down_in_the_end(run: ReplayRun) -> set[str]:
-    return run.downtimes.still_down | run.downtimes.unknown | run.displaced_vms
+    return run.downtimes.still_down | run.downtimes.unknown
 
 
 def _helps(precaution: Precaution, effect: PrecautionEffect) -> bool:
