@@ -34,6 +34,8 @@ from hvgui.exchange.recording.readings import (
     VmReading,
     VolumeReading,
 )
+from hvgui.lab.incidents.simulated_logs.node_logs import SimulatedNodeLogs
+from hvgui.lab.incidents.simulated_logs.writer import WindowsLogWriter
 from hvgui.real_cluster.practice.practice_jobs import SimulatedJobs
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
@@ -56,6 +58,8 @@ class SimulatedCluster:
         """How far the dates in its inventories are ahead of the clock of the readings."""
         self.is_connected = True
         self._jobs = SimulatedJobs(self.world, start_ms)
+        self.logs = SimulatedNodeLogs(start_ms)
+        self._log_writer = WindowsLogWriter(self.world.cluster, self.logs)
         self._silenced: set[str] = set()
         self._noticed: dict[NodeId, Node] = {}
         """Each node as the cluster knows it, which is a few heartbeats behind when it fails."""
@@ -73,12 +77,27 @@ class SimulatedCluster:
 
     def advance(self, seconds: float) -> None:
         """Let time pass."""
-        run.advance_to(self.world, self.world.now_ns + nanoseconds(seconds), self._jobs)
+        until_ns = self.world.now_ns + nanoseconds(seconds)
+        while True:
+            self._run_to_next_instant(until_ns)
+            if self.world.now_ns >= until_ns:
+                break
+            self._note_instant()
         self._note_changes()
+
+    def _run_to_next_instant(self, until_ns: int) -> None:
+        """Stop where something has happened, because Windows' logs have the time of each change."""
+        world = self.world
+        notable_ns = run.next_notable_ns(world)
+        if notable_ns is not None:
+            until_ns = min(until_ns, notable_ns)
+        if not run.advance_to(world, until_ns, self._jobs, lambda: bool(self._jobs.new_events)):
+            run.advance_to(world, world.now_ns, self._jobs)
 
     def set_clock(self, now_ms: int) -> None:
         """Give the present another time of day. No time passes in the simulation."""
         self._jobs.move_clock(now_ms - self.now_ms)
+        self.logs.now_ms = now_ms
 
     def apply(self, request: Request) -> run.Outcome:
         """Make a request, as another administrator would. Its IDs are those of `world`."""
@@ -107,10 +126,16 @@ class SimulatedCluster:
         """End `lose_connection`."""
         self.is_connected = True
 
-    def _note_changes(self) -> None:
-        cluster = self.world.cluster
-        for vm in cluster.drain_changes().removed_vms:
+    def _note_instant(self) -> None:
+        changes = self.world.cluster.drain_changes()
+        self._log_writer.take(self.now_ms, changes, self._jobs.new_events)
+        self._jobs.new_events.clear()
+        for vm in changes.removed_vms:
             self._vm_readings.pop(vm, None)
+
+    def _note_changes(self) -> None:
+        self._note_instant()
+        cluster = self.world.cluster
         members = (node for node in cluster.nodes.values() if node.is_member)
         self._noticed = {node.id: self._as_noticed(node) for node in members}
         self._jobs.forget_old()

@@ -7,6 +7,7 @@ from itertools import count
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import MigrationProgress
@@ -32,6 +33,8 @@ class SimulatedJobs(Silent):
     def __init__(self, world: World, start_ms: int) -> None:
         self.start_ms = start_ms
         """The moment of the simulation's time 0."""
+        self.new_events: list[Event] = []
+        """Those that Windows' logs don't have yet."""
         self._world = world
         self._instant_ids = count(-1, -1)
         self._finished: list[tuple[Task, JobReading]] = []
@@ -43,6 +46,10 @@ class SimulatedJobs(Silent):
     def in_ms(self, time_ns: int) -> int:
         """Return a moment of the simulation as readings have it."""
         return self.start_ms + time_ns // _NS_PER_MS
+
+    def event(self, event: Event) -> None:
+        """See Sink.event."""
+        self.new_events.append(event)
 
     def task_ended(self, task: Task) -> None:
         """See Sink.task_ended."""
