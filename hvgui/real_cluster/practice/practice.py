@@ -92,6 +92,7 @@ class PracticeSource:
         if (self._wants_full or abs(now_ms - self._read_fully_ms) >= FULL_READING_MS) and simulated.cluster_answers:
             self._wants_full, self._read_fully_ms = False, now_ms
             deliver(simulated.full_reading())
+        deliver(simulated.log_reading())
         deliver(simulated.light_reading())
         is_moving = any(task.kind.is_migration for task in simulated.world.cluster.tasks.values())
         return MOVING_READING_SECONDS if is_moving else READING_SECONDS

@@ -28,6 +28,7 @@ from hvgui.exchange.recording.readings import (
     FullReading,
     LightReading,
     LoadColumn,
+    LogReading,
     MeasuredLoads,
     NodeReading,
     Silence,
@@ -185,6 +186,11 @@ class SimulatedCluster:
         vms = (cluster.vms[vm] for vm in sorted(cluster.vms_on(node)))
         tables = [_sampled_vm(vm) for vm in vms if vm.is_running]
         return {"ComputerName": cluster.nodes[node].name, "Seconds": _SAMPLE_SECONDS, "VMs": tables}
+
+    def log_reading(self) -> LogReading:
+        """Return what the nodes that answer have logged since they were last asked."""
+        names = [self.world.cluster.nodes[node].name for node in sorted(self._answering())]
+        return LogReading(self.now_ms, tuple(excerpt for name in names for excerpt in self.logs.read_on(name)))
 
     def light_reading(self) -> LightReading:
         """Return the states, loads and jobs. It's not completed."""

@@ -9,6 +9,7 @@ from random import Random
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -41,6 +42,7 @@ class TrueOutage:
     running_ms: int | None = None
     """When its guest was up."""
     came_back_on: str = ""
+    start_count: int = 0
 
 
 class SeededNight(SimulatedCluster):
@@ -53,6 +55,9 @@ class SeededNight(SimulatedCluster):
         """By the names of VMs."""
         self.causes: dict[str, IncidentCause] = {}
         """By the names of the nodes, networks and volumes that were hit. A power loss is an unclean end."""
+        self.absent_nodes: set[str] = set()
+        self.nodes_outside: set[str] = set()
+        """The absent nodes that ran and tried to join at some time."""
         self._chance = Random(seed)
         self._plan: list[tuple[float, Request, dict[str, IncidentCause]]] = []
         record = self._record()
@@ -137,6 +142,8 @@ class SeededNight(SimulatedCluster):
     def _note_instant(self) -> None:
         super()._note_instant()
         cluster = self.world.cluster
+        self.absent_nodes.update(node.name for node in cluster.nodes.values() if not node.is_up)
+        self.nodes_outside.update(node.name for node in cluster.nodes.values() if node.state is NodeState.ISOLATED)
         for vm in cluster.vms.values():
             before, self._vms_before[vm.id] = self._vms_before[vm.id], vm
             if vm.state is before.state:
@@ -148,6 +155,7 @@ class SeededNight(SimulatedCluster):
             outage = self.outages[vm.name][-1]
             if vm.state is VmState.STARTING or (vm.is_running and before.state is not VmState.STARTING):
                 outage.started_ms = self.now_ms
+                outage.start_count += 1
             if vm.is_running:
                 outage.running_ms = self.now_ms
                 outage.came_back_on = cluster.nodes[vm.owner].name

@@ -1,0 +1,94 @@
+"""Which times of which logs were read. Only there does the lack of an event mean anything."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
+from typing import NamedTuple
+
+from hvgui.cluster.records.windows_events import WindowsLog
+from hvgui.cluster.results.incident import BlindSpotKind
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS
+
+NEEDED_LOGS = (WindowsLog.SYSTEM, WindowsLog.CLUSTER, WindowsLog.WORKER)
+_SEAM_MS = 5 * SECOND_MS
+"""Each measurement of a clock is a little different, so consecutive excerpts don't meet exactly."""
+_READING_MS = 2 * MINUTE_MS
+"""The logs are read one after the other, so they don't begin and end at the same moment."""
+
+
+class ReadSpan(NamedTuple):
+    """The time that an excerpt covers."""
+
+    from_ms: int
+    until_ms: int
+    node: str
+    log: WindowsLog
+    is_cut: bool
+
+
+class UnreadSpan(NamedTuple):
+    """A time for which one of a node's logs is missing."""
+
+    from_ms: int
+    until_ms: int
+    node: str
+    kind: BlindSpotKind
+
+
+class LogCoverage:
+    """The times of all excerpts, joined."""
+
+    def __init__(self, spans: Sequence[ReadSpan]) -> None:
+        self.from_ms = min(span.from_ms for span in spans)
+        self.until_ms = max(span.until_ms for span in spans)
+        self._read: dict[tuple[str, WindowsLog], list[ReadSpan]] = defaultdict(list)
+        for span in sorted(spans, key=itemgetter(0)):
+            joined = self._read[span.node, span.log]
+            if joined and span.from_ms <= joined[-1].until_ms + _SEAM_MS:
+                joined[-1] = joined[-1]._replace(until_ms=max(span.until_ms, joined[-1].until_ms))
+            elif span.from_ms < span.until_ms:
+                joined.append(span)
+
+    def covers(self, node: str, log: WindowsLog, from_ms: int, until_ms: int) -> bool:
+        """Return whether a log has every event of a time."""
+        return not any(self._unread_of_log(node, log, from_ms, until_ms))
+
+    def unread(self, nodes: Iterable[str], from_ms: int, until_ms: int) -> list[UnreadSpan]:
+        """Return what is missing of a time, with the logs of each node joined."""
+        joined: list[UnreadSpan] = []
+        for node in nodes:
+            spans = [span for log in NEEDED_LOGS for span in self._unread_of_log(node, log, from_ms, until_ms)]
+            last = None
+            for span in sorted(spans, key=lambda span: (span.kind.value, span.from_ms)):
+                if last is not None and last.kind is span.kind and span.from_ms <= last.until_ms:
+                    joined[-1] = last._replace(until_ms=max(last.until_ms, span.until_ms))
+                else:
+                    joined.append(span)
+                last = joined[-1]
+        return joined
+
+    def all_unread(self, nodes: Iterable[str]) -> list[UnreadSpan]:
+        """Return what is missing of the whole time. A list that a limit has cut always counts."""
+        cut_nodes = {spans[0].node for spans in self._read.values() if spans and spans[0].is_cut}
+        missing = []
+        for span in self.unread(nodes, self.from_ms - 1, self.until_ms):
+            is_at_start = span.kind is BlindSpotKind.LOG_TOO_SHORT and span.until_ms <= self.from_ms + _READING_MS
+            if not is_at_start or span.node in cut_nodes:
+                missing.append(span._replace(from_ms=max(span.from_ms, self.from_ms)))
+        return missing
+
+    def _unread_of_log(self, node: str, log: WindowsLog, from_ms: int, until_ms: int) -> Iterator[UnreadSpan]:
+        spans = self._read.get((node, log), [])
+        reached_ms = from_ms
+        for index in range(bisect_right(spans, from_ms - 1, key=itemgetter(1)), len(spans)):
+            span = spans[index]
+            if span.from_ms > reached_ms:
+                yield UnreadSpan(reached_ms, min(span.from_ms, until_ms), node, BlindSpotKind.LOG_TOO_SHORT)
+            reached_ms = span.until_ms
+            if reached_ms >= until_ms:
+                return
+        if reached_ms == from_ms or reached_ms < self.until_ms - _READING_MS:
+            yield UnreadSpan(reached_ms, until_ms, node, BlindSpotKind.LOG_NOT_READ)

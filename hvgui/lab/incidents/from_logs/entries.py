@@ -1,0 +1,52 @@
+"""An event with its node, its meaning, and its time on the clock that all nodes' events are put on."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
+from operator import attrgetter
+
+import msgspec
+
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent
+from hvgui.lab.incidents.from_logs.forms import Sign
+
+SECOND_MS = 1_000
+MINUTE_MS = 60_000
+NEVER_MS = 2**62
+BY_TIME = attrgetter("time_ms")
+
+
+class LogEntry(msgspec.Struct, eq=False, gc=False):
+    """One event, however often it was read."""
+
+    time_ms: int
+    node: str
+    """As `node_key` has it."""
+    sign: Sign
+    event: WindowsEvent
+    excerpt: LogExcerpt
+    """The first one that had it."""
+
+    @property
+    def named_node(self) -> str:
+        """Return the node that an event about another node is about."""
+        return node_key(self.event.fields[0])
+
+
+def node_key(name: str) -> str:
+    """Return what all spellings of a node's name share: Windows varies the case, and may add the domain."""
+    return name.strip().partition(".")[0].casefold()
+
+
+def entries_between(entries: Sequence[LogEntry], from_ms: int, until_ms: int) -> Sequence[LogEntry]:
+    """Return a part of sorted entries, with both ends."""
+    return entries[bisect_left(entries, from_ms, key=BY_TIME) : bisect_right(entries, until_ms, key=BY_TIME)]
+
+
+def first_between(entries: Sequence[LogEntry], from_ms: int, until_ms: int) -> LogEntry | None:
+    """Return the first of sorted entries in a time."""
+    index = bisect_left(entries, from_ms, key=BY_TIME)
+    if index < len(entries) and entries[index].time_ms <= until_ms:
+        return entries[index]
+    return None

@@ -1,0 +1,129 @@
+"""What is found in the logs, before it's gathered into incidents. Moments are on the clock of the entries."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from operator import attrgetter
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
+from hvgui.lab.incidents.from_logs.entries import LogEntry
+
+BY_BEGINNING = attrgetter("began_ms")
+StateChanges = list[tuple[int, SpanState]]
+
+
+@dataclass(eq=False, slots=True)
+class LoggedVm:
+    """A VM, and what the entries up to some moment say about it."""
+
+    name: str
+    record: VirtualMachine | None = None
+    node: str = ""
+    """Empty: that isn't known."""
+    stop: LogEntry | None = None
+    """The event since which it's off or saved."""
+    started_ms: int = 0
+    """When it was last started or resumed. 0: that isn't in the logs."""
+
+
+@dataclass(eq=False, slots=True)
+class LoggedInterruption:
+    """A time in which a VM didn't run, or may not have."""
+
+    vm: LoggedVm
+    ran_on: str
+    states: StateChanges
+    is_presumed: bool = False
+    """Whether no event says that it was hit: it was only last seen on the node."""
+    has_known_beginning: bool = True
+    is_exact: bool = False
+    recovery: VmRecovery = VmRecovery.WAITING
+    ended_ms: int | None = None
+    is_timed: bool = False
+    """Whether its beginning and its end are both known."""
+    came_back_on: str = ""
+
+    @property
+    def began_ms(self) -> int:
+        """Return when its first state began."""
+        return self.states[0][0]
+
+
+@dataclass(eq=False, slots=True)
+class LoggedFailure:
+    """One part that failed, or a node that was restarted."""
+
+    kind: IncidentPartKind
+    name: str
+    """Of a node: its key."""
+    began_ms: int
+    first_signs: list[LogEntry]
+    """The entries by which it was noticed. Reading the failed node's own log later adds none."""
+    cause: IncidentCause = IncidentCause.UNKNOWN
+    ended_ms: int | None = None
+    states: StateChanges = field(default_factory=list)
+    evidence: list[LogEntry] = field(default_factory=list)
+    interruptions: dict[LoggedInterruption, None] = field(default_factory=dict)
+    stop_code: int = 0
+    requested_by: str = ""
+    reached_from: str = ""
+    # Only of nodes
+    slack_ms: int = 0
+    """How far the node's own entries may be from the clock of `began_ms`."""
+    has_known_beginning: bool = True
+    is_reported: bool = False
+    """Whether the cluster has logged its loss. Otherwise, only the node tells of its stop."""
+    is_orderly: bool = False
+    windows_ended: bool = False
+    was_alive: bool = False
+    is_effect: bool = False
+    """Whether it only lost quorum because other nodes had ended."""
+    lost_quorum: bool = False
+    """Whether the whole cluster did."""
+    names_its_vms: bool = False
+    has_unexplained_start: bool = False
+
+    @property
+    def noticed_ms(self) -> int:
+        """Return the time of its first sign."""
+        return self.first_signs[0].time_ms
+
+    def lasts_until(self, time_ms: int) -> bool:
+        """Return whether no end before a moment is known."""
+        return self.ended_ms is None or time_ms <= self.ended_ms
+
+
+class FailureIndex:
+    """Finds the failures around a moment without going through all of them."""
+
+    def __init__(self, failures: Iterable[LoggedFailure]) -> None:
+        self._by_name: dict[str, list[LoggedFailure]] = defaultdict(list)
+        for failure in sorted(failures, key=BY_BEGINNING):
+            self._by_name[failure.name].append(failure)
+
+    def latest(self, name: str, time_ms: int) -> LoggedFailure | None:
+        """Return a part's last failure that had begun at a moment."""
+        failures = self._by_name.get(name, [])
+        count = bisect_right(failures, time_ms, key=BY_BEGINNING)
+        if count == 0:
+            return None
+        return failures[count - 1]
+
+    def latest_of_each(self, time_ms: int) -> list[LoggedFailure]:
+        """Return `latest` for all parts."""
+        return [failure for name in self._by_name if (failure := self.latest(name, time_ms))]
+
+    def absence_at(self, entry: LogEntry) -> LoggedFailure | None:
+        """Return the failure that a node was in when it logged an entry."""
+        failures = self._by_name.get(entry.node, [])
+        count = bisect_right(failures, entry.time_ms, key=BY_BEGINNING)
+        for failure in failures[max(0, count - 1) : count + 1]:
+            if failure.windows_ended and not failure.is_orderly:
+                continue  # It couldn't log anything then.
+            if failure.began_ms - failure.slack_ms <= entry.time_ms and failure.lasts_until(entry.time_ms):
+                return failure
+        return None

@@ -1,0 +1,184 @@
+"""The events that hvgui knows, by provider, number and count of fields. One number can have several forms."""
+
+from __future__ import annotations
+
+import enum
+import re
+from typing import NamedTuple
+
+from hvgui.cluster.records.windows_events import EventProvider, WindowsEvent
+
+
+class Sign(enum.IntEnum):
+    """What an event is a sign of."""
+
+    UNKNOWN_FORM = enum.auto()
+    ROUTINE = enum.auto()
+    CONTEXT = enum.auto()
+    """It's shown with an incident of its time, but nothing is concluded from it."""
+    # Membership
+    REMOVED = enum.auto()
+    ISOLATED = enum.auto()
+    NOT_ISOLATED = enum.auto()
+    QUARANTINED = enum.auto()
+    UNMONITORED = enum.auto()
+    MONITORED = enum.auto()
+    NO_QUORUM = enum.auto()
+    JOINED = enum.auto()
+    SERVICE_STOPPED = enum.auto()
+    # Windows on a node
+    STOP_REQUESTED = enum.auto()
+    WINDOWS_STOPPED = enum.auto()
+    WINDOWS_STARTED = enum.auto()
+    UNCLEAN_END = enum.auto()
+    STOP_ERROR = enum.auto()
+    LAST_ALIVE = enum.auto()
+    CLOCK_SET = enum.auto()
+    # What the nodes share
+    VOLUME_PAUSED = enum.auto()
+    VOLUME_LOST = enum.auto()
+    WITNESS_FAILED = enum.auto()
+    NETWORK_FAILED = enum.auto()
+    NETWORK_UP = enum.auto()
+    # Roles, which needn't be VMs
+    RESOURCE_FAILED = enum.auto()
+    ROLE_GIVEN_UP = enum.auto()
+    ROLE_MOVED = enum.auto()
+    ROLE_STATE = enum.auto()
+    # VMs
+    VM_STARTED = enum.auto()
+    VM_RESET = enum.auto()
+    VM_CONTINUED = enum.auto()
+    VM_STOPPED = enum.auto()
+    VM_PAUSED_CRITICAL = enum.auto()
+    VM_TIMED_OUT = enum.auto()
+    GUEST_RESTARTED = enum.auto()
+    GUEST_CRASHED = enum.auto()
+
+
+class EventForm(NamedTuple):
+    """One form of an event."""
+
+    sign: Sign
+    min_fields: int
+    max_fields: int
+    sentence: str = ""
+    """With the fields by position, and `node` for the node that logged it. `names` gathers the events of many VMs."""
+
+
+_ANY = 99
+_CLUSTER = {
+    1135: EventForm(Sign.REMOVED, 1, 1, "{0} was reported as removed from the cluster."),
+    1177: EventForm(Sign.NO_QUORUM, 0, 1, "The Cluster service on {node} stopped because it had no quorum."),
+    1061: EventForm(Sign.JOINED, 0, 2, "{node} formed the cluster."),
+    1062: EventForm(Sign.JOINED, 0, 2, "{node} joined the cluster."),
+    1063: EventForm(Sign.SERVICE_STOPPED, 0, 1, "The Cluster service on {node} stopped cleanly."),
+    1673: EventForm(Sign.ISOLATED, 1, 1, "{0} was isolated."),
+    1680: EventForm(Sign.NOT_ISOLATED, 1, 1, "{0} was no longer isolated."),
+    1681: EventForm(Sign.UNMONITORED, 2, 2, "The VMs on {0} were unmonitored. They may have kept running."),
+    1682: EventForm(Sign.MONITORED, 2, 2, "The VMs of {0} were failed over, or the node was back."),
+    1672: EventForm(Sign.QUARANTINED, 3, 3, "{0} was quarantined."),
+    1675: EventForm(Sign.CONTEXT, 3, 3, "{0} couldn't join because it was quarantined."),
+    1676: EventForm(Sign.CONTEXT, 2, 2, "{node} was told that it was quarantined."),
+    1126: EventForm(Sign.NETWORK_FAILED, 3, 3, "The adapter of {1} on {2} was unreachable."),
+    1127: EventForm(Sign.NETWORK_FAILED, 3, 3, "The adapter of {1} on {2} failed."),
+    1129: EventForm(Sign.NETWORK_FAILED, 1, 1, "The network {0} was partitioned."),
+    1130: EventForm(Sign.NETWORK_FAILED, 1, 1, "The network {0} was down."),
+    1125: EventForm(Sign.NETWORK_UP, 3, 3, "The adapter of {1} on {2} was up."),
+    1128: EventForm(Sign.NETWORK_UP, 1, 1, "The network {0} was up."),
+    **dict.fromkeys((1562, 1564, 1658, 1659), EventForm(Sign.WITNESS_FAILED, 1, _ANY, "{0} was unavailable.")),
+    1558: EventForm(Sign.CONTEXT, 0, _ANY, "The cluster tried its witness from another node."),
+    **dict.fromkeys((5120, 5157), EventForm(Sign.VOLUME_PAUSED, 3, 4, "{0} was paused with the status {2}.")),
+    5142: EventForm(Sign.VOLUME_LOST, 3, 4, "{0} was no longer accessible, with the status {2}."),
+    5121: EventForm(Sign.CONTEXT, 2, 3, "{node} lost its direct access to {0}, and used redirected access."),
+    5136: EventForm(Sign.CONTEXT, 2, 3, "Redirected access was turned on for {0}."),
+    **dict.fromkeys((5122, 5137), EventForm(Sign.CONTEXT, 2, 3, "{0} was accessed directly again.")),
+    1069: EventForm(Sign.RESOURCE_FAILED, 2, _ANY, "The cluster reported a failure of {names}."),
+    1205: EventForm(Sign.CONTEXT, 1, _ANY, "The cluster couldn't bring {names} online."),
+    1254: EventForm(Sign.ROLE_GIVEN_UP, 1, _ANY, "The cluster stopped trying to start {names}."),
+    1230: EventForm(Sign.CONTEXT, 3, _ANY, "{names} didn't respond to the cluster."),
+    1146: EventForm(Sign.CONTEXT, 0, _ANY, "The process that hosts the cluster's resources was ended."),
+    **dict.fromkeys((1153, 1154, 1641), EventForm(Sign.ROLE_MOVED, 2, _ANY)),
+    1674: EventForm(Sign.ROLE_STATE, 3, _ANY, "The cluster had no owner for {names}."),
+    # 1650 is also logged when a route is made.
+    **dict.fromkeys((1650, 1201, 1204), EventForm(Sign.ROUTINE, 0, _ANY)),
+}
+_WORKER = {
+    18500: EventForm(Sign.VM_STARTED, 2, _ANY, "Hyper-V started {names}."),
+    18596: EventForm(Sign.VM_CONTINUED, 2, _ANY, "Hyper-V restored {names}."),
+    **dict.fromkeys((18518, 18526), EventForm(Sign.VM_CONTINUED, 2, _ANY, "Hyper-V resumed {names}.")),
+    18516: EventForm(Sign.ROUTINE, 2, _ANY),
+    18510: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V saved {names}."),
+    18502: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V turned off {names}."),
+    18504: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V shut down {names}."),
+    18508: EventForm(Sign.VM_STOPPED, 2, _ANY, "The guest operating system shut down in {names}."),
+    18512: EventForm(Sign.VM_RESET, 2, _ANY, "Hyper-V reset {names}."),
+    **dict.fromkeys((18514, 18515), EventForm(Sign.GUEST_RESTARTED, 2, _ANY, "The guest restarted in {names}.")),
+    18524: EventForm(Sign.VM_PAUSED_CRITICAL, 2, _ANY, "Hyper-V paused {names} after a critical error."),
+    18528: EventForm(Sign.VM_TIMED_OUT, 2, _ANY, "Hyper-V turned off {names} because the critical error lasted."),
+    **dict.fromkeys((18590, 18602), EventForm(Sign.GUEST_CRASHED, 2, _ANY, "The guest in {0} reported a fatal error.")),
+    **dict.fromkeys(
+        (18539, 18540, 18550, 18560), EventForm(Sign.GUEST_CRASHED, 2, _ANY, "{0} was reset after a triple fault.")
+    ),
+}
+_BY_PROVIDER = {
+    EventProvider.CLUSTER: _CLUSTER,
+    EventProvider.WORKER: _WORKER,
+    EventProvider.VMMS: {21024: EventForm(Sign.CONTEXT, 1, _ANY, "The migration of {names} failed.")},
+    EventProvider.KERNEL_GENERAL: {
+        12: EventForm(Sign.WINDOWS_STARTED, 0, _ANY, "Windows started on {node}."),
+        13: EventForm(Sign.WINDOWS_STOPPED, 0, _ANY, "Windows shut down on {node}."),
+        1: EventForm(Sign.CLOCK_SET, 2, _ANY),
+    },
+    EventProvider.KERNEL_POWER: {
+        41: EventForm(Sign.UNCLEAN_END, 7, _ANY, "{node} had ended without a shutdown and without a stop code.")
+    },
+    EventProvider.ERROR_REPORTING: {1001: EventForm(Sign.STOP_ERROR, 1, _ANY, "{node} reported a stop error.")},
+    EventProvider.USER32: {
+        1074: EventForm(Sign.STOP_REQUESTED, 7, 8, "{6} requested a restart or shutdown of {node} through {0}.")
+    },
+    EventProvider.EVENT_LOG: {6008: EventForm(Sign.LAST_ALIVE, 0, _ANY, "{node} had shut down unexpectedly.")},
+}
+_FORMS = {
+    (provider.lower(), number): form for provider, forms in _BY_PROVIDER.items() for number, form in forms.items()
+}
+_UNKNOWN = EventForm(Sign.UNKNOWN_FORM, 0, 0)
+_RESOURCE_CHANGED_GROUP = EventForm(Sign.ROUTINE, 5, 5)
+_NEWEST_VERSION_OF_41 = 10
+_HOST_NAME = re.compile(r"(?![0-9.]+$)\w[\w.-]*")
+_NUMBER = re.compile(r"0x[0-9a-f]{1,16}\b|[0-9]{1,20}\b", re.IGNORECASE)
+
+REPORTS_OF_LOSS = frozenset({Sign.REMOVED, Sign.ISOLATED, Sign.UNMONITORED, Sign.QUARANTINED})
+"""With these, a node says that it has lost the node in the first field."""
+
+
+def form_of(event: WindowsEvent) -> EventForm:
+    """Return what an event tells, if its fields fit a known form."""
+    form = _FORMS.get((event.provider.lower(), event.number), _UNKNOWN)
+    fields = event.fields
+    if not form.min_fields <= len(fields) <= form.max_fields:
+        if form.sign is Sign.ISOLATED and len(fields) == _RESOURCE_CHANGED_GROUP.min_fields:
+            return _RESOURCE_CHANGED_GROUP
+        return _UNKNOWN
+    if form.min_fields and not fields[0]:
+        return _UNKNOWN
+    if form.sign in REPORTS_OF_LOSS and not _HOST_NAME.fullmatch(fields[0].strip()):
+        return _UNKNOWN
+    if event.number == 41 and not _is_known_41(event):
+        return _UNKNOWN
+    return form
+
+
+def _is_known_41(event: WindowsEvent) -> bool:
+    has_numbers = _NUMBER.fullmatch(event.fields[0]) and _NUMBER.fullmatch(event.fields[6])
+    return bool(has_numbers) and event.version <= _NEWEST_VERSION_OF_41
+
+
+def leading_number(field: str) -> int:
+    """Return the decimal or hexadecimal number with which a field begins, or 0."""
+    match = _NUMBER.match(field)
+    if match is None:
+        return 0
+    if "x" in match[0].lower():
+        return int(match[0], 16)
+    return int(match[0])

@@ -1,0 +1,59 @@
+"""Decides which failures are one incident, and which of them comes first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.results.incident import IncidentCause, IncidentKind, IncidentPartKind
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS
+from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, LoggedFailure
+from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
+
+_TOGETHER_MS = MINUTE_MS
+_NEXT_TURN_MS = 90 * MINUTE_MS
+_UNNOTICED_MS = 20 * SECOND_MS
+"""A node's effects on volumes and VMs can be logged before the cluster misses it."""
+
+
+def gather(failures: Iterable[LoggedFailure]) -> Iterator[tuple[IncidentKind, list[LoggedFailure]]]:
+    """Return the failures of each incident, beginning with the one that gives it its cause."""
+    outages, restarts = [], []
+    for failure in sorted(failures, key=BY_BEGINNING):
+        if failure.cause is IncidentCause.GUEST_CRASH:
+            # No event connects a guest's crash with anything else of that time.
+            yield IncidentKind.OUTAGE, [failure]
+        elif _is_outage(failure):
+            outages.append(failure)
+        elif failure.windows_ended:
+            restarts.append(failure)
+    for group in _overlapping(outages, _TOGETHER_MS):
+        yield IncidentKind.OUTAGE, sorted(group, key=_order_of_causes)
+    for group in _overlapping(restarts, _NEXT_TURN_MS):
+        yield IncidentKind.MAINTENANCE, group
+
+
+def _is_outage(failure: LoggedFailure) -> bool:
+    if not failure.is_orderly:
+        return True
+    # A quick migration that was over before the node's stop began belongs to its drain.
+    return any(hit.ended_ms is None or hit.ended_ms > failure.began_ms for hit in failure.interruptions)
+
+
+def _overlapping(failures: list[LoggedFailure], pause_ms: int) -> list[list[LoggedFailure]]:
+    groups: list[list[LoggedFailure]] = []
+    busy_until_ms = 0
+    for failure in failures:
+        if not groups or failure.began_ms > busy_until_ms + pause_ms:
+            groups.append([])
+        groups[-1].append(failure)
+        recovered_ms = max((hit.ended_ms or hit.began_ms for hit in failure.interruptions), default=0)
+        # A VM that is started days later doesn't make one incident of all that happened meanwhile.
+        own_end_ms = min(max(failure.noticed_ms, recovered_ms), failure.began_ms + RECOVERY_MS)
+        busy_until_ms = max(busy_until_ms, own_end_ms)
+    return groups
+
+
+def _order_of_causes(failure: LoggedFailure) -> tuple[bool, int]:
+    if failure.kind is IncidentPartKind.NODE:
+        return failure.is_effect, failure.began_ms - _UNNOTICED_MS
+    return False, failure.noticed_ms

@@ -1,0 +1,141 @@
+"""Keeps the interruptions of VMs that haven't ended, and decides what can be said about their length."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.windows_events import WindowsLog
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedVm
+from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
+
+RECOVERY_MS = 30 * MINUTE_MS
+"""A start within this time is taken for the recovery, even if some logs are missing."""
+
+
+class OpenInterruptions:
+    """Each VM has at most one."""
+
+    def __init__(self, logs: JoinedLogs) -> None:
+        self.of_vm: dict[LoggedVm, LoggedInterruption] = {}
+        self._failure_of: dict[LoggedVm, LoggedFailure] = {}
+        self._logs = logs
+
+    def begin(self, vm: LoggedVm, failure: LoggedFailure, time_ms: int, state: SpanState) -> LoggedInterruption:
+        """Note that a failure has hit a VM where it was last seen."""
+        interruption = self.of_vm[vm] = LoggedInterruption(vm, vm.node, [(time_ms, state)])
+        self._failure_of[vm] = failure
+        failure.interruptions[interruption] = None
+        return interruption
+
+    def cite(self, vm: LoggedVm, entry: LogEntry) -> None:
+        """Add an event to the evidence."""
+        self._failure_of[vm].evidence.append(entry)
+
+    def enter(self, vm: LoggedVm, entry: LogEntry, state: SpanState) -> None:
+        """Take a state from the VM's own event, which replaces any guess about the time before."""
+        interruption = self.of_vm[vm]
+        self.cite(vm, entry)
+        if interruption.states[-1][1] is SpanState.UNKNOWN:
+            interruption.states = [(entry.time_ms, state)]
+            interruption.ran_on = entry.node
+            interruption.is_presumed = False
+            interruption.has_known_beginning = True
+            interruption.is_exact = True
+        elif interruption.states[-1][1] is not state:
+            interruption.states.append((entry.time_ms, state))
+
+    def end_if_running(self, vm: LoggedVm, entry: LogEntry) -> None:
+        """Take an event that only a VM in memory has. It may show that the VM was back, at an unknown time."""
+        interruption = self.of_vm.get(vm)
+        if interruption is None:
+            return
+        since_ms, state = interruption.states[-1]
+        failure = self._failure_of[vm]
+        is_there = interruption.ran_on in (entry.node, "")
+        if state is SpanState.PAUSED:
+            continues = is_there
+        elif failure.kind is IncidentPartKind.NODE and state is SpanState.UNKNOWN:
+            continues = is_there and entry.time_ms <= (failure.ended_ms or since_ms + RECOVERY_MS)
+        else:
+            continues = is_there and entry.time_ms - since_ms <= MINUTE_MS
+        if not continues:
+            self.end_unknown(vm)
+
+    def end_if_stale(self, vm: LoggedVm, time_ms: int) -> None:
+        """End an old doubt about a VM, so that it doesn't swallow a new failure."""
+        interruption = self.of_vm.get(vm)
+        if interruption is None or interruption.states[-1][1] is not SpanState.UNKNOWN:
+            return
+        failure = self._failure_of[vm]
+        if failure.evidence and failure.evidence[-1].sign is Sign.RESOURCE_FAILED:
+            # The cluster retries a failed resource every hour.
+            is_over = time_ms - failure.evidence[-1].time_ms > 3 * RECOVERY_MS
+        else:
+            is_over = time_ms - interruption.began_ms > RECOVERY_MS
+        if is_over or (failure.kind is IncidentPartKind.NODE and not failure.lasts_until(time_ms)):
+            self.end_unknown(vm)
+
+    def end_unknown(self, vm: LoggedVm) -> None:
+        """Stop waiting for a VM, because the logs won't tell what became of it."""
+        interruption = self.of_vm.pop(vm)
+        failure = self._failure_of.pop(vm)
+        interruption.recovery = VmRecovery.UNKNOWN
+        if interruption.is_presumed:
+            del failure.interruptions[interruption]
+
+    def recover(self, vm: LoggedVm, entry: LogEntry) -> None:
+        """End an interruption with the event of a start or a resumption."""
+        interruption, failure = self.of_vm[vm], self._failure_of[vm]
+        if not self._is_recovery(interruption, failure, entry):
+            self.end_unknown(vm)
+            return
+        self.cite(vm, entry)
+        del self.of_vm[vm], self._failure_of[vm]
+        interruption.ended_ms = max(entry.time_ms, interruption.states[-1][0])
+        interruption.came_back_on = entry.node
+        interruption.is_exact &= entry.sign is Sign.VM_CONTINUED and entry.node == interruption.ran_on
+        if entry.sign is Sign.VM_CONTINUED:
+            interruption.recovery = VmRecovery.RESUMED
+            interruption.is_timed = interruption.states[0][1] is not SpanState.UNKNOWN
+        else:
+            interruption.recovery = VmRecovery.RESTARTED
+            # The end of a guest's own restart isn't logged.
+            interruption.is_timed = interruption.has_known_beginning and entry.sign is not Sign.GUEST_RESTARTED
+
+    def _is_recovery(self, interruption: LoggedInterruption, failure: LoggedFailure, entry: LogEntry) -> bool:
+        since_ms, state = interruption.states[-1]
+        is_late = entry.time_ms - since_ms > RECOVERY_MS
+        if entry.sign in (Sign.VM_RESET, Sign.GUEST_RESTARTED):
+            # Only a running VM is reset, so after the failure of anything else it had been back before.
+            return not is_late and (failure.kind is IncidentPartKind.VM or state is SpanState.PAUSED)
+        if entry.sign is Sign.VM_CONTINUED and state is SpanState.PAUSED:
+            return self._logs.coverage.covers(entry.node, WindowsLog.WORKER, since_ms, entry.time_ms)
+        if entry.sign is Sign.VM_CONTINUED and interruption.vm.stop is None:
+            return not is_late and entry.event.number != 18518
+        return not is_late or self._has_all_starts(since_ms, entry.time_ms, failure)
+
+    def end_all(self) -> None:
+        """Decide about the VMs that have no recovery when the logs end."""
+        for vm, interruption in list(self.of_vm.items()):
+            failure = self._failure_of[vm]
+            since_ms, state = interruption.states[-1]
+            runs_now = vm.record is not None and vm.record.is_running
+            has_stopped = state is not SpanState.UNKNOWN or interruption.recovery is VmRecovery.LEFT_OFF
+            has_all_starts = self._has_all_starts(since_ms, self._logs.coverage.until_ms, failure)
+            # A role also moves while its VM is off.
+            has_run = vm.started_ms > 0 or not interruption.is_presumed
+            if has_run and has_stopped and has_all_starts and not runs_now:
+                if state is SpanState.DOWN and self._logs.coverage.until_ms - since_ms > RECOVERY_MS:
+                    interruption.recovery = VmRecovery.LEFT_OFF
+                continue
+            may_have_ended = not failure.is_orderly and failure.cause is not IncidentCause.CUT_OFF
+            if may_have_ended and has_run and not (runs_now and has_all_starts):
+                interruption.is_presumed = False
+            self.end_unknown(vm)
+
+    def _has_all_starts(self, from_ms: int, until_ms: int, failure: LoggedFailure) -> bool:
+        nodes = set(self._logs.node_names)
+        if failure.kind is IncidentPartKind.NODE and failure.windows_ended and failure.lasts_until(until_ms):
+            nodes.discard(failure.name)
+        return all(self._logs.coverage.covers(node, WindowsLog.WORKER, from_ms, until_ms) for node in nodes)

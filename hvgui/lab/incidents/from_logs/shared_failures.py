@@ -1,0 +1,95 @@
+"""Finds failures of volumes, networks and the witness. Their events also follow when a node leaves, as mere effects."""
+
+from __future__ import annotations
+
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
+from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
+
+_AUTOMATIC_PAUSE = "c0130021"
+"""A few of these are normal, for example during a backup."""
+_TIMEOUT = "c00000b5"
+_TIMEOUT_DELAY_MS = 2 * MINUTE_MS
+"""A timeout is logged 2 to 4 minutes after the stall began."""
+_SAME_STALL_MS = 5 * MINUTE_MS
+_WITNESS_RETRY_MS = 65 * MINUTE_MS
+_USUAL_ABSENCE_MS = 30 * MINUTE_MS
+
+
+def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure]:
+    """Return the pauses and losses of volumes. These logs don't have their ends, so each ends with its last event."""
+    failures = []
+    latest: dict[str, LoggedFailure] = {}
+    for entry in logs.of(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
+        name, status = entry.event.fields[0], entry.event.fields[2].lower()
+        if entry.sign is Sign.VOLUME_PAUSED and _AUTOMATIC_PAUSE in status:
+            continue
+        if is_logged_outside(entry, nodes):
+            continue
+        failure = latest.get(name)
+        if failure is None or not failure.lasts_until(entry.time_ms - _SAME_STALL_MS):
+            failure = _new_failure(IncidentPartKind.VOLUME, name, IncidentCause.STORAGE, entry)
+            if _TIMEOUT in status:
+                failure.began_ms -= _TIMEOUT_DELAY_MS
+            failure.states = [(failure.began_ms, SpanState.UNKNOWN)]
+            latest[name] = failure
+            failures.append(failure)
+        failure.ended_ms = entry.time_ms
+        failure.evidence.append(entry)
+    return failures
+
+
+def is_logged_outside(entry: LogEntry, nodes: FailureIndex) -> bool:
+    """Return whether a node was out of the cluster when it logged an entry. It has no access to volumes then."""
+    absence = nodes.absence_at(entry)
+    return absence is not None and entry.time_ms <= _latest_effect_ms(absence)
+
+
+def witness_failures(logs: JoinedLogs) -> list[LoggedFailure]:
+    """Return the failures of the witness, each with its retries."""
+    failures: list[LoggedFailure] = []
+    for entry in logs.of(Sign.WITNESS_FAILED):
+        if not failures or not failures[-1].lasts_until(entry.time_ms - _WITNESS_RETRY_MS):
+            failures.append(_new_failure(IncidentPartKind.WITNESS, entry.event.fields[0], IncidentCause.WITNESS, entry))
+        failures[-1].ended_ms = entry.time_ms
+    return failures
+
+
+def network_failures(logs: JoinedLogs) -> list[LoggedFailure]:
+    """Return the failures of networks, and of single nodes' adapters."""
+    failures = []
+    latest: dict[tuple[str, ...], LoggedFailure] = {}
+    for entry in logs.of(Sign.NETWORK_FAILED, Sign.NETWORK_UP):
+        fields = entry.event.fields
+        failure = latest.get(fields)
+        if entry.sign is Sign.NETWORK_UP:
+            if failure is not None:
+                failure.ended_ms = entry.time_ms
+                failure.evidence.append(entry)
+                del latest[fields]
+        elif failure is None or entry.time_ms - failure.began_ms > _SAME_STALL_MS:
+            failure = _new_failure(IncidentPartKind.NETWORK, fields[-1], IncidentCause.NETWORK, entry)
+            if len(fields) > 1:
+                failure.reached_from = fields[1]
+            latest[fields] = failure
+            failures.append(failure)
+    return failures
+
+
+def accompanies_node(failure: LoggedFailure, nodes: FailureIndex) -> bool:
+    """Return whether a failure was noticed while a node left or was away, and so may only be an effect of that."""
+    for absence in nodes.latest_of_each(failure.noticed_ms + MINUTE_MS):
+        latest_ms = min(_latest_effect_ms(absence), absence.states[0][0] + _USUAL_ABSENCE_MS)
+        if failure.noticed_ms <= latest_ms + MINUTE_MS:
+            return True
+    return False
+
+
+def _latest_effect_ms(absence: LoggedFailure) -> int:
+    return absence.ended_ms or absence.began_ms + _USUAL_ABSENCE_MS
+
+
+def _new_failure(kind: IncidentPartKind, name: str, cause: IncidentCause, entry: LogEntry) -> LoggedFailure:
+    return LoggedFailure(kind, name, entry.time_ms, [entry], cause, states=[(entry.time_ms, SpanState.DOWN)])

@@ -1,0 +1,275 @@
+"""Follows every VM through the logs, and gives each failure the VMs that it has hit.
+
+A VM on a node that ends logs no stop. It's known to be hit from the events 1681 and 1674, or from where it was last
+seen. A stop outside any failure is no outage, because no event says who asked for it.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.windows_events import WindowsLog
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry
+from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
+from hvgui.lab.incidents.from_logs.forms import Sign, leading_number
+from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, OpenInterruptions
+from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
+from hvgui.lab.incidents.from_logs.node_failures import move_target
+from hvgui.lab.incidents.from_logs.shared_failures import is_logged_outside
+from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
+
+_EFFECT_MS = 2 * MINUTE_MS
+_PREPARATION_MS = 5 * MINUTE_MS
+"""A VM that is saved this shortly before its node is stopped is taken to be saved for that."""
+_ADOPTION_MS = 5 * SECOND_MS
+_SAVED, _TURNED_OFF = 18510, 18502
+_Handlers = dict[Sign, Callable[[LogEntry], None]]
+
+
+class VmTracer:
+    """Goes through the entries once, in the order of time."""
+
+    def __init__(
+        self, logs: JoinedLogs, cluster: Cluster | None, nodes: list[LoggedFailure], volumes: list[LoggedFailure]
+    ) -> None:
+        self._logs = logs
+        self._coming = sorted(nodes, key=_left_ms, reverse=True)
+        self._nodes = FailureIndex(nodes)
+        self._volumes = FailureIndex(volumes)
+        self._open = OpenInterruptions(logs)
+        self._on_node: dict[str, dict[LoggedVm, None]] = defaultdict(dict)
+        self._own_failures: list[LoggedFailure] = []
+        of_worker = self._worker_handlers()
+        self._vms = LoggedVms((entry for entry in logs.entries if entry.sign in of_worker), cluster)
+
+    def trace(self) -> list[LoggedFailure]:
+        """Add the interruptions to their failures. Returns the failures of VMs that nothing else explains."""
+        handlers = self._worker_handlers() | self._cluster_handlers()
+        for entry in self._logs.entries:
+            while self._coming and _left_ms(self._coming[-1]) < entry.time_ms:
+                self._take_absence(self._coming.pop())
+            if entry.sign in handlers:
+                handlers[entry.sign](entry)
+        while self._coming:
+            self._take_absence(self._coming.pop())
+        self._open.end_all()
+        return self._own_failures
+
+    def _worker_handlers(self) -> _Handlers:
+        return {
+            Sign.VM_STARTED: self._take_start,
+            Sign.VM_RESET: self._take_start,
+            Sign.VM_CONTINUED: self._take_start,
+            Sign.GUEST_RESTARTED: self._take_start,
+            Sign.VM_STOPPED: self._take_stop,
+            Sign.VM_TIMED_OUT: self._take_stop,
+            Sign.VM_PAUSED_CRITICAL: self._take_pause,
+            Sign.GUEST_CRASHED: self._take_guest_crash,
+        }
+
+    def _cluster_handlers(self) -> _Handlers:
+        return {
+            Sign.UNMONITORED: self._take_unmonitored,
+            Sign.ROLE_STATE: self._take_role_state,
+            Sign.ROLE_MOVED: self._take_move,
+            Sign.RESOURCE_FAILED: self._take_failed_resource,
+            Sign.ROLE_GIVEN_UP: self._take_giving_up,
+        }
+
+    def _place(self, vm: LoggedVm, node: str) -> None:
+        if node != vm.node:
+            self._on_node[vm.node].pop(vm, None)
+            self._on_node[node][vm] = None
+            vm.node = node
+
+    # The VMs of a node that is gone
+
+    def _take_absence(self, failure: LoggedFailure) -> None:
+        for vm in self._on_node[failure.name]:
+            self._open.end_if_stale(vm, failure.began_ms)
+            if vm.stop is None and vm not in self._open.of_vm:
+                self._presume_hit(vm, failure)
+
+    def _presume_hit(self, vm: LoggedVm, failure: LoggedFailure) -> None:
+        state = SpanState.UNKNOWN
+        if failure.windows_ended and not failure.is_orderly and failure.has_known_beginning:
+            state = SpanState.DOWN
+        interruption = self._open.begin(vm, failure, _left_ms(failure), state)
+        interruption.is_presumed = True
+        # On a node that was alive, it may have run until the moment when it was started elsewhere.
+        interruption.has_known_beginning = failure.has_known_beginning and not failure.was_alive
+
+    def _confirm_hit(self, vm: LoggedVm, failure: LoggedFailure) -> None:
+        failure.names_its_vms = True
+        self._open.end_if_stale(vm, failure.began_ms)
+        if vm not in self._open.of_vm:
+            self._place(vm, failure.name)
+            self._presume_hit(vm, failure)
+        self._open.of_vm[vm].is_presumed = False
+
+    def _take_unmonitored(self, entry: LogEntry) -> None:
+        for failure in self._losses_at(entry.time_ms):
+            if failure.name != entry.named_node or failure.names_its_vms:
+                continue
+            failure.names_its_vms = True
+            for vm in self._vms.in_list(entry.event.fields[1]):
+                if not self._is_known_to_be_off(vm, failure):
+                    self._confirm_hit(vm, failure)
+
+    def _is_known_to_be_off(self, vm: LoggedVm, failure: LoggedFailure) -> bool:
+        if vm.stop is None:
+            return False
+        return self._logs.coverage.covers(failure.name, WindowsLog.WORKER, vm.stop.time_ms, failure.began_ms)
+
+    def _take_role_state(self, entry: LogEntry) -> None:
+        role, before, after = entry.event.fields[:3]
+        if after.casefold() != "orphaned" or before.casefold() != "online":
+            return
+        vm = self._vms.of_role(role)
+        losses = self._losses_at(entry.time_ms)
+        # A node that is cut off takes the roles of all others for orphans.
+        if vm is None or not losses or any(loss.name == entry.node for loss in losses):
+            return
+        if vm not in self._open.of_vm and vm.stop is None and entry.time_ms - vm.started_ms <= _ADOPTION_MS:
+            return
+        failure = max(losses, key=lambda loss: (loss.name == vm.node, loss.began_ms))
+        is_placed = len(losses) == 1 or vm.node == failure.name or vm in self._open.of_vm
+        self._confirm_hit(vm, failure)
+        self._open.cite(vm, entry)
+        if not is_placed:
+            self._open.of_vm[vm].ran_on = ""
+
+    def _losses_at(self, time_ms: int) -> list[LoggedFailure]:
+        recent = (loss for loss in self._nodes.latest_of_each(time_ms) if time_ms - loss.noticed_ms <= RECOVERY_MS)
+        return [loss for loss in recent if loss.lasts_until(time_ms) and loss.is_reported]
+
+    # The cluster's events
+
+    def _take_move(self, entry: LogEntry) -> None:
+        vm = self._vms.of_role(entry.event.fields[0])
+        if vm is not None:
+            self._place(vm, move_target(entry))
+
+    def _take_failed_resource(self, entry: LogEntry) -> None:
+        vm = self._vms.of_failed_resource(entry)
+        if vm is None:
+            return
+        self._open.end_if_stale(vm, entry.time_ms)
+        if vm not in self._open.of_vm:
+            if vm.stop is not None and entry.time_ms - vm.stop.time_ms > _EFFECT_MS:
+                return  # A VM that was off has failed to start.
+            self._place(vm, entry.node)
+            self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
+            if vm.stop is not None:
+                self._open.enter(vm, vm.stop, SpanState.DOWN)
+        self._open.of_vm[vm].is_presumed = False
+        self._open.cite(vm, entry)
+
+    def _take_giving_up(self, entry: LogEntry) -> None:
+        vm = self._vms.of_role(entry.event.fields[0])
+        if vm is not None and vm in self._open.of_vm:
+            self._open.of_vm[vm].recovery = VmRecovery.LEFT_OFF
+            self._open.cite(vm, entry)
+
+    # Hyper-V's events
+
+    def _take_start(self, entry: LogEntry) -> None:
+        vm = self._vms.of_worker(entry)
+        if vm in self._open.of_vm:
+            self._open.recover(vm, entry)
+        elif vm.stop is None and entry.sign is Sign.VM_STARTED:
+            # It may have been on a lost node, or just have been off since before the logs begin.
+            for failure in self._nodes.latest_of_each(entry.time_ms):
+                if failure.lasts_until(entry.time_ms - _PREPARATION_MS):
+                    failure.has_unexplained_start = True
+        self._place(vm, entry.node)
+        vm.stop = None
+        vm.started_ms = entry.time_ms
+
+    def _vm_in_memory(self, entry: LogEntry) -> LoggedVm:
+        vm = self._vms.of_worker(entry)
+        self._open.end_if_running(vm, entry)
+        self._place(vm, entry.node)
+        return vm
+
+    def _take_stop(self, entry: LogEntry) -> None:
+        if self._is_of_abandoned_copy(entry):
+            return
+        vm = self._vm_in_memory(entry)
+        vm.stop = entry
+        if vm not in self._open.of_vm:
+            failure = self._failure_behind_stop(vm, entry)
+            if failure is None:
+                return
+            self._begin(vm, failure, entry)
+        interruption = self._open.of_vm[vm]
+        lacks_its_pause = entry.sign is Sign.VM_TIMED_OUT and interruption.states[0][1] is SpanState.UNKNOWN
+        self._open.enter(vm, entry, SpanState.DOWN)
+        if lacks_its_pause:
+            interruption.has_known_beginning = False
+
+    def _is_of_abandoned_copy(self, entry: LogEntry) -> bool:
+        """Return whether a node that was cut off ends its copy of a VM that already runs elsewhere."""
+        vm = self._vms.of_worker(entry)
+        if vm.node == entry.node or vm in self._open.of_vm:
+            return False
+        absence = self._nodes.latest(entry.node, entry.time_ms)
+        if absence is None or not absence.is_reported:
+            return False
+        return absence.began_ms <= vm.started_ms and absence.lasts_until(entry.time_ms - _EFFECT_MS)
+
+    def _take_pause(self, entry: LogEntry) -> None:
+        if self._is_of_abandoned_copy(entry):
+            return
+        vm = self._vm_in_memory(entry)
+        if vm not in self._open.of_vm:
+            self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
+        self._open.enter(vm, entry, SpanState.PAUSED)
+
+    def _take_guest_crash(self, entry: LogEntry) -> None:
+        vm = self._vm_in_memory(entry)
+        vm.stop = None
+        if vm not in self._open.of_vm:
+            failure = self._own_failure(vm, entry)
+            failure.cause = IncidentCause.GUEST_CRASH
+            if entry.event.number in (18590, 18602) and len(entry.event.fields) > 2:
+                failure.stop_code = leading_number(entry.event.fields[2])
+            self._begin(vm, failure, entry)
+        self._open.of_vm[vm].is_presumed = False
+        self._open.cite(vm, entry)
+
+    # Which failure an event belongs to
+
+    def _begin(self, vm: LoggedVm, failure: LoggedFailure, entry: LogEntry) -> None:
+        self._open.begin(vm, failure, entry.time_ms, SpanState.UNKNOWN)
+
+    def _failure_behind(self, entry: LogEntry) -> LoggedFailure | None:
+        if is_logged_outside(entry, self._nodes):
+            return self._nodes.absence_at(entry)
+        for volume in self._volumes.latest_of_each(entry.time_ms + _EFFECT_MS):
+            if volume.lasts_until(entry.time_ms - _EFFECT_MS):
+                return volume
+        return None
+
+    def _failure_behind_stop(self, vm: LoggedVm, entry: LogEntry) -> LoggedFailure | None:
+        if entry.sign is Sign.VM_TIMED_OUT:
+            return self._failure_behind(entry) or self._own_failure(vm, entry)
+        if entry.event.number == _TURNED_OFF or is_logged_outside(entry, self._nodes):
+            failure = self._failure_behind(entry)
+            if failure is not None and entry.time_ms >= failure.began_ms - MINUTE_MS:
+                return failure
+        coming = self._nodes.latest(entry.node, entry.time_ms + _PREPARATION_MS)
+        if entry.event.number == _SAVED and coming and coming.is_orderly and coming.began_ms >= entry.time_ms:
+            return coming
+        return None
+
+    def _own_failure(self, vm: LoggedVm, entry: LogEntry) -> LoggedFailure:
+        self._own_failures.append(LoggedFailure(IncidentPartKind.VM, vm.name, entry.time_ms, [entry]))
+        return self._own_failures[-1]
+
+
+def _left_ms(failure: LoggedFailure) -> int:
+    return failure.states[0][0]

@@ -1,0 +1,54 @@
+"""Compares the accounts of seeded nights with their truth: `python tests/bench/incident_nights.py [--nights 300]`.
+
+tests/harness/answers/seeded_nights.py has the failures.
+"""
+
+from __future__ import annotations
+
+import argparse
+import site
+import sys
+from collections import Counter
+from pathlib import Path
+
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
+
+from measuring import say
+
+from nights_from_logs import HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
+from seeded_nights import SeededNight
+
+
+def compare_logs(seeds: range) -> set[int]:
+    """Print the share of unknown causes, and return the seeds that went wrong."""
+    wrong_seeds = set()
+    unknown = {handicap: Counter() for handicap in HANDICAPS}
+    for seed in seeds:
+        night = SeededNight(seed).run()
+        for handicap in HANDICAPS:
+            told = told_by_logs(night, handicap)
+            if not has_known_cause(told):
+                unknown[handicap][night.kind] += 1
+            for fault in faults_from_logs(night, told, handicap):
+                wrong_seeds.add(seed)
+                say(f"seed {seed} ({night.kind}; {handicap}): {fault}")
+    for handicap, counts in unknown.items():
+        kinds = ", ".join(f"{kind} {count}" for kind, count in counts.most_common())
+        say(f"{handicap}: cause unknown in {counts.total() / len(seeds):.0%} ({kinds or 'none'})")
+    return wrong_seeds
+
+
+def main() -> int:
+    """Return 1 if an account was wrong."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--nights", type=int, default=300)
+    parser.add_argument("--first", type=int, default=0)
+    options = parser.parse_args()
+    seeds = range(options.first, options.first + options.nights)
+    wrong_seeds = compare_logs(seeds)
+    say(f"{len(seeds)} nights, {len(wrong_seeds)} went wrong")
+    return int(bool(wrong_seeds))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
