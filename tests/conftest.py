@@ -52,7 +52,8 @@ def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(scope="session")
 def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[StandInCluster]:
     """The stand-in for the real cluster: one PowerShell process for all tests."""
-    from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster  # noqa: PLC0415  few tests need it
+    from powershell_program import WHY_NOT  # noqa: PLC0415
+    from powershell_stand_ins import PWSH, StandInCluster  # noqa: PLC0415  few tests need it
 
     if not PWSH:
         pytest.skip(WHY_NOT)

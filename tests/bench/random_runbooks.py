@@ -19,7 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
 
 from measuring import say
 
-from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster
+from powershell_program import WHY_NOT
+from powershell_stand_ins import PWSH, StandInCluster
 from runbook_sequences import everything_to_cover, run_sequence
 
 _FULL_RUN = 300

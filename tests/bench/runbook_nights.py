@@ -20,7 +20,8 @@ from measuring import say
 
 from hvgui.cluster.records.settings import RepairWait
 from patch_nights import PatchNight, begin_night, interrupted_nights, wrong_at_the_end
-from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster
+from powershell_program import WHY_NOT
+from powershell_stand_ins import PWSH, StandInCluster
 
 RELEASES = (("2016", False), ("2019", False), ("2019", True), ("2022", True), ("2025", True))
 """Each with whether its drain takes the node's drives out of the pool."""

@@ -21,7 +21,8 @@ from pathlib import Path
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from faulty_steps import FAULTY_KINDS, HVGUI, drawn, every_point, outcome_of
-from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster
+from powershell_program import WHY_NOT
+from powershell_stand_ins import PWSH, StandInCluster
 from scripted_steps import ImitatedStepScript, RealStepScript, StepScript
 
 

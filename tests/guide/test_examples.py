@@ -111,7 +111,9 @@ def _run_command(line: str, capsys: pytest.CaptureFixture[str]) -> None:
         Path(_MEASUREMENTS).write_bytes(b"".join((TOP / _MEASUREMENTS).read_bytes().splitlines(keepends=True)[:2]))
     words = [SOONER.get(word, word) for word in words]
     stated = re.search(r"#.*exit code (\d+)", line)
-    code = main([*words, *QUICKER.get(words[0], ())])
+    if "--check" not in words:
+        words += QUICKER.get(words[0], ())
+    code = main(words)
     assert code == (int(stated[1]) if stated else 0), (line, capsys.readouterr())
 
 

@@ -103,8 +103,5 @@ FOLLOWED_TEXTS = {
     "No client lost its connection.": "",
     "The remaining VMs have {count} client.": "",
     "The remaining VMs have {count} clients.": "",
-    "Shows the data sent in each pass and the effect on clients.": (
-        "Shows the latest migration of the VM as it was measured, beside its forecast."
-    ),
     "Lab file": "Recording",
 }

@@ -16,6 +16,7 @@ from chaos_labs import settle, violations
 from engine_world import NODE1, NODE2, VM, Lab, guest
 from failover_labs import PATIENT
 from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, VirtualDisk
+from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
@@ -35,6 +36,7 @@ from hvgui.requests.storage.shared_volumes import MoveCoordinator
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from storage_labs import storage_record
 
@@ -49,6 +51,7 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "start": (TurnOffVm(VM), StartVm(VM)),
     "restore": (SaveVm(VM), StartVm(VM)),
     "shut down": (ShutDownVm(VM),),
+    "restart for memory": (RestartWithMemory(VM, MemorySettings(2 * GIB)),),
     "save": (SaveVm(VM),),
     "add disks": (AddDisks(VM, (replace(FIXED, size_bytes=4 * GIB),), format=True),),
     "expand a disk": (AddDisks(VM, (FIXED,)), TurnOffVm(VM), ExpandDisk(VM, (Controller.SCSI, 0, 0), 14 * GIB)),

@@ -96,7 +96,7 @@ def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster)
         (ApplySnapshot(OFF, 1), CHECKPOINT, "checkpoints 'Backup' is '2', not '1'"),
         (RevertVm(OFF), "$Real.vms[1].checkpoints[0].Name = 'x'", "is based on is 'x', not 'Backup'"),
         (SetAdapter(OFF, 0, ""), "$Real.vms[1].adapters += @{ SwitchName = 'Clients' }", "but 2 were found"),
-        (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].dvds = @()", "but 0 were found by: Get-VM"),
+        (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].dvds = @()", "but 0 were found by: Hyper-V\\Get-VM"),
         (AddController(OFF), "$Real.vms[1].controllers = 2", "SCSI controllers of DB01 is '2', not '1'"),
         (RemoveSwitch("Migration"), "$Real.nodes.NODE1.switches.Remove('Migration')", "on NODE1 is '0', not '1'"),
         (LiveMigrate(RUNS, NODE2, network=MIGRATION), "$Real.networks[1].Name = 'x'", "but 0 were found"),

@@ -21,7 +21,8 @@ from hvgui.requests.vms.lifecycle import ShutDownVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.settings import SetNotes
 from patch_nights import night_record
-from powershell_stand_ins import PWSH, WHY_NOT, Run, StandInCluster, run_with_file
+from powershell_program import WHY_NOT
+from powershell_stand_ins import PWSH, Run, StandInCluster, run_with_file
 from runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
 
 OFFLINE = "$Real.disks['Cluster Virtual Disk (Volume2)'].State = 'Offline'"

@@ -141,7 +141,7 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
 def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     """Bold text must be the label of a command, a tab, a page, a field or a sample."""
     texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
-    texts |= {RESTS_ON, WHAT_WAS_CHECKED}
+    texts |= {RESTS_ON, WHAT_WAS_CHECKED, "Checkpoints"}  # The source has the older term, Snapshots.
     for path in Path(hvgui.gui.__file__).parent.rglob("*.py"):
         constants = (node for node in ast.walk(ast.parse(path.read_bytes())) if isinstance(node, ast.Constant))
         texts |= {node.value.replace("&", "") for node in constants if isinstance(node.value, str)}

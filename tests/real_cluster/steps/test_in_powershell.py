@@ -26,8 +26,8 @@ from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from pool_labs import pool_record
-from powershell_program import command_with
-from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster, as_if_windows_powershell, stand_in_module
+from powershell_program import WHY_NOT, command_with
+from powershell_stand_ins import PWSH, StandInCluster, as_if_windows_powershell, stand_in_module
 from scripted_steps import RealStepScript, ScriptedSender
 from stand_in_state import state_of
 from stepped_source import SteppedSource

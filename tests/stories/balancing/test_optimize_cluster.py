@@ -23,6 +23,7 @@ from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette
+from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -365,7 +366,7 @@ def test_empty_plan_gives_its_reason(
     story_of: Callable[[ClusterRecord], Story], record: ClusterRecord, said: str
 ) -> None:
     story = story_of(record)
-    assert story.said("plan verdict").startswith(said)
+    assert said in story.window.findChild(AnswerView).brief.text
     assert not story.window.run_all.isEnabled()
     assert story.window.run_all.toolTip() == "There are no virtual machines to migrate."
 

@@ -113,9 +113,9 @@ def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnis
     said = _details(dialog, "The server")
     assert said[0] == "New server BIGBOX: 1 × Intel Xeon E5-2650 (16 logical processors), 96 GB."
     assert "Migration (10 Gbit/s)" in said[1]
-    assert form.answer.brief.sentence == "BIGBOX will join TEST, which then has 3 nodes."
+    assert form.answer.brief.outcome == "BIGBOX will join TEST, which then has 3 nodes."
     assert "Windows Server 2012 R2 supports up to 64 nodes." in form.answer.text
-    assert "features that NODE1, NODE2 lack" in form.answer.text
+    assert "features that NODE1, NODE2 lack" in form.answer.brief.sentence
     assert form.commands.commands.endswith("Add-ClusterNode -Name 'BIGBOX' -NoStorage")
     assert NEW not in cluster().nodes, "nothing has been asked for yet"
     with qtbot.waitSignal(dialog.accepted):
@@ -180,7 +180,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     assert adding.form.commands.commands == "FailoverClusters\\Add-ClusterNode -Name 'NODE3' -NoStorage"
     adding.form.servers.value = None
     assert adding.form.new_server.isVisible()
-    assert adding.form.answer.brief.sentence.startswith("NODE4 will join")
+    assert "NODE4 will join" in adding.form.answer.brief.summary
     adding.reject()
     reveal(panes, node_ref(NEW))
     app.window.context.refs = (node_ref(NEW),)
@@ -228,7 +228,7 @@ def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, fu
     size = dialog.size()
     dialog.form.new_server["processor"].value = "epyc-7401"
     qtbot.waitUntil(lambda: dialog.form.report is not None)
-    assert dialog.form.answer.brief.remarks[0].text.startswith("Validation failed. ")
+    assert dialog.form.answer.brief.sentence.startswith("Validation failed. ")
     assert cut_texts(dialog) == []
     assert dialog.size() == size
     assert dialog.buttons.main.isEnabled()

@@ -31,7 +31,6 @@ from lockstep import PATIENCE_SECONDS
 from snapshot_labs import R2, machine, snapshot_lab
 from storage_labs import busy_guest, storage_record
 from user_actions import (
-    label_text,
     main_button,
     press,
     reveal,
@@ -153,7 +152,7 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     page = visible_page(app, "delete snapshot")
     qtbot.waitUntil(lambda: "Its files will be merged later" in page.answer.text)
     assert "Merging will copy" in page.answer.text
-    assert label_text(page, "forecast").endswith("keeps its current state, but can't return to 'before' anymore.")
+    assert page.answer.brief.outcome.endswith("keeps its current state, but can't return to 'before' anymore.")
     assert [(step.title, step.tone) for step in page.answer.picture.steps] == [("before", "bad"), ("Current state", "")]
     press(qtbot, page)
     qtbot.waitUntil(lambda: "Merge pending for 1 deleted snapshot" in tab.chain.total.text())
