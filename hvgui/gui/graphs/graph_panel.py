@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -9,6 +10,7 @@ from PySide6.QtCore import QTimer
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.export import copy_picture, save
 from hvgui.gui.graphs.history import history_of
@@ -25,6 +27,8 @@ if TYPE_CHECKING:
 REFRESH_MS = 66
 SPANS_SECONDS = (60.0, 600.0, 3600.0)
 """The time spans to choose from: one minute, ten minutes, one hour."""
+_LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
+"""Those that only a recording has. None reaches back before its beginning."""
 
 
 class GraphPanel(QWidget):
@@ -79,15 +83,33 @@ class GraphPanel(QWidget):
         """Let the user select the time span, which is remembered for all panels."""
         for seconds, words in zip(SPANS_SECONDS, (tr("1 min"), tr("10 min"), tr("1 h")), strict=True):
             self.choice.addItem(words, seconds)
+        if self._recorded_seconds() is not None:
+            labels = (tr("1 day"), tr("1 week"), tr("Whole recording"))
+            for seconds, words in zip(_LONG_SPANS_SECONDS, labels, strict=True):
+                self.choice.addItem(words, seconds)
         wanted = remembered_number("graphs/span-seconds", SPANS_SECONDS[0])
         index = SPANS_SECONDS.index(wanted) if wanted in SPANS_SECONDS else 0
+        if self.history.long_span_seconds is not None:
+            index = len(SPANS_SECONDS) + _LONG_SPANS_SECONDS.index(self.history.long_span_seconds)
         self.choice.setCurrentIndex(index)
 
     @property
     def span_seconds(self) -> float:
         """The selected time span."""
         chosen = self.choice.currentData()
-        return float(chosen) if chosen is not None else SPANS_SECONDS[0]
+        if chosen is None:
+            return SPANS_SECONDS[0]
+        recorded_seconds = self._recorded_seconds()
+        if chosen in SPANS_SECONDS or recorded_seconds is None:
+            return float(chosen)
+        return max(SPANS_SECONDS[0], min(float(chosen), recorded_seconds))
+
+    def _recorded_seconds(self) -> float | None:
+        """Return how far the recording reaches back from the moment that is shown. None: there is none."""
+        following = self.bridge.following
+        if following is None or following.recorded_from_ns is None:
+            return None
+        return in_seconds(self.bridge.time_ns - following.recorded_from_ns)
 
     def refresh(self) -> None:
         """Update the charts."""
@@ -116,6 +138,9 @@ class GraphPanel(QWidget):
             chosen = self.choice.currentData()
             if chosen in SPANS_SECONDS:
                 remember("graphs/span-seconds", chosen)
+                self.history.long_span_seconds = None
+            elif chosen in _LONG_SPANS_SECONDS:
+                self.history.long_span_seconds = chosen
             self.refresh()
 
     def showEvent(self, event: QShowEvent) -> None:

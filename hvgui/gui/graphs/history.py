@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import math
 from collections import deque
 from collections.abc import Sequence
 from concurrent.futures import Future
@@ -45,6 +46,8 @@ PAST_SECONDS = 3600.0
 """Minimum time span to read."""
 _MIN_ROWS = 3
 """Old measurements are sparse, so a longer time span is read to get enough points for a line."""
+_READ_AGAIN_SECONDS = 1800.0
+"""A long graph reads its recording again before the recent measurements cease to reach back to what it has read."""
 _SETTLE_MS = 300
 """Delay before reading, because only the moment where the user stops matters."""
 
@@ -228,6 +231,10 @@ class GraphHistory(QObject):
         self._hidden_after_ns: int | None = None
         self._past = PastMetrics(bridge, self)
         self._past.changed.connect(self.past_came)
+        self.long_span_seconds: float | None = None
+        """The time span that the user has selected, if only a recording has it. Other windows don't remember it."""
+        self._long_pasts: dict[float, PastMetrics] = {}
+        """Those of a recording that reach further back, by their length. The longer ones are coarser."""
         if bridge.time_ns > 0:
             self._past.ask()
         if bridge.latest is not None:
@@ -281,7 +288,7 @@ class GraphHistory(QObject):
         (times,) = self.vms.series(0, (), since_seconds)
         vms, owned = self.rings.owners.on_node(node, times)
         assigned = self.vms.table(vms, StoredMetrics.VMS.value.index("vm_memory_bytes"), since_seconds) * owned
-        whole = self._past.memory_by_vm(node, MemoryByVm(times, tuple(vms.tolist()), assigned))
+        whole = self._past_since(since_seconds).memory_by_vm(node, MemoryByVm(times, tuple(vms.tolist()), assigned))
         # One row before the span lets the graph begin at its edge.
         first = max(0, int(np.searchsorted(whole.times_seconds, since_seconds, side="right")) - 1)
         times, assigned = self.up_to_now(whole.times_seconds[first:], whole.assigned_bytes[first:])
@@ -302,7 +309,7 @@ class GraphHistory(QObject):
         recent = tuple(np.empty(0) for _ in (None, *quantities))
         if row < kept.objects:
             recent = known(kept.series(row, quantities, since_seconds))
-        return self.up_to_now(*self._past.preceding(what.value, row, recent))
+        return self.up_to_now(*self._past_since(since_seconds).preceding(what.value, row, recent))
 
     def line_of(self, column: str, row: int, since_seconds: float) -> tuple[Series, Series]:
         """Return the times at which one column of the samples was measured for an object, and its values."""
@@ -312,6 +319,23 @@ class GraphHistory(QObject):
             recent = known(self.rings[stored].series(row, (stored.value.index(column),), since_seconds))
         times, values = self.up_to_now(*self._past.preceding((column,), row, recent))
         return times, values
+
+    def _past_since(self, since_seconds: float) -> PastMetrics:
+        """Return the earlier measurements for a graph that begins at a moment."""
+        following = self._bridge.following
+        if following is None or following.recorded_from_ns is None:
+            return self._past
+        span_seconds = round(self.now_seconds - max(since_seconds, in_seconds(following.recorded_from_ns)))
+        if span_seconds <= PAST_SECONDS:
+            return self._past
+        # The length doubles, because the whole recording grows with every frame.
+        length_seconds = PAST_SECONDS * 2 ** math.ceil(math.log2(span_seconds / PAST_SECONDS))
+        past = self._long_pasts.get(length_seconds)
+        if past is None:
+            past = self._long_pasts[length_seconds] = PastMetrics(self._bridge, self, length_seconds)
+            past.changed.connect(self.past_came)
+        past.ask_if_stale()
+        return past
 
     def _take(self, frame: Frame) -> None:
         samples = frame.samples
@@ -354,6 +378,8 @@ class GraphHistory(QObject):
         if not same_branch:
             self.rings.forget_after(time_ns)
         self._hidden_after_ns = time_ns
+        for long_past in self._long_pasts.values():
+            long_past.forget()
         self.streams.show_until(in_seconds(time_ns))
         if time_ns > 0 and self.nodes.oldest_seconds > max(0.0, in_seconds(time_ns) - PAST_SECONDS):
             self._past.ask()
@@ -487,8 +513,9 @@ class PastMetrics(QObject):
     changed = Signal()
     """Emitted when data has arrived or can be requested, so that graphs are updated."""
 
-    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+    def __init__(self, bridge: Bridge, parent: QObject, length_seconds: float = PAST_SECONDS) -> None:
         super().__init__(parent)
+        self._length_seconds = length_seconds
         self._bridge = bridge
         self._until_ns: int | None = None
         self._asked: Future[FigureHistory] | None = None
@@ -512,10 +539,15 @@ class PastMetrics(QObject):
         self._asked_vms, self._asked_memory = {}, {}
 
     def ask(self) -> None:
-        """Request the hour before the moment that is shown, unless it changes soon."""
+        """Request the time before the moment that is shown, unless it changes soon."""
         self.forget()
         self._until_ns = self._bridge.time_ns
         self._soon.start()
+
+    def ask_if_stale(self) -> None:
+        """Ask, unless that was done a short while ago."""
+        if self._until_ns is None or in_seconds(self._bridge.time_ns - self._until_ns) > _READ_AGAIN_SECONDS:
+            self.ask()
 
     def preceding(self, names: tuple[str, ...], row: int, recent: Columns) -> Columns:
         """Return an object's recorded measurements, preceded by those from the file. `names` are the columns of a
@@ -570,7 +602,7 @@ class PastMetrics(QObject):
     def _begin_ns(self, until_ns: int) -> int:
         timeline = self._bridge.timeline
         age_ns = timeline.present_ns - until_ns if timeline is not None else 0
-        return max(0, until_ns - nanoseconds(max(PAST_SECONDS, _MIN_ROWS * spacing_seconds(age_ns))))
+        return max(0, until_ns - nanoseconds(max(self._length_seconds, _MIN_ROWS * spacing_seconds(age_ns))))
 
     def _take_nodes(self, asked: Future[FigureHistory]) -> None:
         if asked is not self._asked or asked.cancelled() or asked.exception() is not None:
