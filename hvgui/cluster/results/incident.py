@@ -205,6 +205,8 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     """Of a gap: whether any of Windows' logs covers it. The blind spots name those that don't."""
     logged_outages: int = 0
     """Of a gap: how many outages the logs tell for that time."""
+    began_earlier: bool = False
+    """Whether `began_ns` is only the first reading that showed it, after a time that wasn't followed."""
 
     @property
     def cause(self) -> IncidentCause:

@@ -44,6 +44,7 @@ from hvgui.exchange.recording.rewriting import clock_rows, write_recording
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import Row, RowKind
 from hvgui.exchange.recording.samples import StoredAverage
+from hvgui.exchange.recording.state_changes import StateChanges
 
 _PAYLOADS: dict[RowKind, Any] = {
     RowKind.READING: ReadingDifference,
@@ -51,6 +52,7 @@ _PAYLOADS: dict[RowKind, Any] = {
     RowKind.FIVE_MINUTES: StoredAverage,
     RowKind.HOUR: StoredAverage,
     RowKind.HAPPENING: Happening,
+    RowKind.STATE_CHANGES: StateChanges,
     RowKind.LOG_READING: LogReading,
 }
 _PROGRESS_BEFORE = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.35), RowKind.FIVE_MINUTES: (0.95, 0.05)}
@@ -139,7 +141,7 @@ class _Texts:
             return lambda text: replaced_name(names, section, text)
 
         self._rules: dict[str, Callable[[str], str]] = {
-            **dict.fromkeys(("id", "vm", "vms"), names.guid),
+            **dict.fromkeys(("id", "vm", "vms", "gone_vms", "migrated_vms"), names.guid),
             **dict.fromkeys(("vm_name", "VmReading.name"), named("vms")),
             **dict.fromkeys(("node", "nodes", "owner", "owners", "target", "NodeReading.name"), named("nodes")),
             **dict.fromkeys(("volume", "volumes", "VolumeReading.name"), named("volumes")),

@@ -77,6 +77,7 @@ def _drop_detail(connection: sqlite3.Connection, before_ms: int, condensed_ms: i
 def _drop_condensed(connection: sqlite3.Connection, before_ms: int) -> None:
     for table in (RowKind.HOUR, RowKind.DAILY_READING, RowKind.FULL_READING, RowKind.VOLUME_SIZES, RowKind.WITH_PAST):
         _drop(connection, table, before_ms)
+    _drop(connection, RowKind.STATE_CHANGES, before_ms)
     drop_with_spares(connection, RowKind.GAP, before_ms)
     for table in (RowKind.HAPPENING, RowKind.LOG_READING):
         drop_with_spares(connection, table, before_ms << SERIAL_BITS)

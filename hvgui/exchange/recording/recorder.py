@@ -22,7 +22,7 @@ from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.own_file import described, other_cluster_in
 from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
-from hvgui.exchange.recording.recording import MIN_GAP_MS, Recording
+from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rewriting import rewrite
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import (
@@ -40,13 +40,12 @@ from hvgui.exchange.recording.rows import (
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Average, AverageWriter
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.spares import insert_with_spare
+from hvgui.exchange.recording.state_changes import StateComparer
 from hvgui.exchange.recording.step_records import StepRecord
 
 MAX_WAITING_BYTES = 32 * MIB
 """What can't be written waits in memory. That is more than a day of 500 VMs."""
 _BUSY_SECONDS = 1.0
-_MAX_PAUSE_MS = 300_000
-"""Between `MIN_GAP_MS` and this, the time without readings is a gap if it's three times as long as the one before."""
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
@@ -72,7 +71,8 @@ class RecordingWriter:
         self._waiting_bytes = 0
         self._last_ms: int | None = None
         self._last_full_ms = -NO_LIMIT
-        self._pause_ms = 0
+        self._states = StateComparer()
+        self._states_base_ms = 0
         self._condensed_at_ms = 0
         self._long_gaps: list[tuple[int, int]] = []
         self._why_refused = ""
@@ -158,6 +158,7 @@ class RecordingWriter:
                 self._last_full_ms, self._inventories = full.key, InventoryWriter(rows.at(full.table, full.base))
             if (last := rows.last(RowKind.READING) or rows.last(RowKind.DAILY_READING)) is not None:
                 self._last_ms = last.key
+                self._states = StateComparer(last.key)
                 # The last averages were still being added up.
                 minutes, hour = (self._average_at(table, last.key) for table in (RowKind.FIVE_MINUTES, RowKind.HOUR))
                 for sample in recording.samples(RowKind.READING, minutes.time_ms, last.key):
@@ -189,14 +190,21 @@ class RecordingWriter:
         yield row
         if last_ms is None or last_ms // DAY_MS != time_ms // DAY_MS:
             yield row._replace(table=RowKind.DAILY_READING)
-        if last_ms is not None:
-            if time_ms - last_ms > min(max(MIN_GAP_MS, 3 * self._pause_ms), _MAX_PAUSE_MS):
-                yield Row(RowKind.GAP, time_ms, last_ms, b"")
-            if time_ms - last_ms > LONG_GAP_MS:
-                self._long_gaps.append((last_ms, time_ms))
-            self._pause_ms = time_ms - last_ms
+        if last_ms is not None and time_ms - last_ms > LONG_GAP_MS:
+            self._long_gaps.append((last_ms, time_ms))
+        yield from self._rows_of_states(reading)
         yield from self._finished_averages(time_ms)
         self._average_at(RowKind.FIVE_MINUTES, time_ms).add(sample)
+
+    def _rows_of_states(self, reading: LightReading) -> Iterator[Row]:
+        changes = self._states.changes(reading)
+        if changes is None:
+            return
+        if changes.follows_gap:
+            yield Row(RowKind.GAP, changes.time_ms, changes.before_ms, b"")
+        if changes.previous_ms is None:
+            self._states_base_ms = changes.time_ms
+        yield Row.of(RowKind.STATE_CHANGES, changes.time_ms, encoded(changes), self._states_base_ms)
 
     def _finished_averages(self, time_ms: int) -> Iterator[Row]:
         """Yield the averages that end before a moment. An hour is the average of its five minutes."""

@@ -33,15 +33,15 @@ from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, NUMBERED, SERIAL_BITS, Row, RowKind
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Sample, average_in, vms_in
 from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges
 from hvgui.exchange.recording.step_records import StepRecord
 
 MALFORMED = (ValueError, IndexError, OverflowError, zlib.error, msgspec.DecodeError)
-MIN_GAP_MS = 45_000
-"""A shorter time without readings is no gap."""
 _MAX_DETAILED_GRAPH_MS = 6 * HOUR_MS
 """A longer graph is drawn from averages, because reading each of its moments would take too long."""
 _STEPS = msgspec.msgpack.Decoder(StepRecord, strict=False)
 _LOG_READINGS = msgspec.msgpack.Decoder(LogReading, strict=False)
+_STATE_CHANGES = msgspec.msgpack.Decoder(StateChanges, strict=False)
 _HAPPENINGS = msgspec.msgpack.Decoder(Happening, strict=False)
 
 
@@ -237,17 +237,31 @@ class Recording:
                 happenings.append(_HAPPENINGS.decode(row.payload))
         return happenings[::-1]
 
-    def log_excerpts(self, from_ms: int = 0) -> tuple[LogExcerpt, ...]:
+    def log_excerpts(self, from_ms: int = 0, before_ms: int = NO_LIMIT) -> tuple[LogExcerpt, ...]:
         """Return what was read of Windows' logs from a moment on. The time of a damaged part isn't covered."""
         excerpts: list[LogExcerpt] = []
-        for row in self._rows.rows(RowKind.LOG_READING, from_ms << SERIAL_BITS):
+        for row in self._rows.rows(RowKind.LOG_READING, from_ms << SERIAL_BITS, (before_ms << SERIAL_BITS) - 1):
             with self._skipping_damage():
                 excerpts += _LOG_READINGS.decode(row.payload).excerpts
         return joined_excerpts(excerpts)
 
     def recent_log_excerpts(self) -> tuple[LogExcerpt, ...]:
         """Return those of the time that is kept in detail, and at least of the last week."""
-        return self.log_excerpts(min(self.detail_from_ms, self.last_ms - DETAIL_MS))
+        return self.log_excerpts(self._recent_from_ms)
+
+    def older_log_excerpts(self) -> tuple[LogExcerpt, ...]:
+        """Return the others."""
+        return self.log_excerpts(before_ms=self._recent_from_ms)
+
+    @property
+    def _recent_from_ms(self) -> int:
+        return min(self.detail_from_ms, self.last_ms - DETAIL_MS)
+
+    def stored_state_changes(self, until_ms: int) -> Iterator[StateChanges]:
+        """Yield the changes of state that are stored, the oldest first. `state_history` adds the missing ones."""
+        for row in self._rows.rows(RowKind.STATE_CHANGES, high=until_ms):
+            with self._skipping_damage():
+                yield _STATE_CHANGES.decode(row.payload)
 
     def steps(self) -> list[StepRecord]:
         """Return the records of all steps that were carried out, the oldest first."""

@@ -61,6 +61,8 @@ class RowKind(enum.IntEnum):
     """The copy of another row. See spares.py."""
     LOG_READING = 14
     """Excerpts of Windows' logs, by when they were read. They stay as long as happenings do."""
+    STATE_CHANGES = 15
+    """See state_changes.py. They stay as long as happenings do."""
 
 
 NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING)

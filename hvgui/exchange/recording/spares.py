@@ -12,7 +12,7 @@ from hvgui.exchange.recording.rows import MIN_LOCAL_BYTES, PAGE_BYTES, Row, RowK
 
 _KINDS = 64
 """The key of a spare is a serial number times this, plus the table of its original."""
-_WITH_BASES = (RowKind.READING, RowKind.FULL_READING, RowKind.FIVE_MINUTES, RowKind.HOUR)
+_WITH_BASES = (RowKind.READING, RowKind.FULL_READING, RowKind.FIVE_MINUTES, RowKind.HOUR, RowKind.STATE_CHANGES)
 _ALWAYS = (RowKind.CLOCK, RowKind.GAP, RowKind.VOLUME_SIZES)
 _NEVER = (RowKind.ORIGIN, RowKind.READING, RowKind.DAILY_READING)
 """The bases of light readings repeat the origin and the first reading, and their first page is full at once."""

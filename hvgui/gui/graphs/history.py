@@ -323,7 +323,7 @@ class GraphHistory(QObject):
     def _past_since(self, since_seconds: float) -> PastMetrics:
         """Return the earlier measurements for a graph that begins at a moment."""
         following = self._bridge.following
-        if following is None or following.recorded_from_ns is None:
+        if following is None or following.recorded_from_ns is None or self.long_span_seconds is None:
             return self._past
         span_seconds = round(self.now_seconds - max(since_seconds, in_seconds(following.recorded_from_ns)))
         if span_seconds <= PAST_SECONDS:

@@ -69,6 +69,7 @@ from hvgui.real_cluster.following import recorded_loads
 from hvgui.real_cluster.following.before_outage import reading_before_outage
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.completing import without_answers
+from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
@@ -130,6 +131,7 @@ class FollowedSession(ClusterSession):
         self._past: RecordedPast | None = None
         self._past_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
         self._forecast_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-fixed-forecasts")
+        self._incidents: FollowedIncidents | None = None
         self._learning: Learning | None = None
         self._running: Sequence[Happening] = ()
         """The work in progress at the last reading, in one value for other threads."""
@@ -273,6 +275,8 @@ class FollowedSession(ClusterSession):
         self._record_logs(self.logs.take_unrecorded())
         if self._recorder is not None:
             self._recorder.close()
+        if self._incidents is not None:
+            self._incidents.close()
 
     def _turn(self, first: Callable[[], None] | None) -> None:
         if not self._has_begun:
@@ -280,6 +284,7 @@ class FollowedSession(ClusterSession):
         self._do(first)
         while not self._inbox.empty() and not self._is_closed:
             self._do(self._inbox.get())
+        self._do(self._keep_account)
         self._do(self._keep_time)
         if self._outbox.has_news:
             self.on_news()
@@ -312,6 +317,7 @@ class FollowedSession(ClusterSession):
             return
         with Recording.open(self.path) as recording:
             self._use(recording.origin, recording.first_ms, recording.clock_history(), self.path)
+            self._begin_account(recording.last_ms)
             about_loads = recording.about_old_loads
             self.logs = FollowedLogs(recording.recent_log_excerpts())
         moment = self._ask_past(lambda past: past.moment(past.end_ns)).result()
@@ -401,8 +407,10 @@ class FollowedSession(ClusterSession):
         origin, self._identity = self._source.origin, ClusterIdentity.of(full)
         path = self._open_recorder(origin, self._identity)
         clocks, first_ms, end_ms = ClockHistory.constant(origin.utc_offset_minutes), 0, 0
+        recorded_ms = 0
         if path is not None:
             with Recording.open(path) as recording:
+                recorded_ms = recording.last_ms
                 clocks, first_ms, end_ms = recording.clock_history(), recording.first_ms, recording.end_ms
                 self.logs = FollowedLogs(recording.recent_log_excerpts())
         if isinstance(self._source, LogSource):
@@ -412,6 +420,7 @@ class FollowedSession(ClusterSession):
         if self._early_jump_ms:
             self._clock.take_jump(self._early_jump_ms, time_ms)
         self._use(origin, first_ms or time_ms, self._clock.history, path)
+        self._begin_account(recorded_ms)
 
     def _open_recorder(self, origin: ReadingOrigin, identity: ClusterIdentity) -> Path | None:
         place = self._place
@@ -471,6 +480,8 @@ class FollowedSession(ClusterSession):
         if is_real:
             self._pause_ms = reading.time_ms - (self._heard_ms or reading.time_ms)
             self._heard_ms = reading.time_ms
+            if self._incidents is not None:
+                self._incidents.take(update)
         self._record(update, is_real=is_real)
         self._running = follower.work.running()
         self._events.extend(update.events)
@@ -516,6 +527,30 @@ class FollowedSession(ClusterSession):
         if self._listener is None and not self._is_in_past:
             self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
         elif self._listener is None:
+            self._outbox.timeline(self._timeline())
+
+    # What has happened
+
+    def _begin_account(self, recorded_ms: int) -> None:
+        if self._listener is None:
+            self._incidents = FollowedIncidents(self.follower.clock.midnight_ms, self._status.recording, recorded_ms)
+
+    def _keep_account(self) -> None:
+        incidents = self._incidents
+        if incidents is None or not self._opening.record.nodes:
+            return
+        record, lost_ms = self._opening.record, None
+        if self._source is not None:
+            record = self.follower.configuration
+            if not self._status.is_connected and self.now_ms() - self._heard_ms > LOST_AFTER_MS:
+                lost_ms = self.now_ms()
+        coming = incidents.tell_if_due(record, self.logs, lost_ms)
+        if self._thread is None:
+            incidents.wait()
+        elif coming is not None:
+            coming.add_done_callback(lambda _: self._inbox.put(None))
+        if (happened := incidents.take_told()) is not None:
+            self._status = replace(self._status, what_happened=happened)
             self._outbox.timeline(self._timeline())
 
     # Frames

@@ -1,0 +1,123 @@
+"""The account of a followed cluster or a recording. Both take the same changes of state, and so tell the same."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.cluster.results.incident import (
+    BlindSpot,
+    EvidenceSource,
+    IncidentAccount,
+    IncidentCause,
+    IncidentKind,
+    IncidentPartKind,
+    WhatHappened,
+)
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.recording.happenings import Happening, SeenChange
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.state_history import state_history
+from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_readings.gaps import read_gaps, silent_members, unlogged, within
+from hvgui.lab.incidents.from_readings.matching import matched
+from hvgui.lab.incidents.from_readings.merging import merged_account, seen_running
+from hvgui.lab.incidents.from_readings.outages import read_outages
+from hvgui.lab.incidents.from_readings.routine import CHANGE_SENTENCES, read_changes, read_drains
+from hvgui.lab.incidents.from_readings.watch import ReadingsWatch
+
+
+def what_recording_tells(recording: Recording, *, zero_ms: int, cluster: Cluster) -> WhatHappened:
+    """Return all incidents of a recording. The cluster gives IDs and priorities. Raises RecordingError."""
+    last_ms = recording.last_ms
+    account = ReadingsAccount(zero_ms)
+    account.take_recorded(recording, last_ms)
+    account.take_logs(recording.log_excerpts(), cluster)
+    return account.what_happened(cluster, last_ms, last_ms)
+
+
+def told_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
+    """Return the happenings that an account lists as changes."""
+    return [seen for seen in happenings if isinstance(seen, SeenChange) and seen.change in CHANGE_SENTENCES]
+
+
+class ReadingsAccount:
+    """Collects the evidence, and tells it when asked. One thread at a time may use it."""
+
+    def __init__(self, zero_ms: int) -> None:
+        """`zero_ms`: when the clock of the account begins, by the clock of the readings."""
+        self.watch = ReadingsWatch(zero_ms)
+        self.changes: list[SeenChange] = []
+        self._logged = WhatHappened(began_ns=0, ended_ns=0)
+
+    def take_recorded(self, recording: Recording, until_ms: int) -> None:
+        """Begin with the readings of a recording. Raises RecordingError."""
+        self.changes += told_changes(recording.happenings(0, until_ms))
+        for state_changes in state_history(recording, until_ms):
+            self.watch.take(state_changes)
+
+    def take_logs(self, excerpts: Sequence[LogExcerpt], cluster: Cluster) -> None:
+        """Use these excerpts instead of the earlier ones."""
+        if excerpts:
+            self._logged = what_logs_tell(excerpts, zero_ms=self.watch.zero_ms, cluster=cluster)
+
+    def what_happened(self, cluster: Cluster, read_ms: int, now_ms: int) -> WhatHappened:
+        """Return the incidents. `read_ms` is the last reading, and `now_ms` is later if none has come since."""
+        watch, logged = self.watch, self._logged
+        if watch.first_ns is None:
+            return logged
+        read_ns, now_ns = watch.in_ns(read_ms), watch.in_ns(now_ms)
+        began_ns = watch.first_ns
+        if logged.sources:
+            began_ns = min(began_ns, logged.began_ns)
+        gaps = read_gaps(watch, logged, read_ns, now_ns)
+        unfollowed = [gap.blind_spots[0] for gap in gaps]
+        incidents = [self._with_blind_spots(told, unfollowed, now_ns) for told in self._merged(cluster, read_ns)]
+        incidents += read_changes(watch, self.changes)
+        node_ids = {node.name.casefold(): node.id for node in cluster.nodes.values()}
+        incidents = [_with_node_ids(told, node_ids) for told in incidents]
+        # A time is only blind if neither the readings nor the logs have all of it.
+        blind_spots = within(logged.blind_spots, began_ns, watch.first_ns)
+        blind_spots += [spot for gap in gaps if len(gap.blind_spots) > 1 for spot in gap.blind_spots]
+        blind_spots += [spot for spot in silent_members(watch, now_ns) if unlogged(logged, spot.began_ns, spot.ended_ns)]
+        return WhatHappened(
+            began_ns=began_ns,
+            ended_ns=now_ns,
+            incidents=tuple(sorted((*gaps, *incidents), key=lambda told: (told.began_ns, told.key))),
+            sources=(EvidenceSource.READING, *logged.sources),
+            blind_spots=tuple(sorted(blind_spots, key=lambda spot: spot.began_ns)),
+            uninterpreted=logged.uninterpreted,
+        )
+
+    def _merged(self, cluster: Cluster, read_ns: int) -> list[IncidentAccount]:
+        vms = {vm.guid.lower(): vm for vm in cluster.vms.values()}
+        read = [*read_outages(self.watch, vms, read_ns), *read_drains(self.watch, vms, read_ns)]
+        matches, only_logged = matched(read, self._logged.incidents)
+        incidents = [replace(told, vms=tuple(map(seen_running, told.vms))) for told in only_logged]
+        for told in map(merged_account, matches):
+            # What was down at the very first reading may have been so for months, and on purpose.
+            is_old_state = told.began_earlier and told.began_ns == self.watch.first_ns and not told.vms
+            if not is_old_state or told.kind is IncidentKind.DRAIN:
+                incidents.append(told)
+        return incidents
+
+    def _with_blind_spots(self, told: IncidentAccount, unfollowed: Sequence[BlindSpot], now_ns: int) -> IncidentAccount:
+        until_ns = now_ns if told.ended_ns is None else told.ended_ns
+        spots = [spot for spot in unfollowed if spot.began_ns < until_ns and told.began_ns <= spot.ended_ns]
+        spots += told.blind_spots
+        if told.kind is IncidentKind.OUTAGE and told.cause is IncidentCause.UNKNOWN and not told.blind_spots:
+            spots += unlogged(self._logged, told.began_ns, until_ns)
+        return replace(told, blind_spots=tuple(spots))
+
+
+def _with_node_ids(told: IncidentAccount, node_ids: Mapping[str, NodeId]) -> IncidentAccount:
+    parts = []
+    for part in told.parts:
+        if part.kind is IncidentPartKind.NODE:
+            parts.append(replace(part, node=node_ids.get(part.name.casefold())))
+        else:
+            parts.append(part)
+    return replace(told, parts=tuple(parts))

@@ -1,0 +1,161 @@
+"""Follows nodes, volumes and the witness through the changes of state."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, WorkEnding
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.recording.readings import NodeReading
+from hvgui.exchange.recording.state_changes import StateChanges
+from hvgui.lab.incidents.from_readings.courses import DrainCourse, PartCourse, ReadMoment, read_at
+
+_NOTICED_WITHIN_NS = 60 * NANOSECONDS
+"""A node that the cluster has counted as up for longer after its last answer was only silent, and failed later."""
+_USUAL_HEARTBEAT_LIMIT_NS = 10 * NANOSECONDS
+_ABSENT_STATES: dict[NodeState | None, SpanState] = {
+    NodeState.DOWN: SpanState.DOWN,
+    NodeState.JOINING: SpanState.DOWN,
+    NodeState.ISOLATED: SpanState.ISOLATED,
+}
+_NODE_SENTENCES = {
+    SpanState.DOWN: "The cluster reported {name} as down.",
+    SpanState.ISOLATED: "The cluster reported {name} as isolated.",
+    SpanState.QUARANTINED: "The cluster reported {name} as quarantined.",
+    SpanState.UNKNOWN: "Neither {name} nor the cluster answered.",
+}
+_RESOURCES = {
+    IncidentCause.STORAGE: (IncidentPartKind.VOLUME, "{name} was offline.", "{name} was online again."),
+    IncidentCause.VOLUME_FULL: (IncidentPartKind.VOLUME, "{name} was full.", "{name} had free space again."),
+    IncidentCause.WITNESS: (IncidentPartKind.WITNESS, "The witness was offline.", "The witness was online again."),
+}
+_DRAIN_ENDINGS = {DrainState.COMPLETED: WorkEnding.COMPLETED, DrainState.FAILED: WorkEnding.FAILED}
+
+
+class PartWatch:
+    """Collects their courses, and the drains."""
+
+    def __init__(self) -> None:
+        self.courses: list[PartCourse] = []
+        self.drains: list[DrainCourse] = []
+        self.nodes: dict[str, NodeReading] = {}
+        self.absences: dict[str, PartCourse] = {}
+        """Of the nodes that are out of the cluster now."""
+        self.last_drains: dict[str, DrainCourse] = {}
+        self.silent_since_ns: dict[str, int] = {}
+        """The last answer of each node that doesn't answer now."""
+        self.silent_members_ns: dict[str, int] = {}
+        """Since when each node has been silent although the cluster counts it as up."""
+        self.ended_silences: list[tuple[str, int, int]] = []
+        self._failed_resources: dict[tuple[IncidentCause, str], PartCourse] = {}
+
+    def take(self, changes: StateChanges, moment: ReadMoment) -> list[PartCourse]:
+        """Note a reading, and return the absences of nodes that begin with it."""
+        known_count = len(self.courses)
+        for node in changes.nodes:
+            if node.silence is None:
+                self.silent_since_ns.pop(node.name, None)
+            else:
+                self.silent_since_ns.setdefault(node.name, moment.before_ns)
+            self._take_node(node, moment)
+            self._take_drain(node, moment)
+            self._take_silence(node, moment)
+        new_absences = self.courses[known_count:]
+        self.nodes = {node.name: node for node in changes.nodes}
+        if changes.cluster_answers:
+            for evicted in self.absences.keys() - self.nodes.keys():
+                self.absences.pop(evicted).ended_ns = moment.time_ns
+            self._take_resources(changes, moment)
+        return new_absences
+
+    def lose_sight(self, time_ns: int) -> None:
+        """Note that nothing is known from a moment on."""
+        for course in (*self.absences.values(), *self._failed_resources.values()):
+            course.enter(SpanState.UNKNOWN, time_ns)
+
+    def _take_silence(self, node: NodeReading, moment: ReadMoment) -> None:
+        if node.silence is not None and node.name not in self.absences:
+            self.silent_members_ns.setdefault(node.name, moment.time_ns)
+        elif node.name in self.silent_members_ns:
+            self.ended_silences.append((node.name, self.silent_members_ns.pop(node.name), moment.time_ns))
+
+    def _take_node(self, node: NodeReading, moment: ReadMoment) -> None:
+        absence = self.absences.get(node.name)
+        state = _ABSENT_STATES.get(node.state)
+        if not moment.cluster_answers:
+            if absence is not None or node.silence is None:
+                return
+            state = SpanState.UNKNOWN
+        elif node.is_quarantined:
+            state = SpanState.QUARANTINED
+        if state is None:
+            if absence is not None and node.state is not None:
+                self.absences.pop(node.name).ended_ns = moment.time_ns
+                absence.evidence.append(read_at(moment.time_ns, f"{node.name} was in the cluster again."))
+            return
+        if absence is None:
+            is_being_added = bool(self.nodes) and node.name not in self.nodes
+            if is_being_added or node.state is NodeState.JOINING:
+                return
+            absence = self._begin_absence(node.name, state, moment)
+        elif not absence.enter(state, moment.time_ns):
+            return
+        absence.evidence.append(read_at(moment.time_ns, _NODE_SENTENCES[state].format(name=node.name)))
+
+    def _begin_absence(self, name: str, state: SpanState, moment: ReadMoment) -> PartCourse:
+        absence = PartCourse(kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+        answered_ns = self.silent_since_ns.get(name)
+        if answered_ns is None or moment.is_late:
+            absence.enter(state, moment.time_ns)
+        elif moment.before_ns - answered_ns <= _NOTICED_WITHIN_NS:
+            absence.enter(state, answered_ns)
+            absence.evidence.append(read_at(answered_ns, f"{name} answered for the last time."))
+        else:
+            absence.enter(state, moment.before_ns - _USUAL_HEARTBEAT_LIMIT_NS)
+        self.absences[name] = absence
+        self.courses.append(absence)
+        return absence
+
+    def _take_drain(self, node: NodeReading, moment: ReadMoment) -> None:
+        if node.state is None or not moment.cluster_answers:
+            return
+        drain = self.last_drains.get(node.name)
+        is_absent = node.name in self.absences
+        if drain is None or drain.ended_ns is not None:
+            before = self.nodes.get(node.name, node)
+            was_quick = before.state is NodeState.UP and node.state is NodeState.PAUSED and node.drain in _DRAIN_ENDINGS
+            if is_absent or not (node.drain is DrainState.IN_PROGRESS or (was_quick and not moment.is_late)):
+                return
+            drain = self.last_drains[node.name] = DrainCourse(node=node.name, began_earlier=moment.is_late)
+            drain.enter(SpanState.MOVING, moment.time_ns if moment.is_late else moment.before_ns)
+            self.drains.append(drain)
+        if node.drain is DrainState.IN_PROGRESS and not is_absent:
+            return
+        drain.ended_ns = moment.time_ns
+        if moment.is_late:
+            drain.ending, drain.ended_ns = WorkEnding.UNKNOWN, moment.before_ns
+        elif node.drain in _DRAIN_ENDINGS:
+            drain.ending = _DRAIN_ENDINGS[node.drain]
+        elif is_absent:
+            drain.ending = WorkEnding.INTERRUPTED
+        else:
+            drain.ending = WorkEnding.CANCELLED
+
+    def _take_resources(self, changes: StateChanges, moment: ReadMoment) -> None:
+        failed = [(IncidentCause.STORAGE, volume.volume) for volume in changes.volumes if volume.is_offline]
+        failed += [(IncidentCause.VOLUME_FULL, volume.volume) for volume in changes.volumes if volume.is_full]
+        witness = (IncidentCause.WITNESS, "Witness")
+        is_still_unread = changes.witness_is_online is None and witness in self._failed_resources
+        if changes.witness_is_online is False or is_still_unread:
+            failed.append(witness)
+        for cause, name in failed:
+            if (cause, name) not in self._failed_resources:
+                kind, sentence, _ = _RESOURCES[cause]
+                course = PartCourse(kind=kind, name=name, cause=cause, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+                course.evidence.append(read_at(moment.time_ns, sentence.format(name=name)))
+                self._failed_resources[cause, name] = course
+                self.courses.append(course)
+            self._failed_resources[cause, name].enter(SpanState.DOWN, moment.time_ns)
+        for cause, name in self._failed_resources.keys() - set(failed):
+            course = self._failed_resources.pop((cause, name))
+            course.ended_ns = moment.time_ns
+            course.evidence.append(read_at(moment.time_ns, _RESOURCES[cause][2].format(name=name)))

@@ -1,0 +1,94 @@
+"""Takes the changes of state one by one, so that the work for a reading doesn't grow with the recording."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges, VmSighting
+from hvgui.lab.incidents.from_readings.courses import ReadMoment, UnreadTime
+from hvgui.lab.incidents.from_readings.part_watch import PartWatch
+from hvgui.lab.incidents.from_readings.vm_watch import VmWatch
+
+NS_PER_MS = 1_000_000
+_SAME_START_MS = 60_000
+"""The start of a VM is worked out from its uptime, and so varies a little."""
+
+
+def has_new_uptime(before: VmSighting, after: VmSighting) -> bool:
+    """Return whether a VM's uptime shows that it was started between two readings."""
+    if before.started_ms is None or after.started_ms is None:
+        return False
+    return after.started_ms - before.started_ms > _SAME_START_MS
+
+
+class ReadingsWatch:
+    """Has the courses of everything, and the times of which the readings know nothing."""
+
+    def __init__(self, zero_ms: int) -> None:
+        """`zero_ms`: when the clock of the account begins, by the clock of the readings."""
+        self.zero_ms = zero_ms
+        self.parts = PartWatch()
+        self.vms = VmWatch(self.parts)
+        self.unread_times: list[UnreadTime] = []
+        self.first_ns: int | None = None
+        self._listed: dict[str, VmSighting] = {}
+        """As the last reading has them, even if nothing has answered in it."""
+        self._unread: UnreadTime | None = None
+
+    def in_ns(self, time_ms: int) -> int:
+        """Return the moment of a reading on the clock of the account."""
+        return (time_ms - self.zero_ms) * NS_PER_MS
+
+    def take(self, changes: StateChanges) -> None:
+        """Note the next changes."""
+        if changes.previous_ms is None:
+            self._listed = {}
+        self._listed.update((vm.vm, vm) for vm in changes.vms)
+        for guid in changes.gone_vms:
+            self._listed.pop(guid, None)
+        has_answer = changes.cluster_answers or any(node.silence is None for node in changes.nodes)
+        if self._unread is None and (changes.follows_gap or not has_answer):
+            self._lose_sight(self.in_ns(changes.before_ms), was_asking=not changes.follows_gap)
+        if has_answer:
+            self._take_answers(changes)
+
+    def _lose_sight(self, time_ns: int, *, was_asking: bool) -> None:
+        self._unread = UnreadTime(time_ns, was_asking)
+        self.unread_times.append(self._unread)
+        self.parts.lose_sight(time_ns)
+        self.vms.lose_sight(time_ns)
+
+    def _take_answers(self, changes: StateChanges) -> None:
+        was_unread = self._unread is not None
+        moment = self._moment(changes)
+        nodes_before = self.parts.nodes
+        migrated = frozenset(changes.migrated_vms)
+        for absence in self.parts.take(changes, moment):
+            was_paused = absence.name in nodes_before and nodes_before[absence.name].state is NodeState.PAUSED
+            self.vms.lose_node(absence, self._listed, migrated, was_paused=was_paused)
+        vms, gone_vms = changes.vms, changes.gone_vms
+        if was_unread or changes.previous_ms is None or self.parts.nodes != nodes_before:
+            vms = tuple(self._listed.values())
+            gone_vms = tuple(sorted(self.vms.sightings.keys() - self._listed.keys()))
+        for vm in vms:
+            self.vms.take(vm, moment, has_migrated=vm.vm in migrated)
+        for guid in gone_vms:
+            self.vms.remove(guid, moment)
+
+    def _moment(self, changes: StateChanges) -> ReadMoment:
+        time_ns, before_ns = self.in_ns(changes.time_ms), self.in_ns(changes.before_ms)
+        is_late = False
+        unread, self._unread = self._unread, None
+        if unread is not None:
+            before_ns, unread.ended_ns = unread.began_ns, time_ns
+            unread.started_vms = [vm.vm_name for vm in self._listed.values() if self._was_started(vm)]
+            is_late = time_ns - before_ns > MIN_GAP_MS * NS_PER_MS
+            if not is_late and not unread.started_vms:
+                self.unread_times.pop()
+        if self.first_ns is None:
+            self.first_ns, is_late = time_ns, True
+        return ReadMoment(time_ns, before_ns, is_late, changes.cluster_answers)
+
+    def _was_started(self, vm: VmSighting) -> bool:
+        before = self.vms.sightings.get(vm.vm, vm)
+        return before.state is VmState.RUNNING and (vm.state is VmState.STARTING or has_new_uptime(before, vm))
