@@ -27,7 +27,7 @@ _QUIET_LOGS_FACTOR = 10
 _log = logging.getLogger(__name__)
 
 
-class _Evidence(NamedTuple):
+class _UntoldEvidence(NamedTuple):
     """What has come since the account was last told."""
 
     states: list[StateChanges]
@@ -42,9 +42,9 @@ class FollowedIncidents:
     def __init__(self, zero_ms: int, recording: Path | None, recorded_ms: int) -> None:
         """`recorded_ms`: the last reading that the recording had before this session, or 0."""
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-incidents")
-        self._teller = _Teller(zero_ms, recording if recorded_ms else None, recorded_ms)
+        self._teller = _AccountThread(zero_ms, recording if recorded_ms else None, recorded_ms)
         self._comparer = StateComparer(recorded_ms)
-        self._untold = _Evidence([], [], None)
+        self._untold = _UntoldEvidence([], [], None)
         self._coming: Future[WhatHappened] | None = None
         self._read_ms = recorded_ms
         self._told_ms = self._rest_ms = 0
@@ -70,7 +70,7 @@ class FollowedIncidents:
         if are_logs_due:
             evidence = evidence._replace(excerpts=logs.excerpts())
             self._logs_revision, self._logs_told_ms = logs.revision, now_ms
-        self._untold, self._told_ms = _Evidence([], [], None), now_ms
+        self._untold, self._told_ms = _UntoldEvidence([], [], None), now_ms
         self._coming = self._thread.submit(self._teller.told, evidence, record, self._read_ms, now_ms)
         return self._coming
 
@@ -101,7 +101,7 @@ class FollowedIncidents:
         self._thread.shutdown()
 
 
-class _Teller:
+class _AccountThread:
     """The part that runs on the thread."""
 
     def __init__(self, zero_ms: int, recording: Path | None, recorded_ms: int) -> None:
@@ -111,7 +111,7 @@ class _Teller:
         self._older_excerpts: tuple[LogExcerpt, ...] = ()
         self._indexed: tuple[ClusterRecord, Cluster] | None = None
 
-    def told(self, evidence: _Evidence, record: ClusterRecord, read_ms: int, now_ms: int) -> WhatHappened:
+    def told(self, evidence: _UntoldEvidence, record: ClusterRecord, read_ms: int, now_ms: int) -> WhatHappened:
         self._read_recording()
         if self._indexed is None or self._indexed[0] is not record:
             self._indexed = (record, Cluster(record))

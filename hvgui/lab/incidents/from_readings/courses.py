@@ -63,7 +63,7 @@ class ReadCourse:
 
 
 @dataclass(eq=False, kw_only=True)
-class PartCourse(ReadCourse):
+class ReadPart(ReadCourse):
     """A node that is out of the cluster, a volume that is offline or full, or a witness that is offline."""
 
     kind: IncidentPartKind
@@ -77,7 +77,7 @@ class PartCourse(ReadCourse):
 
 
 @dataclass(eq=False, kw_only=True)
-class VmCourse(ReadCourse):
+class ReadVmStop(ReadCourse):
     """A VM that doesn't run, or that nobody answers for."""
 
     before: VmSighting
@@ -87,7 +87,7 @@ class VmCourse(ReadCourse):
     changed_ns: int = 0
     """Since when it has been as in `last`."""
     seen_states: set[VmState] = field(default_factory=set)
-    absence: PartCourse | None = None
+    absence: ReadPart | None = None
     """That of the node on which it ran."""
     stopped_first: bool = False
     """Whether it had been stopped in an orderly way shortly before its node left."""
@@ -108,13 +108,13 @@ class VmCourse(ReadCourse):
 
 
 @dataclass(eq=False, kw_only=True)
-class DrainCourse(ReadCourse):
+class ReadDrain(ReadCourse):
     """The drain of a node."""
 
     node: str
     ending: WorkEnding | None = None
     moved_vms: int = 0
-    interrupted: list[VmCourse] = field(default_factory=list)
+    interrupted: list[ReadVmStop] = field(default_factory=list)
 
 
 @dataclass(eq=False)

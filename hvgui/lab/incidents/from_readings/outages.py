@@ -21,7 +21,7 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.lab.incidents.from_readings.courses import PartCourse, VmCourse, read_at
+from hvgui.lab.incidents.from_readings.courses import ReadPart, ReadVmStop, read_at
 from hvgui.lab.incidents.from_readings.vm_outages import is_interruption, settled_ns, vm_outages
 from hvgui.lab.incidents.from_readings.watch import NS_PER_MS, ReadingsWatch
 
@@ -41,12 +41,12 @@ _VM_SENTENCES = {
 class _Together:
     """The courses of one incident."""
 
-    parts: list[PartCourse] = field(default_factory=list)
-    vms: list[VmCourse] = field(default_factory=list)
+    parts: list[ReadPart] = field(default_factory=list)
+    vms: list[ReadVmStop] = field(default_factory=list)
 
     @property
-    def first(self) -> PartCourse | VmCourse:
-        courses: list[PartCourse | VmCourse] = [*self.parts, *self.vms]
+    def first(self) -> ReadPart | ReadVmStop:
+        courses: list[ReadPart | ReadVmStop] = [*self.parts, *self.vms]
         return min(courses, key=lambda course: course.began_ns)
 
     @property
@@ -155,7 +155,7 @@ def _ended_ns(together: _Together, now_ns: int) -> int | None:
     return max(end_ns or 0 for end_ns in ends_ns)
 
 
-def _parts(courses: Sequence[PartCourse]) -> tuple[IncidentPart, ...]:
+def _parts(courses: Sequence[ReadPart]) -> tuple[IncidentPart, ...]:
     has_node = any(course.kind is IncidentPartKind.NODE for course in courses)
     parts = []
     # A volume or the witness can go offline with its owner, and be seen to do so first.

@@ -7,7 +7,7 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, Span
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.readings import NodeReading
 from hvgui.exchange.recording.state_changes import StateChanges
-from hvgui.lab.incidents.from_readings.courses import DrainCourse, PartCourse, ReadMoment, read_at
+from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadPart, ReadMoment, read_at
 
 _NOTICED_WITHIN_NS = 60 * NANOSECONDS
 """A node that the cluster has counted as up for longer after its last answer was only silent, and failed later."""
@@ -35,20 +35,20 @@ class PartWatch:
     """Collects their courses, and the drains."""
 
     def __init__(self) -> None:
-        self.courses: list[PartCourse] = []
-        self.drains: list[DrainCourse] = []
+        self.courses: list[ReadPart] = []
+        self.drains: list[ReadDrain] = []
         self.nodes: dict[str, NodeReading] = {}
-        self.absences: dict[str, PartCourse] = {}
+        self.absences: dict[str, ReadPart] = {}
         """Of the nodes that are out of the cluster now."""
-        self.last_drains: dict[str, DrainCourse] = {}
+        self.last_drains: dict[str, ReadDrain] = {}
         self.silent_since_ns: dict[str, int] = {}
         """The last answer of each node that doesn't answer now."""
         self.silent_members_ns: dict[str, int] = {}
         """Since when each node has been silent although the cluster counts it as up."""
         self.ended_silences: list[tuple[str, int, int]] = []
-        self._failed_resources: dict[tuple[IncidentCause, str], PartCourse] = {}
+        self._failed_resources: dict[tuple[IncidentCause, str], ReadPart] = {}
 
-    def take(self, changes: StateChanges, moment: ReadMoment) -> list[PartCourse]:
+    def take(self, changes: StateChanges, moment: ReadMoment) -> list[ReadPart]:
         """Note a reading, and return the absences of nodes that begin with it."""
         known_count = len(self.courses)
         for node in changes.nodes:
@@ -101,8 +101,8 @@ class PartWatch:
             return
         absence.evidence.append(read_at(moment.time_ns, _NODE_SENTENCES[state].format(name=node.name)))
 
-    def _begin_absence(self, name: str, state: SpanState, moment: ReadMoment) -> PartCourse:
-        absence = PartCourse(kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+    def _begin_absence(self, name: str, state: SpanState, moment: ReadMoment) -> ReadPart:
+        absence = ReadPart(kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
         answered_ns = self.silent_since_ns.get(name)
         if answered_ns is None or moment.is_late:
             absence.enter(state, moment.time_ns)
@@ -125,7 +125,7 @@ class PartWatch:
             was_quick = before.state is NodeState.UP and node.state is NodeState.PAUSED and node.drain in _DRAIN_ENDINGS
             if is_absent or not (node.drain is DrainState.IN_PROGRESS or (was_quick and not moment.is_late)):
                 return
-            drain = self.last_drains[node.name] = DrainCourse(node=node.name, began_earlier=moment.is_late)
+            drain = self.last_drains[node.name] = ReadDrain(node=node.name, began_earlier=moment.is_late)
             drain.enter(SpanState.MOVING, moment.time_ns if moment.is_late else moment.before_ns)
             self.drains.append(drain)
         if node.drain is DrainState.IN_PROGRESS and not is_absent:
@@ -150,7 +150,7 @@ class PartWatch:
         for cause, name in failed:
             if (cause, name) not in self._failed_resources:
                 kind, sentence, _ = _RESOURCES[cause]
-                course = PartCourse(kind=kind, name=name, cause=cause, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+                course = ReadPart(kind=kind, name=name, cause=cause, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
                 course.evidence.append(read_at(moment.time_ns, sentence.format(name=name)))
                 self._failed_resources[cause, name] = course
                 self.courses.append(course)

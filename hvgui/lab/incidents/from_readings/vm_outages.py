@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, VmOutage, VmRecovery
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
-from hvgui.lab.incidents.from_readings.courses import VmCourse
+from hvgui.lab.incidents.from_readings.courses import ReadVmStop
 from hvgui.lab.incidents.from_readings.watch import has_new_uptime
 
 _AUTOMATIC_START_NS = 300 * NANOSECONDS
@@ -18,7 +18,7 @@ _SAVED = (VmState.SAVING, VmState.SAVED, VmState.RESTORING)
 _STOPPED = (VmState.CRITICAL, VmState.OFF, VmState.STOPPING, VmState.STARTING)
 
 
-def is_interruption(course: VmCourse) -> bool:
+def is_interruption(course: ReadVmStop) -> bool:
     """Return whether a VM was interrupted by more than its administrator's wish, or may have been."""
     absence = course.absence
     if course.has_failed or course.stopped_without_cluster or absence is None:
@@ -33,7 +33,7 @@ def is_interruption(course: VmCourse) -> bool:
     return absence.ended_ns is None or course.ended_ns - absence.ended_ns <= _AUTOMATIC_START_NS
 
 
-def vm_outages(courses: Iterable[VmCourse], vms: Mapping[str, VirtualMachine], now_ns: int) -> tuple[VmOutage, ...]:
+def vm_outages(courses: Iterable[ReadVmStop], vms: Mapping[str, VirtualMachine], now_ns: int) -> tuple[VmOutage, ...]:
     """Return each VM once, however often it was interrupted. `vms` has today's by their IDs in lower case."""
     outages: dict[str, VmOutage] = {}
     for course in sorted(courses, key=lambda course: course.began_ns):
@@ -45,7 +45,7 @@ def vm_outages(courses: Iterable[VmCourse], vms: Mapping[str, VirtualMachine], n
     return tuple(outage for _, outage in sorted(outages.items(), key=lambda item: (item[1].name, item[0])))
 
 
-def settled_ns(course: VmCourse, now_ns: int) -> int | None:
+def settled_ns(course: ReadVmStop, now_ns: int) -> int | None:
     """Return since when a VM hasn't been waiting anymore, or None if it still is."""
     if course.ended_ns is not None:
         return course.ended_ns
@@ -63,7 +63,7 @@ def settled_ns(course: VmCourse, now_ns: int) -> int | None:
     return could_start_ns
 
 
-def _outage(course: VmCourse, today: VirtualMachine | None, now_ns: int) -> VmOutage:
+def _outage(course: ReadVmStop, today: VirtualMachine | None, now_ns: int) -> VmOutage:
     outage = VmOutage(
         name=course.before.vm_name or course.last.vm_name or course.before.vm,
         recovery=_recovery(course, now_ns),
@@ -82,7 +82,7 @@ def _outage(course: VmCourse, today: VirtualMachine | None, now_ns: int) -> VmOu
     return replace(outage, down_seconds=in_seconds(course.ended_ns - course.began_ns), is_estimate=is_estimate)
 
 
-def _recovery(course: VmCourse, now_ns: int) -> VmRecovery:
+def _recovery(course: ReadVmStop, now_ns: int) -> VmRecovery:
     if settled_ns(course, now_ns) is None:
         return VmRecovery.WAITING
     if course.ended_ns is None:
@@ -97,7 +97,7 @@ def _recovery(course: VmCourse, now_ns: int) -> VmRecovery:
     return VmRecovery.UNKNOWN
 
 
-def _has_restarted(course: VmCourse) -> bool:
+def _has_restarted(course: ReadVmStop) -> bool:
     if not course.seen_states.isdisjoint(_SAVED):
         return False
     if not course.seen_states.isdisjoint(_STOPPED):

@@ -8,7 +8,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import SpanState, WorkEnding
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.state_changes import VmSighting
-from hvgui.lab.incidents.from_readings.courses import DrainCourse, PartCourse, ReadMoment, VmCourse
+from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadPart, ReadMoment, ReadVmStop
 from hvgui.lab.incidents.from_readings.part_watch import PartWatch
 
 _SHUTDOWN_NS = 300 * NANOSECONDS
@@ -27,12 +27,12 @@ class VmWatch:
     def __init__(self, parts: PartWatch) -> None:
         self.sightings: dict[str, VmSighting] = {}
         self._parts = parts
-        self._open: dict[str, VmCourse] = {}
-        self._ended: dict[str, list[VmCourse]] = {}
+        self._open: dict[str, ReadVmStop] = {}
+        self._ended: dict[str, list[ReadVmStop]] = {}
         self._last_left_ns: dict[str, int] = {}
         """When a VM last moved away from each node."""
 
-    def courses(self) -> list[VmCourse]:
+    def courses(self) -> list[ReadVmStop]:
         """Return those that may be more than an ordinary stop."""
         ended = [course for of_vm in self._ended.values() for course in of_vm]
         return [*ended, *filter(_may_be_outage, self._open.values())]
@@ -43,7 +43,7 @@ class VmWatch:
             course.enter(SpanState.UNKNOWN, time_ns)
 
     def lose_node(
-        self, absence: PartCourse, now: Mapping[str, VmSighting], migrated: Collection[str], *, was_paused: bool
+        self, absence: ReadPart, now: Mapping[str, VmSighting], migrated: Collection[str], *, was_paused: bool
     ) -> None:
         """Note that a node has left the cluster, before the VMs of that reading, which are `now`, are taken."""
         has_run_vms = has_moved_vms = False
@@ -63,7 +63,7 @@ class VmWatch:
         if absence.was_emptied and drain is not None and drain.ending is WorkEnding.INTERRUPTED:
             drain.ending = WorkEnding.COMPLETED  # The restart has followed it before the next reading.
 
-    def _lose_with_node(self, vm: VmSighting, absence: PartCourse) -> bool:
+    def _lose_with_node(self, vm: VmSighting, absence: ReadPart) -> bool:
         """Return whether the VM was running."""
         is_silent = absence.name in self._parts.silent_since_ns
         ended = self._ended.get(vm.vm)
@@ -135,18 +135,18 @@ class VmWatch:
             # The cluster has restarted it between two readings.
             self._begin(before, began_earlier=False).enter(SpanState.UNKNOWN, moment.before_ns)
 
-    def _drain_of(self, node: str, moment: ReadMoment) -> DrainCourse | None:
+    def _drain_of(self, node: str, moment: ReadMoment) -> ReadDrain | None:
         drain = self._parts.last_drains.get(node)
         if drain is None or drain.ended_ns not in (None, moment.time_ns):
             return None
         return drain
 
-    def _begin(self, before: VmSighting, *, began_earlier: bool) -> VmCourse:
+    def _begin(self, before: VmSighting, *, began_earlier: bool) -> ReadVmStop:
         absence = self._parts.absences.get(before.node)
-        self._open[before.vm] = VmCourse(before=before, last=before, absence=absence, began_earlier=began_earlier)
+        self._open[before.vm] = ReadVmStop(before=before, last=before, absence=absence, began_earlier=began_earlier)
         return self._open[before.vm]
 
-    def _continue(self, course: VmCourse, vm: VmSighting, state: SpanState, moment: ReadMoment) -> None:
+    def _continue(self, course: ReadVmStop, vm: VmSighting, state: SpanState, moment: ReadMoment) -> None:
         was_up = not course.states or course.state is SpanState.PAUSED
         if not course.states or (vm.state, vm.is_left_failed) != (course.last.state, course.last.is_left_failed):
             course.changed_ns = moment.time_ns
@@ -159,7 +159,7 @@ class VmWatch:
         if course.noticed_ns is None and _may_be_outage(course):
             course.noticed_ns = moment.time_ns
 
-    def _end(self, course: VmCourse, moment: ReadMoment) -> None:
+    def _end(self, course: ReadVmStop, moment: ReadMoment) -> None:
         del self._open[course.before.vm]
         course.ended_ns, course.ended_earlier = moment.time_ns, moment.is_late
         drain = self._parts.last_drains.get(course.before.node)
@@ -170,10 +170,10 @@ class VmWatch:
                 drain.interrupted.append(course)
 
 
-def _may_be_outage(course: VmCourse) -> bool:
+def _may_be_outage(course: ReadVmStop) -> bool:
     return course.has_failed or course.absence is not None or course.stopped_without_cluster
 
 
-def _has_rested(course: VmCourse) -> bool:
+def _has_rested(course: ReadVmStop) -> bool:
     """The time for which somebody had turned a VM off doesn't belong to a failure that follows."""
     return not _may_be_outage(course) and not course.seen_states.isdisjoint((VmState.OFF, VmState.SAVED, VmState.PAUSED))

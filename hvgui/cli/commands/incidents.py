@@ -1,0 +1,204 @@
+"""`hvgui incidents`: says which VMs were down, for how long, and why."""
+
+from __future__ import annotations
+
+import argparse
+import textwrap
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+from hvgui.cli.files import check_outputs, write_outputs
+from hvgui.cli.terminal import EXIT_CODES, SUCCESS, print_json, print_line, print_lines
+from hvgui.cli.told_file import ToldFile, told_file
+from hvgui.cluster.results import incident_text
+from hvgui.cluster.results.incident import (
+    BlindSpot,
+    IncidentAccount,
+    IncidentEvidence,
+    IncidentKind,
+    IncidentPart,
+    VmOutage,
+    WhatHappened,
+)
+from hvgui.exchange.reports.incident_report import incidents_html
+
+_JSON_KEYS = {
+    IncidentKind.OUTAGE: "incidents",
+    IncidentKind.DRAIN: "drains",
+    IncidentKind.MAINTENANCE: "maintenance",
+    IncidentKind.CHANGES: "changes",
+    IncidentKind.GAP: "gaps",
+}
+_MAX_UNINTERPRETED_LINES = 20
+
+
+def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui incidents`."""
+    parser.description = "Says which VMs were down, for how long, and why."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            examples:
+              hvgui incidents office.hvrec --since 18:00 --html night.html
+              hvgui incidents today.json --json
+
+            JSON keys:
+              cluster, summary
+              incidents: the outages, oldest first: list of began, began_earlier, ended (null if it lasts or is
+                unknown), cause, nodes, vms, has_all_vms, lost_quorum, title, summary, parts, evidence, not_read
+                vms: list of name, down_seconds (null if unknown), is_estimate, recovery, ran_on, came_back_on
+              drains, maintenance, changes, gaps: lists with the same keys
+              read: began, ended, sources
+              not_read: list of kind, node, began, ended; an outage in such a time may be missing
+              uninterpreted: events of an unknown form
+            Times are in ISO 8601. A lab without dates gives the time on its clock. The file isn't changed.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument(
+        "file", metavar="FILE", help="a lab (.hvlab), a recording (.hvrec), an inventory (.json) or the name of a sample"
+    )
+    parser.add_argument(
+        "--since",
+        metavar="TIME",
+        help="leave out what was over before this time, such as 2026-11-28T22:00; "
+        "22:00, 'Sat 22:00' and 12h count back from the end of the file",
+    )
+    parser.add_argument("--html", type=Path, metavar="OUT.html", help="save the report as this file")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
+    parser.set_defaults(run=run_incidents)
+
+
+def run_incidents(options: argparse.Namespace) -> int:
+    """Tell the incidents of a file. Raises BadInputError."""
+    if options.html is not None:
+        check_outputs([options.html], (Path(options.file),), overwrite=options.force)
+    told = told_file(options.file)
+    if options.since is not None:
+        told = replace(told, happened=_since(told.happened, told.parse_time(options.since)))
+    if options.html is not None:
+        report = incidents_html(told.happened, told.cluster_name, told.clock.calendar, told.clock.local_ns)
+        write_outputs({options.html: "".join(report).encode()})
+    if options.json:
+        print_json(_for_programs(told))
+        return SUCCESS
+    print_lines(_text_lines(told))
+    if options.html is not None:
+        print_line(f"The report was saved as {options.html}.")
+    return SUCCESS
+
+
+def _since(happened: WhatHappened, time_ns: int) -> WhatHappened:
+    if time_ns > happened.ended_ns:
+        return WhatHappened(began_ns=time_ns, ended_ns=time_ns)  # The file knows nothing of that time.
+    return happened.since(time_ns)
+
+
+def _summary(told: ToldFile) -> str:
+    happened, dated = told.happened, told.clock.dated
+    if not happened.sources:
+        return incident_text.quiet_sentence(happened, dated)
+    tally = incident_text.tally_text(happened.incidents) or "no incidents"
+    summary = f"From {dated(happened.began_ns)} to {dated(happened.ended_ns)}: {tally}."
+    if happened.outages:
+        return summary
+    return f"{summary} {incident_text.quiet_sentence(happened, dated)}"
+
+
+def _text_lines(told: ToldFile) -> Iterator[str]:
+    happened = told.happened
+    yield f"{told.cluster_name}. {_summary(told)}"
+    for incident in happened.incidents:
+        yield ""
+        yield incident_text.incident_sentence(incident, told.clock.dated)
+        for vm in incident.vms:
+            yield f"  {incident_text.vm_sentence(vm)}"
+        for line in incident.evidence:
+            yield f"  {told.clock.exact(line.time_ns)}  {line.sentence} ({incident_text.evidence_label(line)})"
+    spots = [*happened.blind_spots, *(spot for outage in happened.outages for spot in outage.blind_spots)]
+    if spots:
+        yield from ("", "Not read:")
+        yield from dict.fromkeys(f"  {incident_text.blind_spot_sentence(spot, told.clock.dated)}" for spot in spots)
+    if happened.uninterpreted:
+        yield from ("", "Not interpreted:")
+        for line in happened.uninterpreted[-_MAX_UNINTERPRETED_LINES:]:
+            yield f"  {told.clock.dated(line.time_ns)}  {line.sentence} ({incident_text.evidence_label(line)})"
+        if len(happened.uninterpreted) > _MAX_UNINTERPRETED_LINES:
+            yield f"  These are the newest of {len(happened.uninterpreted):,}. Use --json to list all."
+
+
+def _for_programs(told: ToldFile) -> dict[str, object]:
+    happened = told.happened
+    values: dict[str, object] = {"cluster": told.cluster_name, "summary": _summary(told)}
+    for kind, key in _JSON_KEYS.items():
+        values[key] = [_incident(told, incident) for incident in happened.incidents if incident.kind is kind]
+    values["read"] = {
+        "began": told.iso(happened.began_ns),
+        "ended": told.iso(happened.ended_ns),
+        "sources": happened.sources,
+    }
+    values["not_read"] = [_blind_spot(told, spot) for spot in happened.blind_spots]
+    values["uninterpreted"] = [_evidence(told, line) for line in happened.uninterpreted]
+    return values
+
+
+def _incident(told: ToldFile, incident: IncidentAccount) -> dict[str, object]:
+    return {
+        "began": told.iso(incident.began_ns),
+        "began_earlier": incident.began_earlier,
+        "ended": told.iso(incident.ended_ns),
+        "cause": incident.cause,
+        "nodes": list(dict.fromkeys(incident.nodes)),
+        "vms": [_vm(vm) for vm in incident.vms],
+        "has_all_vms": incident.has_all_vms,
+        "lost_quorum": incident.lost_quorum,
+        "title": incident_text.incident_title(incident),
+        "summary": incident_text.incident_sentence(incident, told.clock.dated),
+        "parts": [_part(part) for part in incident.parts],
+        "evidence": [_evidence(told, line) for line in incident.evidence],
+        "not_read": [_blind_spot(told, spot) for spot in incident.blind_spots],
+    }
+
+
+def _part(part: IncidentPart) -> dict[str, object]:
+    return {
+        "kind": part.kind,
+        "name": incident_text.part_label(part),
+        "cause": part.cause,
+        "stop_code": part.stop_code or None,
+        "requested_by": part.requested_by or None,
+    }
+
+
+def _vm(vm: VmOutage) -> dict[str, object]:
+    return {
+        "name": vm.name,
+        "down_seconds": vm.down_seconds and round(vm.down_seconds, 3),
+        "is_estimate": vm.is_estimate,
+        "recovery": vm.recovery,
+        "ran_on": vm.ran_on or None,
+        "came_back_on": vm.came_back_on or None,
+    }
+
+
+def _evidence(told: ToldFile, line: IncidentEvidence) -> dict[str, object]:
+    return {
+        "time": told.iso(line.time_ns),
+        "text": line.sentence,
+        "source": line.source,
+        "event": line.event_number or None,
+        "logged_on": line.logged_on,
+    }
+
+
+def _blind_spot(told: ToldFile, spot: BlindSpot) -> dict[str, object]:
+    return {
+        "kind": spot.kind,
+        "node": spot.node or None,
+        "began": told.iso(spot.began_ns),
+        "ended": told.iso(spot.ended_ns),
+    }
