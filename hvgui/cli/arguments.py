@@ -70,6 +70,11 @@ COMMANDS = {
         "LAB.hvlab|INVENTORY.json|SAMPLE [--since FILE] [--html OUT.html] [--json] [--strict]",
         "say whether a cluster is all right, and what to fix first",
     ),
+    "incidents": CommandEntry(
+        "incidents:add_incidents_arguments",
+        "FILE [--since TIME] [--html OUT.html] [--json]",
+        "say which VMs were down, for how long, and why, from a lab, a recording or an inventory",
+    ),
     "capacity": CommandEntry(
         "capacity:add_capacity_arguments",
         "LAB.hvlab|INVENTORY.json|SAMPLE [--like VM] [--history FILE ...] [--growth PERCENT] [--html OUT] [--json]",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import io
 import os
+import re
 import sys
 import time
 from collections.abc import Iterable, Iterator, Sequence
@@ -15,6 +16,8 @@ from hvgui.cluster.values.units import one_line
 
 _PROGRESS_INTERVAL_SECONDS = 2.0
 """Seconds between progress lines when there is no terminal."""
+_CONTROLS_IN_JSON = r"[\x7f-\x9f\u2028-\u202e\u2066-\u2069]"
+"""JSON allows these inside a string, but terminals obey them, and many programs split lines at some."""
 
 SUCCESS = 0
 FAILURE = 1
@@ -97,14 +100,12 @@ def print_json_line(value: object) -> None:
     import msgspec
 
     text = msgspec.json.encode(value).decode()
-    # JSON allows these line breaks inside a string, but many programs split lines at them.
-    for line_break in "\x85\u2028\u2029":
-        text = text.replace(line_break, f"\\u{ord(line_break):04x}")
     _write(f"{_escaped(text, sys.stdout.encoding or 'utf-8')}\n")
 
 
 def _escaped(text: str, encoding: str) -> str:
-    """Return JSON with ASCII characters only."""
+    """Return JSON without control characters, and with ASCII characters only if the encoding lacks another."""
+    text = re.sub(_CONTROLS_IN_JSON, lambda control: f"\\u{ord(control[0]):04x}", text)
     try:
         text.encode(encoding)
     except UnicodeEncodeError:

@@ -17,7 +17,7 @@ from hvgui.exchange.recording.samples import DAY_MS
 
 MIN_GAP_MS = 45_000
 """A shorter time without readings is no gap."""
-_MAX_PAUSE_MS = 300_000
+LONGEST_PAUSE_MS = 300_000
 """Between `MIN_GAP_MS` and this, the time without readings is a gap if it's three times as long as the one before."""
 _FULL_BELOW_BYTES = 200 * MIB
 
@@ -63,7 +63,7 @@ class StateChanges(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 def _is_gap(pause_ms: int, pause_before_ms: int) -> bool:
     """Return whether the time between two readings is one in which the cluster wasn't followed."""
-    return pause_ms > min(max(MIN_GAP_MS, 3 * pause_before_ms), _MAX_PAUSE_MS)
+    return pause_ms > min(max(MIN_GAP_MS, 3 * pause_before_ms), LONGEST_PAUSE_MS)
 
 
 class StateComparer:

@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.happenings import Change, SeenChange
 from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading
+from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS
 from hvgui.real_cluster.following.completing import is_up
 
 _VOLUME_CHANGES = {
@@ -73,6 +74,9 @@ class ChangeWatch:
     ) -> Iterator[tuple[VmReading, Change]]:
         known = {vm.id: vm for vm in before.vms}
         has_lost = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
+        if after.time_ms - before.time_ms > LONGEST_PAUSE_MS or not before.cluster_answers:
+            # There was time to drain such a node, so its VMs needn't have failed.
+            has_lost -= {node.name for node in before.nodes if is_up(node)}
         for vm in after.vms:
             last = known.pop(vm.id, None)
             if last is None:

@@ -1,0 +1,117 @@
+"""`hvgui incidents`: its text, JSON, report and bad input."""
+
+import json
+import shutil
+from datetime import datetime
+from pathlib import Path
+
+import pytest
+
+from followed_night import VICTIM, FollowedNight
+from hvgui import Lab, cli
+from hvgui.cli.terminal import BAD_INPUT
+from hvgui.exchange.inventory.writing import write_inventory
+from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.recorder import RecordingWriter
+from hvgui.exchange.recording.recording import Recording
+from hvgui.requests.nodes.failures import CrashNode
+
+
+@pytest.fixture(scope="module")
+def crash(tmp_path_factory):
+    """A node fails on 2 November 2026 at 09:00:20 UTC, and the recording ends at 09:09."""
+    night = FollowedNight(tmp_path_factory.mktemp("crash") / "night.hvrec", has_logs=True)
+    night.simulated.apply(CrashNode(VICTIM))
+    night.read(520)
+    night.session.close()
+    return night
+
+
+@pytest.fixture(autouse=True)
+def _folder(crash, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    shutil.copy(crash.path, tmp_path)
+
+
+def told(capsys, *arguments):
+    assert cli.main(["incidents", *arguments, "--json"]) == 0
+    return json.loads(capsys.readouterr().out)
+
+
+def test_recording_is_told_as_json_and_html_and_stays_as_it_is(crash, capsys):
+    (outage,) = told(capsys, "night.hvrec", "--html", "out.html")["incidents"]
+    assert (outage["began"], outage["cause"]) == ("2026-11-02T09:00:20+00:00", "unknown")
+    assert outage["nodes"] == [crash.victim] and outage["ended"] > outage["began"]
+    assert [(vm["name"], vm["down_seconds"]) for vm in outage["vms"]] == [
+        (vm.name, vm.down_seconds) for vm in crash.outage.vms
+    ]
+    assert outage["title"] in Path("out.html").read_text(encoding="utf-8")
+    assert Path("night.hvrec").read_bytes() == crash.path.read_bytes()
+    assert cli.main(["incidents", "night.hvrec", "--html", "out.html"]) == BAD_INPUT
+    assert cli.main(["incidents", "night.hvrec", "--html", "out.html", "--force"]) == 0
+    assert f"  {crash.victim_vms[0]} restarted on" in capsys.readouterr().out
+
+
+def test_lab_file_is_told_on_its_own_clock(capsys):
+    lab = Lab.new(nodes=3, vms=6, memory="256 GB", platform="2022")
+    lab.run(60)
+    lab.apply(CrashNode(VICTIM))
+    lab.run(600)
+    lab.save("night.hvlab")
+    before = Path("night.hvlab").read_bytes()
+    (outage,) = told(capsys, "night.hvlab")["incidents"]
+    assert outage["began"] == "00:01:00" and outage["vms"][0]["down_seconds"] > 240
+    assert told(capsys, "night.hvlab", "--since", "00:10:30")["incidents"] == []
+    assert Path("night.hvlab").read_bytes() == before
+
+
+def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, capsys):
+    record, collected = crash.simulated.world.cluster.record(), datetime.fromisoformat("2026-11-02T10:09+01:00")
+    with Recording.open(crash.path) as recording:
+        write_inventory(record, Path("logs.json"), collected, logs=recording.log_excerpts())
+    write_inventory(record, Path("plain.json"), collected)
+    (outage,) = told(capsys, "logs.json", "--since", "1h")["incidents"]
+    assert (outage["began"][:16], outage["nodes"]) == ("2026-11-02T10:00", [crash.victim])
+    assert told(capsys, "plain.json")["summary"].startswith("It isn't known what happened")
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later"),
+    [("2026-11-02", "2026-11-02 09:08"), ("2026-11-02T10:02+01:00", "2026-11-02T09:08Z"), ("22:00", "9:08"), ("1d", "1min")],
+)
+def test_since_leaves_out_what_was_over(capsys, earlier, later):
+    assert len(told(capsys, "night.hvrec", "--since", earlier)["incidents"]) == 1
+    after = told(capsys, "night.hvrec", "--since", later)
+    assert (after["incidents"], after["read"]["began"]) == ([], "2026-11-02T09:08:00+00:00")
+
+
+def test_time_after_the_end_of_the_file_isnt_called_quiet(capsys):
+    assert told(capsys, "night.hvrec", "--since", "2027-01-01")["read"]["sources"] == []
+
+
+@pytest.mark.parametrize("options", [[], ["--json"]])
+def test_control_characters_dont_reach_the_terminal(crash, capsys, options):
+    with RecordingWriter.open(Path("night.hvrec"), crash.source.origin) as recorder:
+        recorder.add(SeenChange(crash.simulated.now_ms, Change.CONFIGURATION, sentence="Odd\x1b[2J\x9b2J\u202e"))
+    assert cli.main(["incidents", "night.hvrec", *options]) == 0
+    printed = capsys.readouterr().out
+    assert "Odd" in printed and printed.replace("\n", "").isprintable()
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ["missing.hvrec"],
+        ["."],
+        ["text.hvrec"],
+        ["night.hvrec", "--since", "teatime", "--html", "out.html"],
+        ["night.hvrec", "--since", "22"],
+        ["night.hvrec", "--since", "9999-12-31T23:59-12:00"],
+        ["night.hvrec", "--html", "night.hvrec", "--force"],
+    ],
+)
+def test_bad_input_gets_one_line_and_writes_nothing(capsys, arguments):
+    Path("text.hvrec").write_text("hello", encoding="utf-8")
+    assert cli.main(["incidents", *arguments]) == BAD_INPUT
+    printed = capsys.readouterr()
+    assert (printed.out, printed.err.count("\n"), Path("out.html").exists()) == ("", 1, False)

@@ -1,0 +1,219 @@
+"""What is told of a followed cluster and of its recording."""
+
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from followed_night import READING_SECONDS, VICTIM, FollowedNight
+from hvgui.cluster.results.incident import (
+    BlindSpotKind,
+    EvidenceSource,
+    IncidentCause,
+    IncidentKind,
+    SpanState,
+    VmRecovery,
+)
+from hvgui.cluster.results.incident_text import incident_sentence
+from hvgui.exchange.recording.anonymizing import anonymize_recording
+from hvgui.lab.batch.recorded_incidents import recorded_incidents
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.snapshots import TakeSnapshot
+
+OF_VERSION_1 = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
+DEAD = (IncidentCause.CRASH, IncidentCause.UNCLEAN_END)
+THINNED = "DELETE FROM READING WHERE key < (SELECT max(key) FROM READING)"
+
+
+@pytest.fixture
+def night(tmp_path):
+    followed = FollowedNight(tmp_path / "night.hvrec", has_logs=False)
+    yield followed
+    followed.session.close()
+
+
+@pytest.fixture
+def logged_night(tmp_path):
+    followed = FollowedNight(tmp_path / "night.hvrec", has_logs=True)
+    yield followed
+    followed.session.close()
+
+
+@pytest.fixture(scope="module")
+def crash(tmp_path_factory):
+    followed = FollowedNight(tmp_path_factory.mktemp("crash") / "night.hvrec", has_logs=False)
+    followed.simulated.apply(CrashNode(VICTIM))
+    followed.read(400)
+    followed.simulated.advance(1800)  # The next reading needs none before it.
+    followed.read(READING_SECONDS)
+    followed.session.close()
+    return followed
+
+
+def edited(recording, folder, *statements):
+    copy = Path(shutil.copy(recording, folder))
+    with closing(sqlite3.connect(copy, isolation_level=None)) as connection:
+        for statement in statements:
+            connection.execute(statement)
+    return recorded_incidents(copy).happened
+
+
+def test_one_account_grows_from_unmonitored_to_the_cause(logged_night):
+    night = logged_night
+    night.simulated.apply(CrashNode(VICTIM))
+    night.read(60)
+    key = night.outage.key
+    assert [vm.name for vm in night.outage.vms] == night.victim_vms
+    assert {span.state for vm in night.outage.vms for span in vm.spans} == {SpanState.UNKNOWN}
+    assert (night.outage.ended_ns, night.outage.cause) == (None, IncidentCause.UNKNOWN)
+    night.read(340)
+    assert all(vm.is_estimate and vm.down_seconds > 240 for vm in night.outage.vms)
+    night.simulated.apply(PowerOnNode(VICTIM))
+    night.read(400)
+    outage = night.outage
+    assert (outage.key, outage.nodes) == (key, (night.victim,))
+    assert outage.cause in DEAD
+    assert {(vm.spans[0].state, vm.is_estimate) for vm in outage.vms} == {(SpanState.DOWN, False)}
+    assert {line.source for line in outage.evidence} == {EvidenceSource.READING, EvidenceSource.WINDOWS_EVENT}
+    night.session.close()
+    assert recorded_incidents(night.path).happened.outages == (outage,)
+
+
+def test_opened_recording_tells_what_was_told_live(crash):
+    opened = FollowedSession(None, crash.path)
+    opened.work()
+    opened.close()
+    assert opened.following.what_happened == crash.happened
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        THINNED,
+        "DROP TABLE STATE_CHANGES",
+        "DELETE FROM STATE_CHANGES WHERE key = (SELECT key FROM STATE_CHANGES LIMIT 1 OFFSET 2)",
+    ],
+    ids=["thinned", "version 1", "a row is lost"],
+)
+def test_account_stays_the_same(crash, tmp_path, statement):
+    assert edited(crash.path, tmp_path, statement) == crash.happened
+
+
+def test_thinned_recording_of_version_1_is_told_from_its_events(crash, tmp_path):
+    (outage,) = edited(crash.path, tmp_path, THINNED, "DROP TABLE STATE_CHANGES").outages
+    expected = {vm.name: vm.down_seconds for vm in crash.outage.vms}
+    assert {vm.name: vm.down_seconds for vm in outage.vms} == pytest.approx(expected, abs=READING_SECONDS)
+
+
+def test_anonymized_recording_has_the_same_times(crash, tmp_path):
+    anonymize_recording(crash.path, tmp_path / "shared.hvrec")
+    (outage,) = recorded_incidents(tmp_path / "shared.hvrec").happened.outages
+    assert sorted(vm.down_seconds for vm in outage.vms) == sorted(vm.down_seconds for vm in crash.outage.vms)
+    assert not any(name in repr(outage) for name in (crash.victim, *crash.victim_vms))
+
+
+def test_recording_of_0_5_has_its_gap_drain_and_outage():
+    happened = recorded_incidents(OF_VERSION_1 / "1-two-visits.hvrec").happened
+    assert {told.kind for told in happened.incidents} >= {IncidentKind.GAP, IncidentKind.DRAIN}
+    assert [outage.nodes for outage in happened.outages] == [("HV03",)]
+
+
+def test_restart_of_a_drained_node_is_no_outage(night):
+    night.simulated.apply(DrainNode(VICTIM))
+    night.read(200)
+    night.simulated.apply(ShutDownNode(VICTIM))
+    night.read(120)
+    drain, restart = night.happened.incidents
+    assert (drain.kind, drain.moved_vms, drain.vms) == (IncidentKind.DRAIN, len(night.victim_vms), ())
+    assert (restart.kind, restart.vms) == (IncidentKind.MAINTENANCE, ())
+
+
+def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
+    off, *others = night.victim_vms
+    night.simulated.apply(TurnOffVm(next(vm.id for vm in night.simulated.world.cluster.vms.values() if vm.name == off)))
+    night.read(10)
+    night.simulated.apply(CrashNode(VICTIM))
+    night.read(60)
+    assert [vm.name for vm in night.outage.vms] == others
+
+
+def test_silent_node_is_a_blind_spot_and_its_later_crash_isnt_dated_back(night):
+    night.simulated.silence(night.victim)
+    night.read(200)
+    assert (night.happened.incidents, [spot.node for spot in night.happened.blind_spots]) == ((), [night.victim])
+    crashed_ns = night.session.following.read_ns
+    night.simulated.apply(CrashNode(VICTIM))
+    night.read(40)
+    assert night.outage.began_ns == pytest.approx(crashed_ns, abs=2e9 * READING_SECONDS)
+
+
+def test_unmonitored_vm_whose_uptime_goes_on_isnt_called_down(night):
+    night.simulated.silence(night.victim)
+    night.simulated.apply(CrashClusterService(VICTIM))
+    night.read(150)
+    assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.UNKNOWN, None)}
+
+
+def test_failure_in_a_gap_has_no_time_without_logs(night):
+    night.session.close()
+    night.simulated.advance(3600)
+    night.simulated.apply(CrashNode(VICTIM))
+    night.simulated.advance(100)
+    night.connect()
+    night.read(300)
+    assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.RESTARTED, None)}
+    assert "dropped out of the cluster before" in incident_sentence(night.outage, str)
+    assert {spot.kind for spot in night.happened.blind_spots} == {BlindSpotKind.NOT_FOLLOWED, BlindSpotKind.LOG_NOT_READ}
+
+
+@pytest.mark.parametrize("unfollowed_seconds", [100, 3600])
+def test_logs_tell_a_failure_in_a_gap_once(logged_night, crash, unfollowed_seconds):
+    night = logged_night
+    night.session.close()
+    night.simulated.advance(3600)
+    night.simulated.apply(CrashNode(VICTIM))
+    night.simulated.advance(unfollowed_seconds)
+    night.connect()
+    night.read(300)
+    expected = {vm.name: vm.down_seconds for vm in crash.outage.vms}
+    assert {vm.name: vm.down_seconds for vm in night.outage.vms} == pytest.approx(expected, abs=90)
+    assert night.happened.incidents[0].logged_outages == 1
+
+
+def test_neither_events_nor_account_say_that_vms_failed_which_moved_in_a_gap(night):
+    night.simulated.apply(DrainNode(VICTIM))
+    night.simulated.advance(1800)
+    night.simulated.apply(ShutDownNode(VICTIM))
+    night.simulated.advance(600)
+    night.read(READING_SECONDS)
+    assert "vm-lost" not in [event.code for event in night.session.follower.last.events]
+    assert (night.outage.vms, night.outage.has_all_vms) == ((), False)
+
+
+def test_lost_connection_is_a_gap_and_no_outage(night):
+    night.simulated.lose_connection()
+    night.read(100)
+    (lasting,) = night.happened.incidents
+    night.simulated.reconnect()
+    night.read(10)
+    (gap,) = night.happened.incidents
+    assert (gap.kind, gap.key, lasting.ended_ns) == (IncidentKind.GAP, lasting.key, None)
+    assert gap.ended_ns - gap.began_ns == 110e9
+
+
+def test_account_is_only_told_again_after_a_change(night):
+    before = night.happened
+    night.read(10)
+    assert night.happened is before
+    vm = night.simulated.world.cluster.vms[0]
+    night.simulated.apply(TakeSnapshot(vm.id))
+    night.source.read_fully()
+    night.read(10)
+    (changes,) = night.happened.incidents
+    assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
