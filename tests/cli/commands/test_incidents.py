@@ -54,9 +54,9 @@ def test_recording_is_told_as_json_and_html_and_stays_as_it_is(crash, capsys):
 
 def test_lab_file_is_told_on_its_own_clock(capsys):
     lab = Lab.new(nodes=3, vms=6, memory="256 GB", platform="2022")
-    lab.run(60)
-    lab.apply(CrashNode(VICTIM))
-    lab.run(600)
+    lab.run(seconds=60)
+    lab.ask(CrashNode(VICTIM))
+    lab.run(seconds=600)
     lab.save("night.hvlab")
     before = Path("night.hvlab").read_bytes()
     (outage,) = told(capsys, "night.hvlab")["incidents"]

@@ -25,6 +25,8 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from recorded_nights import recording_mistakes
+from seeded_nights import KINDS
 
 OF_VERSION_1 = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
 DEAD = (IncidentCause.CRASH, IncidentCause.UNCLEAN_END)
@@ -217,3 +219,8 @@ def test_account_is_only_told_again_after_a_change(night):
     night.read(10)
     (changes,) = night.happened.incidents
     assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
+
+
+@pytest.mark.parametrize("seed", range(len(KINDS)))
+def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
+    assert recording_mistakes(seed, tmp_path) == []
