@@ -59,7 +59,9 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
         + EXIT_CODES
     )
     parser.add_argument(
-        "file", metavar="FILE", help="a lab (.hvlab), a recording (.hvrec), an inventory (.json) or the name of a sample"
+        "file",
+        metavar="FILE",
+        help="a lab (.hvlab), a recording (.hvrec), an inventory (.json) or the name of a sample",
     )
     parser.add_argument(
         "--since",

@@ -58,7 +58,9 @@ class FollowedIncidents:
             self._untold.states.append(states)
         self._untold.changes.extend(told_changes(update.happenings))
 
-    def tell_if_due(self, record: ClusterRecord, logs: FollowedLogs, lost_ms: int | None) -> Future[WhatHappened] | None:
+    def tell_if_due(
+        self, record: ClusterRecord, logs: FollowedLogs, lost_ms: int | None
+    ) -> Future[WhatHappened] | None:
         """Begin to tell the account anew if there is a reason. `lost_ms`: the present, if readings have ceased."""
         now_ms = max(lost_ms or 0, self._read_ms)
         if self._coming is not None or now_ms < self._told_ms + self._rest_ms:

@@ -77,7 +77,12 @@ def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, caps
 
 @pytest.mark.parametrize(
     ("earlier", "later"),
-    [("2026-11-02", "2026-11-02 09:08"), ("2026-11-02T10:02+01:00", "2026-11-02T09:08Z"), ("22:00", "9:08"), ("1d", "1min")],
+    [
+        ("2026-11-02", "2026-11-02 09:08"),
+        ("2026-11-02T10:02+01:00", "2026-11-02T09:08Z"),
+        ("22:00", "9:08"),
+        ("1d", "1min"),
+    ],
 )
 def test_since_leaves_out_what_was_over(capsys, earlier, later):
     assert len(told(capsys, "night.hvrec", "--since", earlier)["incidents"]) == 1

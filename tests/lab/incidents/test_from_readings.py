@@ -171,7 +171,10 @@ def test_failure_in_a_gap_has_no_time_without_logs(night):
     night.read(300)
     assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.RESTARTED, None)}
     assert "dropped out of the cluster before" in incident_sentence(night.outage, str)
-    assert {spot.kind for spot in night.happened.blind_spots} == {BlindSpotKind.NOT_FOLLOWED, BlindSpotKind.LOG_NOT_READ}
+    assert {spot.kind for spot in night.happened.blind_spots} == {
+        BlindSpotKind.NOT_FOLLOWED,
+        BlindSpotKind.LOG_NOT_READ,
+    }
 
 
 @pytest.mark.parametrize("unfollowed_seconds", [100, 3600])

@@ -82,7 +82,9 @@ class ReadingsAccount:
         # A time is only blind if neither the readings nor the logs have all of it.
         blind_spots = within(logged.blind_spots, began_ns, watch.first_ns)
         blind_spots += [spot for gap in gaps if len(gap.blind_spots) > 1 for spot in gap.blind_spots]
-        blind_spots += [spot for spot in silent_members(watch, now_ns) if unlogged(logged, spot.began_ns, spot.ended_ns)]
+        blind_spots += [
+            spot for spot in silent_members(watch, now_ns) if unlogged(logged, spot.began_ns, spot.ended_ns)
+        ]
         return WhatHappened(
             began_ns=began_ns,
             ended_ns=now_ns,

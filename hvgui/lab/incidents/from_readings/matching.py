@@ -10,7 +10,14 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, IncidentPart, IncidentPartKind, StateSpan, VmOutage
+from hvgui.cluster.results.incident import (
+    IncidentAccount,
+    IncidentKind,
+    IncidentPart,
+    IncidentPartKind,
+    StateSpan,
+    VmOutage,
+)
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.incidents.from_readings.outages import TOGETHER_NS
 

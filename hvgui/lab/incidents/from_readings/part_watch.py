@@ -7,7 +7,7 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, Span
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.readings import NodeReading
 from hvgui.exchange.recording.state_changes import StateChanges
-from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadPart, ReadMoment, read_at
+from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadMoment, ReadPart, read_at
 
 _NOTICED_WITHIN_NS = 60 * NANOSECONDS
 """A node that the cluster has counted as up for longer after its last answer was only silent, and failed later."""
@@ -102,7 +102,9 @@ class PartWatch:
         absence.evidence.append(read_at(moment.time_ns, _NODE_SENTENCES[state].format(name=node.name)))
 
     def _begin_absence(self, name: str, state: SpanState, moment: ReadMoment) -> ReadPart:
-        absence = ReadPart(kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+        absence = ReadPart(
+            kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late
+        )
         answered_ns = self.silent_since_ns.get(name)
         if answered_ns is None or moment.is_late:
             absence.enter(state, moment.time_ns)
@@ -150,7 +152,9 @@ class PartWatch:
         for cause, name in failed:
             if (cause, name) not in self._failed_resources:
                 kind, sentence, _ = _RESOURCES[cause]
-                course = ReadPart(kind=kind, name=name, cause=cause, noticed_ns=moment.time_ns, began_earlier=moment.is_late)
+                course = ReadPart(
+                    kind=kind, name=name, cause=cause, noticed_ns=moment.time_ns, began_earlier=moment.is_late
+                )
                 course.evidence.append(read_at(moment.time_ns, sentence.format(name=name)))
                 self._failed_resources[cause, name] = course
                 self.courses.append(course)

@@ -8,7 +8,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import SpanState, WorkEnding
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.state_changes import VmSighting
-from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadPart, ReadMoment, ReadVmStop
+from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadMoment, ReadPart, ReadVmStop
 from hvgui.lab.incidents.from_readings.part_watch import PartWatch
 
 _SHUTDOWN_NS = 300 * NANOSECONDS
@@ -176,4 +176,6 @@ def _may_be_outage(course: ReadVmStop) -> bool:
 
 def _has_rested(course: ReadVmStop) -> bool:
     """The time for which somebody had turned a VM off doesn't belong to a failure that follows."""
-    return not _may_be_outage(course) and not course.seen_states.isdisjoint((VmState.OFF, VmState.SAVED, VmState.PAUSED))
+    return not _may_be_outage(course) and not course.seen_states.isdisjoint(
+        (VmState.OFF, VmState.SAVED, VmState.PAUSED)
+    )
