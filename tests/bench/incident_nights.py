@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import site
 import sys
+import tempfile
 from collections import Counter
 from pathlib import Path
 
@@ -16,6 +17,7 @@ site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 from measuring import say
 
 from nights_from_logs import HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
+from recorded_nights import recording_mistakes
 from seeded_nights import SeededNight
 
 
@@ -38,6 +40,18 @@ def compare_logs(seeds: range) -> set[int]:
     return wrong_seeds
 
 
+def compare_recordings(seeds: range) -> set[int]:
+    """Return the seeds whose recording has another VM than the truth, or a time that is off by over two readings."""
+    wrong_seeds = set()
+    with tempfile.TemporaryDirectory() as folder:
+        for seed in seeds:
+            for mistake in recording_mistakes(seed, Path(folder)):
+                wrong_seeds.add(seed)
+                say(mistake)
+    say(f"recordings: {len(seeds) - len(wrong_seeds)} of {len(seeds)} have the true VMs and times")
+    return wrong_seeds
+
+
 def main() -> int:
     """Return 1 if an account was wrong."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -45,7 +59,7 @@ def main() -> int:
     parser.add_argument("--first", type=int, default=0)
     options = parser.parse_args()
     seeds = range(options.first, options.first + options.nights)
-    wrong_seeds = compare_logs(seeds)
+    wrong_seeds = compare_logs(seeds) | compare_recordings(seeds)
     say(f"{len(seeds)} nights, {len(wrong_seeds)} went wrong")
     return int(bool(wrong_seeds))
 

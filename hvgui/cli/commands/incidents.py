@@ -9,8 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from hvgui.cli.files import check_outputs, write_outputs
-from hvgui.cli.terminal import EXIT_CODES, SUCCESS, print_json, print_line, print_lines
-from hvgui.cli.told_file import ToldFile, told_file
+from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_error, print_json, print_line, print_lines
 from hvgui.cluster.results import incident_text
 from hvgui.cluster.results.incident import (
     BlindSpot,
@@ -21,7 +20,12 @@ from hvgui.cluster.results.incident import (
     VmOutage,
     WhatHappened,
 )
+from hvgui.exchange.files.sqlite_files import is_recording
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.incident_report import incidents_html
+from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
+from hvgui.lab.messages.errors import LabError
+from hvgui.simulation.lab import Lab
 
 _JSON_KEYS = {
     IncidentKind.OUTAGE: "incidents",
@@ -79,9 +83,14 @@ def run_incidents(options: argparse.Namespace) -> int:
     """Tell the incidents of a file. Raises BadInputError."""
     if options.html is not None:
         check_outputs([options.html], (Path(options.file),), overwrite=options.force)
-    told = told_file(options.file)
-    if options.since is not None:
-        told = replace(told, happened=_since(told.happened, told.parse_time(options.since)))
+    try:
+        told = _read(options.file)
+        if options.since is not None:
+            told = replace(told, happened=_since(told.happened, told.parse_time(options.since)))
+    except (LabError, InventoryError) as error:
+        raise BadInputError(str(error)) from None
+    if told.about_damage:
+        print_error(told.about_damage)
     if options.html is not None:
         report = incidents_html(told.happened, told.cluster_name, told.clock.calendar, told.clock.local_ns)
         write_outputs({options.html: "".join(report).encode()})
@@ -94,13 +103,20 @@ def run_incidents(options: argparse.Namespace) -> int:
     return SUCCESS
 
 
+def _read(named: str) -> DatedIncidents:
+    if is_recording(Path(named)):
+        return recorded_incidents(Path(named))
+    lab = Lab.load(named)
+    return incidents_of_lab(lab.world.cluster, lab.what_happened())
+
+
 def _since(happened: WhatHappened, time_ns: int) -> WhatHappened:
     if time_ns > happened.ended_ns:
         return WhatHappened(began_ns=time_ns, ended_ns=time_ns)  # The file knows nothing of that time.
     return happened.since(time_ns)
 
 
-def _summary(told: ToldFile) -> str:
+def _summary(told: DatedIncidents) -> str:
     happened, dated = told.happened, told.clock.dated
     if not happened.sources:
         return incident_text.quiet_sentence(happened, dated)
@@ -111,7 +127,7 @@ def _summary(told: ToldFile) -> str:
     return f"{summary} {incident_text.quiet_sentence(happened, dated)}"
 
 
-def _text_lines(told: ToldFile) -> Iterator[str]:
+def _text_lines(told: DatedIncidents) -> Iterator[str]:
     happened = told.happened
     yield f"{told.cluster_name}. {_summary(told)}"
     for incident in happened.incidents:
@@ -133,7 +149,7 @@ def _text_lines(told: ToldFile) -> Iterator[str]:
             yield f"  These are the newest of {len(happened.uninterpreted):,}. Use --json to list all."
 
 
-def _for_programs(told: ToldFile) -> dict[str, object]:
+def _for_programs(told: DatedIncidents) -> dict[str, object]:
     happened = told.happened
     values: dict[str, object] = {"cluster": told.cluster_name, "summary": _summary(told)}
     for kind, key in _JSON_KEYS.items():
@@ -148,7 +164,7 @@ def _for_programs(told: ToldFile) -> dict[str, object]:
     return values
 
 
-def _incident(told: ToldFile, incident: IncidentAccount) -> dict[str, object]:
+def _incident(told: DatedIncidents, incident: IncidentAccount) -> dict[str, object]:
     return {
         "began": told.iso(incident.began_ns),
         "began_earlier": incident.began_earlier,
@@ -187,7 +203,7 @@ def _vm(vm: VmOutage) -> dict[str, object]:
     }
 
 
-def _evidence(told: ToldFile, line: IncidentEvidence) -> dict[str, object]:
+def _evidence(told: DatedIncidents, line: IncidentEvidence) -> dict[str, object]:
     return {
         "time": told.iso(line.time_ns),
         "text": line.sentence,
@@ -197,7 +213,7 @@ def _evidence(told: ToldFile, line: IncidentEvidence) -> dict[str, object]:
     }
 
 
-def _blind_spot(told: ToldFile, spot: BlindSpot) -> dict[str, object]:
+def _blind_spot(told: DatedIncidents, spot: BlindSpot) -> dict[str, object]:
     return {
         "kind": spot.kind,
         "node": spot.node or None,

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, VmOutage, WhatHappened
-from hvgui.exchange.recording.recorder import Recorded, RecordingWriter
+from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.incidents.from_readings.account import what_recording_tells
@@ -20,11 +20,10 @@ def recorded_night(seed: int, folder: Path) -> tuple[SeededNight, WhatHappened, 
     """Return a night, what its readings tell alone, and what they tell with the logs."""
     night, path = SeededNight(seed), folder / f"{seed}.hvrec"
     readings = [completed(night.light_reading(), None)]
-    logs: list[Recorded] = []
     while not night.is_over:
         night.advance(READING_SECONDS)
         readings.append(completed(night.light_reading(), readings[-1]))
-    logs.append(night.log_reading())
+    logs = [night.log_reading()]
     accounts = []
     with RecordingWriter.open(path, ReadingOrigin("NIGHT")) as recorder:
         for recorded in (readings, logs):

@@ -7,22 +7,12 @@ from pathlib import Path
 from hvgui import Lab
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.recording.readings import LogReading
-from hvgui.exchange.recording.source import SourceMessage
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
 from stepped_source import SteppedSource
 
 READING_SECONDS = 10
 VICTIM = NodeId(1)
-
-
-class SourceWithoutLogs(SteppedSource):
-    """As for an account that may not read them."""
-
-    def deliver(self, message: SourceMessage) -> None:
-        if not isinstance(message, LogReading):
-            super().deliver(message)
 
 
 class FollowedNight:
@@ -38,13 +28,15 @@ class FollowedNight:
         self.read(2 * READING_SECONDS)
 
     def connect(self) -> None:
-        self.source = (SteppedSource if self.has_logs else SourceWithoutLogs)(self.simulated)
+        self.source = SteppedSource(self.simulated)
         self.session = FollowedSession(self.source, self.path)
         self.session.work()
 
     def read(self, seconds: int) -> None:
         for _ in range(seconds // READING_SECONDS):
             self.source.read(READING_SECONDS)
+            if self.has_logs:
+                self.source.deliver(self.simulated.log_reading())
             self.session.work()
 
     @property

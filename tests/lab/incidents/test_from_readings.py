@@ -18,7 +18,7 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
-from hvgui.lab.batch.recorded_incidents import recorded_incidents
+from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode

@@ -20,11 +20,9 @@ def read_gaps(watch: ReadingsWatch, logged: WhatHappened, read_ns: int, now_ns: 
     unread_times = list(watch.unread_times)
     if now_ns > read_ns and all(unread.ended_ns is not None for unread in unread_times):
         unread_times.append(UnreadTime(read_ns, was_asking=False))
-    gaps = []
-    for unread in unread_times:
-        if unread.ended_ns is not None or now_ns - unread.began_ns > _MIN_GAP_NS:
-            gaps.append(_gap(unread, watch.zero_ms, logged, now_ns))
-    return gaps
+    if unread_times and unread_times[-1].ended_ns is None and now_ns - unread_times[-1].began_ns <= _MIN_GAP_NS:
+        unread_times.pop()
+    return [_gap(unread, watch.zero_ms, logged, now_ns) for unread in unread_times]
 
 
 def unlogged(logged: WhatHappened, began_ns: int, ended_ns: int) -> list[BlindSpot]:
@@ -47,7 +45,7 @@ def within(spots: Sequence[BlindSpot], began_ns: int, ended_ns: int) -> list[Bli
 
 
 def silent_members(watch: ReadingsWatch, now_ns: int) -> list[BlindSpot]:
-    """Return the times in which only the roles of a node's VMs were read. A role stays online while its VM is paused."""
+    """Return when only the roles of a node's VMs were read. A role stays online while its VM is paused."""
     lasting = [(node, began_ns, now_ns) for node, began_ns in watch.parts.silent_members_ns.items()]
     spots = []
     for node, began_ns, ended_ns in (*watch.parts.ended_silences, *lasting):

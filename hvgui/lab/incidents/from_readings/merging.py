@@ -117,10 +117,8 @@ def _merged_vms(
     causes = {part.name: part.cause for part in parts if part.kind is IncidentPartKind.NODE}
     by_name = {name_of(vm): vm for vm in logged_vms}
     vms = [_merged_vm(vm, by_name.pop(name_of(vm), None), causes, read) for vm in read.vms]
-    for vm in by_name.values():
-        # The readings can miss a short pause, or take a stop for the user's. But they refute a mere suspicion.
-        if not read.has_all_vms or vm.recovery in _IS_BACK:
-            vms.append(seen_running(vm))
+    # The readings can miss a short pause, or take a stop for the user's. But they refute a mere suspicion.
+    vms += [seen_running(vm) for vm in by_name.values() if not read.has_all_vms or vm.recovery in _IS_BACK]
     return tuple(sorted(vms, key=lambda vm: vm.name))
 
 

@@ -72,8 +72,9 @@ class VmWatch:
             self._open[vm.vm] = ended.pop()
             self._open[vm.vm].ended_ns = None
         course = self._open.get(vm.vm)
-        if course is not None and course.absence is None and absence.began_ns - course.began_ns <= _SHUTDOWN_NS:
-            if course.has_failed or absence.state is SpanState.DOWN:
+        if course is not None and course.absence is None:
+            is_recent = absence.began_ns - course.began_ns <= _SHUTDOWN_NS
+            if is_recent and (course.has_failed or absence.state is SpanState.DOWN):
                 course.absence, course.stopped_first = absence, not course.has_failed
         if vm.state not in (VmState.RUNNING, VmState.STARTING):
             return False
@@ -166,7 +167,8 @@ class VmWatch:
         if _may_be_outage(course):
             self._ended.setdefault(course.before.vm, []).append(course)
         elif drain is not None and course.has_moved:
-            if drain.began_ns <= course.began_ns <= (drain.ended_ns or moment.time_ns):
+            drained_ns = drain.ended_ns or moment.time_ns
+            if drain.began_ns <= course.began_ns <= drained_ns:
                 drain.interrupted.append(course)
 
 

@@ -1,4 +1,4 @@
-"""The incidents of any file that `hvgui incidents` takes, with that file's clock."""
+"""The incidents of a lab or a recording with its clock, for the command line and the Python API."""
 
 from __future__ import annotations
 
@@ -10,23 +10,26 @@ from datetime import datetime, timedelta
 from functools import partial
 from pathlib import Path
 
-from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.incident import WhatHappened
-from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS
+from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds, parse_duration
-from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.reports.incident_clock import IncidentClock
-from hvgui.lab.batch.recorded_incidents import recorded_incidents
+from hvgui.lab.importing.recorded import with_earlier_nodes
+from hvgui.lab.incidents.from_readings.account import what_recording_tells
+from hvgui.lab.incidents.from_readings.watch import NS_PER_MS
 from hvgui.lab.messages.errors import LabError
-from hvgui.simulation.lab import Lab
 
 _TIME_OF_DAY = re.compile(r"([0-9]{1,2}:[0-9]{2})(?::([0-5][0-9]))?")
 
 
 @dataclass(frozen=True)
-class ToldFile:
+class DatedIncidents:
     """What has happened in a lab, a recording or an inventory."""
 
     cluster_name: str
@@ -34,6 +37,7 @@ class ToldFile:
     clock: IncidentClock
     moment: Callable[[int], datetime | None]
     """Returns None in a lab without dates."""
+    about_damage: str = ""
 
     def iso(self, time_ns: int | None) -> str | None:
         """Return a moment for programs: in ISO 8601, or else as the lab's clock shows it."""
@@ -45,15 +49,15 @@ class ToldFile:
         return moment.isoformat(timespec="seconds")
 
     def parse_time(self, text: str) -> int:
-        """Return the moment that a user names. It counts back from the end of the file. Raises BadInputError."""
+        """Return the moment that a user names. It counts back from the end of the file. Raises LabError."""
         text = text.strip()
         # A bare number could be an hour, a year or a duration.
         for parse in (self._dated_ns, self._ago_ns, self._last_shown_ns) if not text.isdigit() else ():
             with suppress(ValueError, OverflowError):
                 return parse(text)
         if self.clock.calendar.first_day is None:
-            raise BadInputError(f"--since: '{text}' isn't a time of this lab, which has no dates. Use 00:30 or 12h.")
-        raise BadInputError(f"--since: '{text}' isn't a time. Use a format such as 2026-11-28T22:00, 22:00 or 12h.")
+            raise LabError(f"'{text}' isn't a time of this lab, which has no dates. Use 00:30 or 12h.")
+        raise LabError(f"'{text}' isn't a time. Use a format such as 2026-11-28T22:00, 22:00 or 12h.")
 
     def _dated_ns(self, text: str) -> int:
         wanted, time_ns = datetime.fromisoformat(text), self.happened.ended_ns
@@ -83,24 +87,39 @@ class ToldFile:
         return local_ns - shift_ns
 
 
-def told_file(named: str) -> ToldFile:
-    """Read a file or a sample, which isn't changed. Raises BadInputError."""
+def incidents_of_lab(cluster: Cluster, happened: WhatHappened) -> DatedIncidents:
+    """Return the account of a lab with that lab's clock."""
+    return DatedIncidents(cluster.name, happened, IncidentClock(cluster.calendar), partial(_moment, cluster))
+
+
+def recorded_incidents(path: Path) -> DatedIncidents:
+    """Return all incidents of a recording, on the clock that the window has for it. Raises InventoryError."""
     try:
-        if is_recording(Path(named)):
-            return _told_recording(Path(named))
-        lab = Lab.load(named)
-        cluster = lab.world.cluster
-        return ToldFile(cluster.name, lab.what_happened(), IncidentClock(cluster.calendar), partial(_moment, cluster))
-    except (LabError, InventoryError) as error:
-        raise BadInputError(str(error)) from None
+        with Recording.open(path) as recording:
+            return _of_recording(recording)
+    except RecordingError as error:
+        raise InventoryError(str(error)) from None
 
 
-def _told_recording(path: Path) -> ToldFile:
-    recorded = recorded_incidents(path)
-    if recorded.about_damage:
-        print_error(recorded.about_damage)
-    clock = IncidentClock(recorded.calendar, recorded.local_ns)
-    return ToldFile(recorded.cluster_name, recorded.happened, clock, recorded.moment)
+def _of_recording(recording: Recording) -> DatedIncidents:
+    full = with_earlier_nodes(recording.full_reading_at(recording.last_ms), recording)
+    cluster = Cluster(read_inventory(recording.path, content=full.inventory).record)
+    clocks, first_ms = recording.clock_history(), recording.first_ms
+    zero_ms = first_ms - (first_ms + clocks.latest.shift_ms) % DAY_MS
+
+    def moment(time_ns: int) -> datetime:
+        return clocks.moment(zero_ms + time_ns // NS_PER_MS)
+
+    def local_ns(time_ns: int) -> int:
+        setting = clocks.at(zero_ms + time_ns // NS_PER_MS)
+        return time_ns + (setting.shift_ms - clocks.latest.shift_ms) * NS_PER_MS
+
+    name = cluster.name
+    if recording.origin.is_practice:
+        name += " (simulated)"
+    happened = what_recording_tells(recording, zero_ms=zero_ms, cluster=cluster)
+    clock = IncidentClock(Calendar(clocks.latest.moment(zero_ms).date()), local_ns)
+    return DatedIncidents(name, happened, clock, moment, recording.notice)
 
 
 def _moment(cluster: Cluster, time_ns: int) -> datetime | None:
