@@ -5,6 +5,7 @@ from __future__ import annotations
 import zlib
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, pairwise
 from operator import attrgetter
 
 import msgspec
@@ -64,8 +65,14 @@ def unpacked_excerpts(packed: bytes) -> tuple[LogExcerpt, ...]:
         return ()
 
 
+def _follow_each_other(of_log: list[LogExcerpt]) -> bool:
+    """Reading on mostly gives only later events, and then none has to be looked at."""
+    batches = (excerpt.events for excerpt in of_log if excerpt.events)
+    return all(earlier[-1].time_ms < later[0].time_ms for earlier, later in pairwise(batches))
+
+
 def _without_repeats(of_log: list[LogExcerpt]) -> list[LogExcerpt]:
-    if sum(bool(excerpt.events) for excerpt in of_log) < 2:
+    if _follow_each_other(of_log):
         return of_log
     # An earlier collector has the same event without its record's ID, and with fewer fields.
     with_id = {(event.time_ms, event.number) for excerpt in of_log for event in excerpt.events if event.record_id}
@@ -100,8 +107,8 @@ def _has_same_clock(first: LogExcerpt, second: LogExcerpt) -> bool:
 
 
 def _as_one(run: list[LogExcerpt]) -> LogExcerpt:
-    events = run[0].events
-    if later := [event for excerpt in run[1:] for event in excerpt.events]:
-        events = tuple(sorted((*events, *later), key=attrgetter("time_ms")))
+    events = run[0].events + tuple(chain.from_iterable(excerpt.events for excerpt in run[1:]))
+    if not _follow_each_other(run):
+        events = tuple(sorted(events, key=attrgetter("time_ms")))
     last = max(reversed(run), key=attrgetter("until_ms"))
     return replace(run[0], until_ms=last.until_ms, events=events, last_record_id=last.last_record_id)

@@ -129,13 +129,11 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         told["utcOffsetMinutes"] = round(offset)
-    sections = (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_CONDITIONS, *_MEASUREMENTS)
+    sections = (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_CONDITIONS, INCIDENT_LOGS, *_MEASUREMENTS)
     for section in (*sections, "gaps", "faults"):
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
-    if root.has(INCIDENT_LOGS):
-        told[INCIDENT_LOGS] = [*_incident_logs(names, root)]
     told["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
     return msgspec.json.format(msgspec.json.encode(told), indent=indent)
 
@@ -147,10 +145,12 @@ def event_names(names: ReplacedNames) -> EventNames:
     )
 
 
-def _incident_logs(names: ReplacedNames, root: PsObject) -> Iterator[Value]:
-    for entry in root.objects(INCIDENT_LOGS):
-        if excerpt := excerpt_in(entry, entry.text("ComputerName")):
-            yield excerpt_table(anonymous_excerpt(excerpt, event_names(names)))
+def _incident_log(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
+    entry = PsObject(table, INCIDENT_LOGS, Findings())
+    excerpt = excerpt_in(entry, entry.text("ComputerName"))
+    if excerpt is None:
+        return {}
+    return excerpt_table(anonymous_excerpt(excerpt, event_names(names)))
 
 
 def _name_first(names: ReplacedNames, root: PsObject) -> None:
@@ -192,14 +192,15 @@ def _section(names: ReplacedNames, section: str, value: Value) -> Value:
     if section in ("cluster", "quorum", "storagePool"):
         return _object(names, section.lower(), value) if isinstance(value, dict) else {}
     objects = [one for one in as_list(value) if isinstance(one, dict)]
-    if section == "history":
-        return [series for one in objects if (series := _series(names, one))]
-    if section == "migrationEvents":
-        return [_event(names, one) for one in objects]
-    if section == "maintenanceEvents":
-        return [event for one in objects if (event := _maintenance_event(names, one))]
-    if section == "eventLogs":
-        return [log for one in objects if (log := _event_log(names, one))]
+    special_rules = {
+        "history": _series,
+        "migrationEvents": _event,
+        "maintenanceEvents": _maintenance_event,
+        "eventLogs": _event_log,
+        INCIDENT_LOGS: _incident_log,
+    }
+    if section in special_rules:
+        return [replaced for table in objects if (replaced := special_rules[section](names, table))]
     return [_object(names, section.lower(), one) for one in objects]
 
 

@@ -61,6 +61,7 @@ OF_QUESTION = {
         *("replica certificates", ": replica certificates"),
         ": ISO files",
         *("Get-VMIntegrationService", "event logs", ": event log", "patch nights", ": patch nights"),
+        *("incidents", ": incidents"),
     ),
 }
 """The cuts that don't leave the failover unknown, by the first question that they do."""

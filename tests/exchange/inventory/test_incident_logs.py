@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.joined_logs import MAX_EVENTS_OF_A_NUMBER, joined_excerpts, without_floods
 from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
@@ -15,7 +16,9 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.lab.incidents.from_logs.account import what_logs_tell
 from scripted_cluster import small_record
+from seeded_nights import SeededNight
 
 RECORD = small_record()
 LOST = WindowsEvent(7, 5_000, EventProvider.CLUSTER, 1135, ("HV02",), 1)
@@ -102,3 +105,40 @@ def test_anonymizing_keeps_codes_and_replaces_names_consistently(tmp_path: Path)
         (new["secret gone"], new[vm.guid]),
         (new["volume1"], new["secret disk"], "STATUS_IO_TIMEOUT(c00000b5)"),
     ]
+
+
+def story_in(content: bytes, originals: dict[str, str]) -> list:
+    record = read_inventory(Path("a.json"), content=content).record
+    happened = what_logs_tell(record.readings.logs(), zero_ms=0, cluster=Cluster(record))
+    story = []
+    for incident in happened.incidents:
+        parts = {(originals.get(part.name, part.name), part.cause, part.stop_code) for part in incident.parts}
+        vms = {(originals.get(vm.name, vm.name), vm.down_seconds, vm.recovery) for vm in incident.vms}
+        story.append((incident.kind, incident.began_ns, incident.ended_ns, parts, vms))
+    return story
+
+
+def assert_same_story_when_anonymized(inventory: dict, path: Path) -> None:
+    path.write_text(json.dumps(inventory))
+    content, key = anonymize_inventory(path)
+    assert story_in(content, key.originals) == story_in(path.read_bytes(), {}) != []
+
+
+def test_anonymized_events_still_find_their_vms_and_accuse_no_other_node(tmp_path: Path) -> None:
+    kinds = [
+        (EventProvider.WORKER, 18500, ("Old one", "5ec2e700-0000-4000-8000-000000000001")),
+        (EventProvider.CLUSTER, 1135, ("10.0.0.23",)),
+        (EventProvider.CLUSTER, 1681, ("HV02", f"SCVMM Old one Resources\r\n'{RECORD.vms[3].name}'")),
+        (EventProvider.CLUSTER, 1069, (f"Virtual Machine {RECORD.vms[0].name}", RECORD.vms[0].name)),
+    ]
+    events = tuple(WindowsEvent(row, 600_000 * row, *kind) for row, kind in enumerate(kinds, start=1))
+    inventory = inventory_of(RECORD, logs=[replace(EXCERPT, until_ms=9_000_000, events=events)])
+    assert_same_story_when_anonymized(inventory, tmp_path / "office.json")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", range(24))
+def test_anonymized_night_is_told_as_the_original(seed: int, tmp_path: Path) -> None:
+    night = SeededNight(seed).run()
+    inventory = inventory_of(night.world.cluster.record(), logs=night.log_reading().excerpts)
+    assert_same_story_when_anonymized(inventory, tmp_path / "night.json")

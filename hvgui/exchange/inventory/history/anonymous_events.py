@@ -42,10 +42,15 @@ _PLACES_OF_CODES: dict[tuple[str, int], Collection[int]] = {
     (EventProvider.WORKER, 18590): range(2, 7),
     (EventProvider.WORKER, 18602): range(2, 7),
 }
-_WITH_VM_LIST = ((EventProvider.CLUSTER, 1681), (EventProvider.CLUSTER, 1682))
+_WITH_VM_LIST = (1681, 1682)
+_ABOUT_A_NODE = (1135, 1672, 1673, 1675, 1676, 1680, 1681, 1682)
+_MOVES = (1153, 1154, 1641)
+_RESOURCE_FAILED = 1069
+_HOST_NAME = re.compile(r"(?![0-9.]+$)\w[\w.-]*")
+_AROUND_VM_NAME = re.compile("(SCVMM |Virtual Machine )(.+?)( Resources|)")
 _LAST_ALIVE = (EventProvider.EVENT_LOG, 6008)
 _TWO_SYSTEM_TIMES = re.compile("[0-9a-f]{64}", re.IGNORECASE)
-_LIST_SEPARATOR = re.compile("([,;] ?)")
+_LIST_SEPARATOR = re.compile(r"([,;\n])")
 _MAX_PIECES_OF_A_NAME = 9
 _PROVIDERS = frozenset(EventProvider)
 
@@ -78,14 +83,43 @@ def _field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> s
         return text
     if kind == _LAST_ALIVE and (times := _TWO_SYSTEM_TIMES.match(text)):
         return times[0]
-    if kind in _WITH_VM_LIST and place == 1:
-        return _vm_list(text, names)
     if _GUID.fullmatch(text):
         return names.guid(text)
-    is_about_vm = kind[0] in (EventProvider.WORKER, EventProvider.VMMS)
-    if not is_about_vm and not names.knows(text) and names.knows(text.partition(".")[0]):
-        return names.computer(text)
+    if kind[0] == EventProvider.CLUSTER:
+        return _field_of_cluster(kind[1], place, text, names)
     return names.name(text)
+
+
+def _field_of_cluster(number: int, place: int, text: str, names: EventNames) -> str:
+    if number in _WITH_VM_LIST and place == 1:
+        return _vm_list(text, names)
+    if number in _ABOUT_A_NODE and place == 0 and text:
+        if _HOST_NAME.fullmatch(text):
+            return names.computer(text)
+        # An event of an unknown form must not come to name a node.
+        return f"({names.name(text)})"
+    if number == _RESOURCE_FAILED and place == 0:
+        return _named_after_vm(text, names)
+    if number in _MOVES and place in (1, 2):
+        return names.computer(text)
+    return _role(text, names)
+
+
+def _role(text: str, names: EventNames) -> str:
+    if names.knows(text):
+        return names.name(text)
+    return _named_after_vm(text, names)
+
+
+def _named_after_vm(text: str, names: EventNames) -> str:
+    """Only its name tells which VM a resource, or the role of a deleted VM, belongs to."""
+    match = _AROUND_VM_NAME.fullmatch(text)
+    if match is None:
+        return names.name(text)
+    before, name, after = match.groups()
+    if names.knows(name + after):
+        return before + names.name(name + after)
+    return before + names.name(name) + after
 
 
 def _vm_list(text: str, names: EventNames) -> str:
@@ -93,9 +127,12 @@ def _vm_list(text: str, names: EventNames) -> str:
     pieces = _LIST_SEPARATOR.split(text)
     replaced = []
     while pieces:
-        lengths = range(_MAX_PIECES_OF_A_NAME, 1, -2)
-        length = next((length for length in lengths if names.knows("".join(pieces[:length]))), 1)
-        replaced.append(names.name("".join(pieces[:length])))
-        replaced += pieces[length : length + 1]
+        runs = {length: "".join(pieces[:length]).strip(" '\"") for length in range(1, _MAX_PIECES_OF_A_NAME + 1, 2)}
+        length = max((length for length, run in runs.items() if names.knows(run)), default=1)
+        name = runs[length]
+        if not names.knows(name) and all(map(names.knows, name.split())):
+            replaced += map(names.name, name.split())
+        else:
+            replaced.append(_role(name, names))
         del pieces[: length + 1]
-    return "".join(replaced)
+    return ", ".join(replaced)

@@ -130,7 +130,8 @@ def _events_in(listed: list[Value]) -> Iterator[WindowsEvent]:
         entries = (PsObject(table, "", Findings()) for table in listed if isinstance(table, dict))
         yield from filter(None, map(_event_in, entries))
         return
-    provider_of, fields_of = cache(_provider), cache(_fields)
+    provider_of = cache(_provider)
+    fields_of = cache(_fields)
     for event in written:
         if (time_ms := _time_ms(event.time_created)) is not None:
             provider = provider_of(event.provider_name)
@@ -176,7 +177,15 @@ def _provider(name: str) -> str:
 
 
 def _fields(*values: Value) -> tuple[str, ...]:
-    return tuple(clean_text(value, _LONGEST_FIELD) for value in values)
+    return tuple(map(_field, values))
+
+
+def _field(value: Value) -> str:
+    """Line breaks stay, because they may be all that separates the names in a list."""
+    if isinstance(value, str) and "\n" in value:
+        lines = value[:_LONGEST_FIELD].strip().splitlines()
+        return "\n".join(clean_text(line, _LONGEST_FIELD) for line in lines)
+    return clean_text(value, _LONGEST_FIELD)
 
 
 def _clock_ahead_ms(entry: PsObject) -> int | None:
