@@ -73,8 +73,8 @@ def read_before_outage(
     account = question.account
     line = branches.clip_path(branches.branch_path(connection, shown.branch), last_command=shown.last_command)
     first_ns = line[-1].start_ns
-    is_from_logs = any(evidence.source is EvidenceSource.WINDOWS_EVENT for evidence in account.evidence)
-    if is_from_logs or account.began_ns < first_ns:
+    is_own = any(evidence.source is EvidenceSource.SIMULATION for evidence in account.evidence)
+    if not is_own or account.began_ns < first_ns:
         return UnknownMoment(_BEFORE_THE_LAB)
     start_ns = max(first_ns, account.began_ns - LEAD_NS)
     last_command = branches.last_command_at(connection, line, start_ns - 1)
