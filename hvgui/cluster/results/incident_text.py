@@ -5,6 +5,7 @@ The texts are plain, and may contain users' names. Estimates say "about", and wh
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
@@ -361,10 +362,13 @@ def down_text(vms: Sequence[VmOutage]) -> str:
 
 
 def duration_text(seconds: float) -> str:
-    """Return a duration in whole seconds, unless it's shorter than one."""
-    if 1 <= seconds < 10:
-        return f"{round(seconds)} s"
-    return format_seconds(seconds)
+    """Return a duration in whole seconds, unless it's shorter than one. It's rounded up, as countdowns are."""
+    if seconds < 1:
+        return format_seconds(seconds)
+    whole_seconds = math.ceil(round(seconds, 3))
+    if whole_seconds < 60:
+        return f"{whole_seconds} s"
+    return format_seconds(whole_seconds)
 
 
 def span_label(span: StateSpan) -> str:

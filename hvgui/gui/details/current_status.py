@@ -55,6 +55,8 @@ def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) ->
     """Return what is happening to an object, or else a failure elsewhere in the cluster. None: there is nothing to
     report. `ended`: a task of the VM that has ended while it was selected."""
     status = _status(cluster_view, ref, ended)
+    if status is not None and status.result_of and (told := cluster_view.bridge.account.of(status.result_of)):
+        status = replace(status, incident_key=told.account.key)
     if status is None or cluster_view.bridge.following is None:
         return status
     offered = (*ONLY_SHOW, *(_REAL_STEPS if cluster_view.bridge.gate is not None else ()))

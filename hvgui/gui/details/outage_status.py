@@ -1,4 +1,4 @@
-"""Describes an outage for the status band: affected VMs and clients, what happens next, and the result."""
+"""An outage in the status band: its account, and what only the present tells, such as what happens next."""
 
 from __future__ import annotations
 
@@ -10,16 +10,19 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.incident import VmRecovery
+from hvgui.cluster.results.incident_text import doubt_text, failure_sentences, failure_text, vm_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.rules.storage_access import Access, disk_access, has_failed, needed_disks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.details.outage_causes import Cause, causes_of, node_troubles
+from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of
 from hvgui.gui.details.status import (
     ALERT,
     Status,
     StatusAction,
+    clock,
     joined,
     listed,
     lost_connections,
@@ -31,8 +34,9 @@ from hvgui.gui.details.status import (
     span,
 )
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored
+from hvgui.gui.model.labels.vms import is_pending, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
+from hvgui.gui.model.shown_account import ToldIncident
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.incident_log import is_restarting
 from hvgui.lab.incidents.tracked import Outage
@@ -51,8 +55,6 @@ class AffectedVms(msgspec.Struct):
 
     vms: set[VmId] = msgspec.field(default_factory=set)
     unavailable: int = 0
-    paused: int = 0
-    """The unavailable VMs that have kept their memory."""
     connections: int = 0
     """Client connections to the unavailable VMs."""
     owners: set[NodeId] = msgspec.field(default_factory=set)
@@ -74,7 +76,6 @@ class AffectedVms(msgspec.Struct):
         self.owners.add(vm.owner)
         if not vm.is_running:
             self.unavailable += 1
-            self.paused += vm.state is VmState.PAUSED_CRITICAL
             self.connections += vm.clients.connections
         if vm.state in (VmState.STARTING, VmState.RESTORING) or is_restarting(cluster, vm.task):
             self.restarting += 1
@@ -146,50 +147,102 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
     has_quorum = bool(view.standing.active)
     doubtful = [node for node in cluster.nodes.values() if _is_in_doubt(node)]
-    if outage is None or not (
-        outage.waiting or outage.absent or outage.without_disks or doubtful or incidents.of_outage(_made_room, outage)
-    ):
-        return (
-            None if has_quorum or ref.kind is not Kind.CLUSTER else _without_quorum(view, Cause(""), AffectedVms(), [])
-        )
-    cause, affected = incidents.of_outage(causes_of, outage), incidents.of_outage(_affected, outage)
-    if has_quorum and not (affected.vms or doubtful):
+    if outage is None or not (doubtful or _may_go_on(view, outage)):
+        if has_quorum or ref.kind is not Kind.CLUSTER:
+            return None
+        return _without_quorum(view, OpenRepairs(), _OutageWords(), [])
+    repairs = incidents.of_outage(repairs_of, outage)
+    affected = incidents.of_outage(_affected, outage)
+    waiting = _waiting_vms(view, outage)
+    if ref.kind is Kind.EVENTS or (has_quorum and not (affected.vms or waiting or doubtful)):
         return None
     nodes = {*affected.owners, *(node.id for node in doubtful)}
     if ref.kind is Kind.VM:
         vm = cluster.vms[ref.vm]
-        if vm.id not in affected.vms:
+        if vm.id not in affected.vms and vm.id not in waiting:
             return None
         affected = AffectedVms()
         affected.add(cluster, outage, vm)
         doubtful = [node for node in doubtful if node.id == vm.owner]
-    elif ref.kind is Kind.EVENTS or (
-        has_quorum and not _concerns(cluster, ref, cause.refs.union(map(node_ref, nodes)))
-    ):
+    elif has_quorum and not _concerns(cluster, ref, repairs.refs.union(map(node_ref, nodes))):
         return None
     waits = list(_waits(view, outage, affected, doubtful))
-    if not has_quorum:
-        stopped = _without_quorum(view, cause, affected, waits)
-        return replace(stopped, ways=(*stopped.ways, *_undo(view, outage)))
+    words = _words(view, outage, ref, affected)
+    if has_quorum:
+        status = _with_quorum(view, repairs, words, waits, affected)
+    else:
+        status = _without_quorum(view, repairs, words, waits)
+    return replace(status, ways=(*status.ways, *_undo(view, outage)), incident_key=words.key)
+
+
+class _OutageWords(msgspec.Struct, frozen=True):
+    """What the band takes from the account of an outage in progress."""
+
+    key: str = ""
+    latest_failure: str = ""
+    earlier_failures: str = ""
+    effect: str = ""
+    recovered_share: float | None = None
+    """None: the band is about one VM."""
+
+
+def _may_go_on(view: ClusterView, outage: Outage) -> bool:
+    if outage.waiting or outage.absent or outage.without_disks:
+        return True
+    return bool(_waiting_vms(view, outage) or view.incidents.of_outage(_made_room, outage))
+
+
+def _waiting_vms(view: ClusterView, outage: Outage) -> frozenset[VmId]:
+    told = view.bridge.account.of(outage)
+    if told is None:
+        return frozenset()
+    return told.waiting
+
+
+def _words(view: ClusterView, outage: Outage, ref: Ref, affected: AffectedVms) -> _OutageWords:
+    told = view.bridge.account.of(outage)
+    if told is None:
+        return _OutageWords(effect=_present_text(affected))
+    *earlier, latest = failure_sentences(told.account, clock)
+    if len(earlier) > 2:
+        earlier = [tr("There were more failures since {moment}.", moment=clock(told.account.began_ns)), earlier[-1]]
+    recovered_share = None
+    if ref.kind is Kind.VM:
+        effect = _vm_text(view.cluster, told, ref.vm)
+    elif told.account.vms:
+        effect = told.effect
+        recovered = told.recoveries[VmRecovery.RESTARTED] + told.recoveries[VmRecovery.RESUMED]
+        recovered_share = recovered / len(told.account.vms)
+    else:
+        effect = _present_text(affected)
+    effect = joined(effect, _clients_text(affected))
+    return _OutageWords(told.account.key, latest, joined(*earlier), effect, recovered_share)
+
+
+def _with_quorum(
+    view: ClusterView, repairs: OpenRepairs, words: _OutageWords, waits: list[_Wait], affected: AffectedVms
+) -> Status:
     is_timed = bool(affected.restarting) or any(until_ns is not None for _, until_ns in waits)
-    is_waiting = is_timed or bool(doubtful) or any(node.is_starting for node in cluster.nodes.values())
-    recovered, is_one = len(outage.restarted) + len(outage.resumed), ref.kind is Kind.VM
-    is_grave = bool(affected.pending or affected.made_room or affected.fail_at_ns) or (
-        bool(affected.unavailable) and not is_waiting
-    )
-    vms = _vm_text(cluster, ref.vm) if is_one else _vms_text(cluster, outage, affected)
-    effect = joined(vms if cause.words else "", _clients_text(affected))
-    coming = [words for words, _ in waits if words] or [cause.still]
-    return Status(
-        cause.words or vms,
+    is_waiting = is_timed or any(node.is_starting or _is_in_doubt(node) for node in view.cluster.nodes.values())
+    rating, icon = Rating.WARNING, ALERT
+    if affected.pending or affected.made_room or affected.fail_at_ns or (affected.unavailable and not is_waiting):
+        rating, icon = Rating.BAD, "circle-x"
+    ways = repairs.ways[:_MAX_REPAIRS]
+    if is_waiting:
+        ways = (skip_way(), *ways)
+    coming = [wait for wait, _ in waits if wait] or [repairs.still]
+    status = Status(
+        words.latest_failure or tr("A failure is in progress."),
         "",
-        "bad" if is_grave else "warning",
-        "circle-x" if is_grave else ALERT,
-        steps=one_bar(recovered / (recovered + affected.unavailable)) if affected.restarting and not is_one else (),
-        ways=(*([skip_way()] if is_waiting else []), *cause.ways[:_MAX_REPAIRS], *_undo(view, outage)),
+        rating.value,
+        icon,
+        ways=ways,
         next_ns=_earliest(view, waits),
-        findings=(*notes(effect, rating=Rating.BAD if is_grave else Rating.WARNING), *notes(*coming, cause.before)),
+        findings=(*notes(words.effect, rating=rating), *notes(*coming, words.earlier_failures)),
     )
+    if affected.restarting and words.recovered_share is not None:
+        return replace(status, steps=one_bar(words.recovered_share))
+    return status
 
 
 def _concerns(cluster: Cluster, ref: Ref, refs: frozenset[Ref]) -> bool:
@@ -205,40 +258,33 @@ def _earliest(view: ClusterView, waits: list[_Wait]) -> int | None:
     return min((until_ns for _, until_ns in waits if until_ns is not None and until_ns > view.time_ns), default=None)
 
 
-def _vms_text(cluster: Cluster, outage: Outage, affected: AffectedVms) -> str:
-    count = affected.unavailable
-    if not count:
-        if affected.stay_until_ns:
-            one, many = "{count} virtual machine is unmonitored.", "{count} virtual machines are unmonitored."
-            return counted(len(affected.stay_until_ns), one, many)
-        one, many = (
-            "{count} virtual machine is running without its disks.",
-            "{count} virtual machines are running without their disks.",
-        )
-        return counted(len(affected.vms), one, many) if affected.vms else ""
-    if affected.paused == count:
-        return counted(count, "{count} virtual machine is paused.", "{count} virtual machines are paused.")
-    last = outage.causes[-1]
-    is_whole = last.code == "node-down" and affected.owners == {last.node} and len(outage.nodes) == 1
-    if is_whole and last.node is not None and count == len(cluster.vms_on(last.node)) and not outage.restarted:
-        return counted(count, "Its virtual machine is unavailable.", "Its {count} virtual machines are unavailable.")
-    return counted(count, "{count} virtual machine is unavailable.", "{count} virtual machines are unavailable.")
+def _present_text(affected: AffectedVms) -> str:
+    """Describe the VMs of an outage that isn't known to have stopped any."""
+    if affected.stay_until_ns:
+        return counted(len(affected.stay_until_ns), "{count} VM is unmonitored.", "{count} VMs are unmonitored.")
+    if affected.unavailable:
+        return counted(affected.unavailable, "{count} VM is unavailable.", "{count} VMs are unavailable.")
+    if not affected.vms:
+        return ""
+    return counted(
+        len(affected.vms), "{count} VM is running without its disks.", "{count} VMs are running without their disks."
+    )
 
 
-def _vm_text(cluster: Cluster, one: VmId) -> str:
-    vm = cluster.vms[one]
-    if vm.task is not None and is_restarting(cluster, vm.task):
-        return tr("{vm} is restarting on {node}.", vm=vm.name, node=node_name(cluster, cluster.tasks[vm.task].target))
-    if is_pending(vm) or _has_made_room(vm):
-        return tr("{vm} is waiting to start.", vm=vm.name)
-    if vm.is_running:
-        text = (
-            "{vm} keeps running, unmonitored."
-            if shows_unmonitored(cluster, vm)
-            else "{vm} is running without its disks."
-        )
-        return tr(text, vm=vm.name)
-    return tr("{vm} is paused." if vm.state is VmState.PAUSED_CRITICAL else "{vm} is unavailable.", vm=vm.name)
+def _vm_text(cluster: Cluster, told: ToldIncident, vm_id: VmId) -> str:
+    vm = cluster.vms[vm_id]
+    if vm_id in told.waiting:
+        return _vm_account(told, vm)
+    if not vm.is_running:
+        return tr("{vm} is unavailable.", vm=vm.name)
+    if shows_unmonitored(cluster, vm):
+        return tr("{vm} keeps running, unmonitored.", vm=vm.name)
+    return tr("{vm} is running without its disks.", vm=vm.name)
+
+
+def _vm_account(told: ToldIncident, vm: VirtualMachine) -> str:
+    """Return the sentence on a VM for its own page, which has its name of today."""
+    return vm_sentence(replace(told.vms[vm.id], name=vm.name))
 
 
 def _clients_text(affected: AffectedVms) -> str:
@@ -273,7 +319,7 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
     isolated = [node.name for node in doubtful if node.isolated_since_ns is not None]
     if affected.stay_until_ns and (back_ns is None or len(isolated) > 1 or back_ns > min(affected.stay_until_ns)):
         yield _isolation_wait(affected, listed(isolated), now_ns)
-    yield from _waits_of_vms(view, outage, affected)
+    yield from _waits_of_vms(view, affected)
 
 
 def _return_wait(view: ClusterView, outage: Outage) -> _Wait:
@@ -310,7 +356,7 @@ def _isolation_wait(affected: AffectedVms, names: str, now_ns: int) -> _Wait:
     return text, until_ns
 
 
-def _waits_of_vms(view: ClusterView, outage: Outage, affected: AffectedVms) -> Iterator[_Wait]:
+def _waits_of_vms(view: ClusterView, affected: AffectedVms) -> Iterator[_Wait]:
     now_ns = view.time_ns
     if affected.fail_at_ns:
         until_ns = min(affected.fail_at_ns)
@@ -319,9 +365,9 @@ def _waits_of_vms(view: ClusterView, outage: Outage, affected: AffectedVms) -> I
         yield counted(affected.fail_at_ns.count(until_ns), one, many, span=span(until_ns - now_ns)), until_ns
     if affected.restarting:
         done_ns, count = view.incidents.milestones().recovered_ns, affected.restarting
-        words = counted(count, "{count} VM is restarting.", "{count} VMs are restarting.")
-        if len(affected.vms) > 1 and outage.restarted:
-            words = joined(words, counted(len(outage.restarted), "{count} runs again.", "{count} run again."))
+        words = ""
+        if count < len(affected.vms):  # Otherwise the account says it.
+            words = counted(count, "{count} VM is starting.", "{count} VMs are starting.")
         if done_ns is not None and done_ns > now_ns:
             words = joined(words, tr("The last restart ends in {span}.", span=span(done_ns - now_ns)))
         yield words, done_ns
@@ -344,9 +390,9 @@ def _undo(view: ClusterView, outage: Outage) -> Iterator[StatusAction]:
         yield StatusAction(tr("Undo"), "edit.undo", (), tip=tr("Undo {what}", what=timeline.undo_title))
 
 
-def _without_quorum(view: ClusterView, cause: Cause, affected: AffectedVms, waits: list[_Wait]) -> Status:
+def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, words: _OutageWords, waits: list[_Wait]) -> Status:
     cluster = view.cluster
-    repairs = {way.command: way for way in cause.ways}
+    repairs = {way.command: way for way in open_repairs.ways}
     if "place.restore" not in repairs:
         repairs.update((way.command, way) for way in node_troubles(cluster, cluster.nodes).ways)
     ways = list(repairs.values())[:_MAX_REPAIRS]
@@ -360,10 +406,8 @@ def _without_quorum(view: ClusterView, cause: Cause, affected: AffectedVms, wait
         ways.append(StatusAction(tr("Force Cluster Start..."), "node.force-quorum", (node_ref(waiting[0].id),), what))
     has_stopped = not any(node.is_up for node in cluster.nodes.values())
     title = "The cluster has stopped because it lost quorum." if has_stopped else "The cluster has lost quorum."
-    count = affected.unavailable
-    vms = counted(count, "{count} virtual machine is unavailable.", "{count} virtual machines are unavailable.")
-    votes = sentence(str(view.standing.tally))
-    effect = notes(joined(vms if count else "", _clients_text(affected)), rating=Rating.BAD)
+    cause = joined(words.latest_failure, sentence(str(view.standing.tally)))
+    effect = notes(words.effect, rating=Rating.BAD)
     return Status(
         tr(title),
         "",
@@ -371,7 +415,7 @@ def _without_quorum(view: ClusterView, cause: Cause, affected: AffectedVms, wait
         "circle-x",
         ways=(*ways, *([skip_way()] if waits else [])),
         next_ns=_earliest(view, waits),
-        findings=(*effect, *notes(joined(cause.words, votes), *(words for words, _ in waits), cause.before)),
+        findings=(*effect, *notes(cause, *(wait for wait, _ in waits), words.earlier_failures)),
     )
 
 
@@ -383,77 +427,71 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
     if outage is None or incidents.is_closed(outage):
         return None
-    cause = incidents.of_outage(causes_of, outage)
-    if not (outage.has(ref.vm) if ref.kind is Kind.VM else _concerns(cluster, ref, cause.refs)):
+    told = view.bridge.account.of(outage)
+    if told is None or not _has_result(view, outage, told, ref):
         return None
-    if ref.kind is not Kind.VM and (
-        incidents.of_outage(_affected, outage).vms or any(map(_is_in_doubt, cluster.nodes.values()))
-    ):
-        return None
-    title, lost = _vm_result(cluster, outage, ref.vm) if ref.kind is Kind.VM else incidents.of_outage(_result, outage)
-    told = joined(cause.before, cause.words)
-    if not title and outage.waiting:
-        return None
-    cut_off = sum(ref.kind is not Kind.VM or vm == ref.vm for one in without_network(cluster) for vm in one.vms)
-    one, many = "{count} virtual machine has no network.", "{count} virtual machines have no network."
-    no_network = counted(cut_off, one, many) if cut_off else ""
-    if title:
-        title = joined(title, no_network)
-    else:
-        title, told = joined(cause.words, no_network or tr("No virtual machine has stopped.")), cause.before
+    repairs = incidents.of_outage(repairs_of, outage)
+    effect, lost = _effect(view, outage, told, ref)
+    no_network = _no_network_text(cluster, ref)
+    title = failure_text(told.account, clock)
+    if no_network and not told.account.vms:
+        effect = ""
     coming, back_ns = _return_wait(view, outage)
-    outside = [
-        node.name for node in cluster.nodes.values() if node.id in outage.absent and node.state is NodeState.ISOLATED
-    ]
-    if outside and not coming:
-        coming = counted(
-            len(outside),
-            "{names} hasn't rejoined the cluster.",
-            "{names} haven't rejoined the cluster.",
-            names=listed(outside),
-        )
-    is_good = not (lost or outage.left_off or cause.still or coming or cut_off)
-    # A result that is yellow anyway has more urgent things to say.
-    troubles = remaining_troubles(view, cluster.nodes) if is_good and ref.kind is not Kind.VM else ()
-    is_good = is_good and not troubles
-    return Status(
-        title,
-        joined(told, cause.still, coming) or ("" if troubles else tr("The failure has been resolved.")),
-        "good" if is_good else "warning",
-        "circle-check" if is_good else ALERT,
-        ways=(*([] if back_ns is None else [skip_way()]), *cause.ways[:_MAX_REPAIRS]),
-        next_ns=back_ns,
-        result_of=outage,
-        findings=troubles,
+    coming = coming or _outside_text(cluster, outage)
+    are_all_back = told.account.has_all_vms and told.recoveries.keys() <= {VmRecovery.RESTARTED, VmRecovery.RESUMED}
+    is_good = are_all_back and not (lost or repairs.still or coming or no_network)
+    text = joined(effect, no_network, doubt_text(told.account), repairs.still, coming)
+    ways = repairs.ways[:_MAX_REPAIRS]
+    if back_ns is not None:
+        ways = (skip_way(), *ways)
+    result = Status(title, text, "warning", ALERT, ways=ways, next_ns=back_ns, result_of=outage)
+    if not is_good:
+        return result  # It has more urgent things to say than the troubles below.
+    if ref.kind is not Kind.VM and (troubles := remaining_troubles(view, cluster.nodes)):
+        return replace(result, findings=troubles)
+    return replace(result, text=joined(text, tr("The failure has been resolved.")), tone="good", icon="circle-check")
+
+
+def _has_result(view: ClusterView, outage: Outage, told: ToldIncident, ref: Ref) -> bool:
+    if ref.kind is Kind.VM:
+        return ref.vm in told.vms and ref.vm not in told.waiting
+    if told.waiting or not _concerns(view.cluster, ref, view.incidents.of_outage(repairs_of, outage).refs):
+        return False
+    return not (view.incidents.of_outage(_affected, outage).vms or any(map(_is_in_doubt, view.cluster.nodes.values())))
+
+
+def _effect(view: ClusterView, outage: Outage, told: ToldIncident, ref: Ref) -> tuple[str, int]:
+    """Return what became of one VM or of all, and of their clients, with the number of lost connections."""
+    if not told.account.vms:
+        return told.effect, 0
+    if ref.kind is Kind.VM:
+        effect = _vm_account(told, view.cluster.vms[ref.vm])
+        lost = outage.connections_lost(view.cluster, (ref.vm,))
+        had_downtime = ref.vm not in outage.resumed
+    else:
+        effect = told.effect
+        lost = view.incidents.of_outage(_connections_lost, outage)
+        had_downtime = len(outage.resumed) < len(told.account.vms)
+    return joined(effect, lost_connections(lost, had_downtime=had_downtime)), lost
+
+
+def _connections_lost(cluster: Cluster, outage: Outage, _unavailable: object) -> int:
+    return outage.connections_lost(cluster, outage.vms)
+
+
+def _no_network_text(cluster: Cluster, ref: Ref) -> str:
+    vms = (vm for statement in without_network(cluster) for vm in statement.vms)
+    count = sum(ref.kind is not Kind.VM or vm == ref.vm for vm in vms)
+    if not count:
+        return ""
+    return counted(count, "{count} virtual machine has no network.", "{count} virtual machines have no network.")
+
+
+def _outside_text(cluster: Cluster, outage: Outage) -> str:
+    absent = (node for node in cluster.nodes.values() if node.id in outage.absent)
+    names = [node.name for node in absent if node.state is NodeState.ISOLATED]
+    if not names:
+        return ""
+    return counted(
+        len(names), "{names} hasn't rejoined the cluster.", "{names} haven't rejoined the cluster.", names=listed(names)
     )
-
-
-def _result(cluster: Cluster, outage: Outage, _unavailable: object) -> tuple[str, int]:
-    """Return what became of the VMs, and the number of lost connections. The text is empty if none had stopped."""
-    restarted, resumed, left_off = len(outage.restarted), len(outage.resumed), len(outage.left_off)
-    took, parts = span(outage.recovered_ns - outage.first.time_ns), []
-    if restarted:
-        nodes = list(set(outage.restarted.values()))
-        where = counted(len(nodes), "{count} node", "{count} nodes")
-        if len(nodes) == 1 and nodes[0] is not None:
-            where = node_name(cluster, nodes[0])
-        one, many = "{count} VM restarted on {where} after {span}.", "{count} VMs restarted on {where} after {span}."
-        parts.append(counted(restarted, one, many, where=where, span=took))
-    if resumed:
-        one, many = "{count} VM resumed after {span}.", "{count} VMs resumed after {span}."
-        parts.append(counted(resumed, one, many, span=span(max(outage.resumed.values()))))
-    if left_off:
-        parts.append(counted(left_off, "{count} VM wasn't restarted.", "{count} VMs weren't restarted."))
-    lost = outage.connections_lost(cluster, (*outage.restarted, *outage.resumed, *outage.left_off))
-    return (joined(*parts, lost_connections(lost, had_downtime=bool(restarted or left_off))) if parts else ""), lost
-
-
-def _vm_result(cluster: Cluster, outage: Outage, vm: VmId) -> tuple[str, int]:
-    name, lost, node = cluster.vms[vm].name, outage.connections_lost(cluster, (vm,)), outage.restarted.get(vm)
-    words = tr("{vm} wasn't restarted.", vm=name)
-    if node is not None:
-        text = "{vm} restarted on {node} after {span}."
-        words = tr(text, vm=name, node=node_name(cluster, node), span=span(outage.downtime_ns[vm]))
-    elif vm in outage.resumed:
-        words = tr("{vm} resumed after {span}.", vm=name, span=span(outage.resumed[vm]))
-    return joined(words, lost_connections(lost, had_downtime=vm not in outage.resumed)), lost

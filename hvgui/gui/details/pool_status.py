@@ -18,7 +18,7 @@ from hvgui.cluster.rules.pool_health import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.details.outage_causes import node_troubles
+from hvgui.gui.details.outage_repairs import node_troubles
 from hvgui.gui.details.status import ALERT, Status, StatusAction, listed, notes, one_bar, sentence, skip_way, span
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import copied_text, repair_share, repair_span

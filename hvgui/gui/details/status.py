@@ -67,6 +67,8 @@ class Status(msgspec.Struct, frozen=True):
     """What needs attention, the worst first, or what goes on. Three are listed, and the rest is behind a link."""
     task_ended_ns: int | None = None
     """Set if this is the result of a task."""
+    incident_key: str = ""
+    """The account that it tells, and links to."""
 
     @property
     def ended_ns(self) -> int | None:

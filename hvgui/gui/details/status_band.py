@@ -20,7 +20,7 @@ from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, tool_button, vbox
+from hvgui.gui.widgets.controls import hbox, link_button, tool_button, vbox
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList
 from hvgui.lab.messages.frames import Frame
 
@@ -141,6 +141,10 @@ class StatusBand(QFrame):
         self._aside = QLabel(self)
         self._aside.setObjectName("band aside")
         self._aside.setProperty("role", "strong")
+        self.account_link = link_button(tr("What happened"), "band what happened", self._show_account)
+        self.account_link.setToolTip(tr("Shows how long each VM was down, the cause and the evidence."))
+        self.account_link.hide()
+        keep_space(self.account_link)
         self._text = QLabel(self)
         self._text.setObjectName("band text")
         self._text.setWordWrap(True)
@@ -165,6 +169,7 @@ class StatusBand(QFrame):
         self._lay_out()
         self.hide()
         cluster_view.refreshed.connect(self.follow)
+        cluster_view.happened_changed.connect(self._refresh)
         cluster_view.incidents.changed.connect(self._refresh)
         cluster_view.bridge.timeline_changed.connect(self._take_timeline)
         cluster_view.bridge.frame_arrived.connect(self._count_down)
@@ -226,6 +231,10 @@ class StatusBand(QFrame):
         self._refresh()
         self._enable_buttons()
 
+    def _show_account(self) -> None:
+        if self._shown is not None:
+            self._cluster_view.incident_wanted.emit(self._shown.incident_key)
+
     def _close_result(self) -> None:
         if self._shown is not None and self._shown.result_of is not None:
             self._ended = None
@@ -273,6 +282,7 @@ class StatusBand(QFrame):
         self._steps.show_steps(status.steps)
         if status.ways != self._ways:
             self._show_ways(status.ways)
+        self.account_link.setVisible(bool(status.incident_key))
         self._close.setVisible(status.result_of is not None)
         self.setAccessibleName(self.text)
         self.show()
@@ -318,7 +328,7 @@ class StatusBand(QFrame):
     def _give_up_focus(self) -> None:
         """Release the focus. Qt would pass it from a disappearing button to Undo, which Space would then press."""
         page = self.parentWidget()
-        if page is not None and any(button.hasFocus() for button in (*self.buttons, self._close)):
+        if page is not None and any(button.hasFocus() for button in (*self.buttons, self.account_link, self._close)):
             page.setFocus()
 
     def _enable_buttons(self) -> None:
@@ -354,7 +364,8 @@ class StatusBand(QFrame):
             self.way_chosen.emit(way)
 
     def _lay_out(self) -> None:
-        words = vbox(hbox((self._title, 1), self._aside, spacing=12), self._text, self.findings, spacing=3)
+        link = (self.account_link, 0, Qt.AlignmentFlag.AlignTop)
+        words = vbox(hbox((self._title, 1), self._aside, link, spacing=12), self._text, self.findings, spacing=3)
         self._beside.setSpacing(8)
         self._top.setSpacing(8)
         add_layout(self._top, words, 1)

@@ -114,6 +114,8 @@ class Bridge(QObject):
     """Emits a `WantedStep`."""
     step_sent = Signal(object, object)
     """Emits that `WantedStep` and the IDs of its steps, after the user has confirmed it."""
+    incident_wanted = Signal(str)
+    """Emits the key of an incident that the user wants to see."""
     steps_changed = Signal()
     """Emitted when `steps` or `takes_changes` has changed."""
 

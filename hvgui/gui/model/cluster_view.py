@@ -98,7 +98,7 @@ class ClusterView(QObject):
     happened_changed = Signal()
     """Emitted when `what_happened` has changed, at most as often as `refreshed`."""
     incident_wanted = Signal(str)
-    """Emits the key of an incident that the user wants to see."""
+    """See Bridge.incident_wanted."""
 
     def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
         super().__init__(parent)
@@ -122,6 +122,7 @@ class ClusterView(QObject):
         bridge.cluster_changed.connect(self._take_changes)
         bridge.tasks_ended.connect(self._take_ended)
         bridge.frame_arrived.connect(self._take_frame)
+        bridge.incident_wanted.connect(self.incident_wanted)
         bridge.steps_changed.connect(self._take_steps)
         # It comes last, so that the views have another moment's cluster before they hear that the report is outdated.
         self.health = HealthMonitor(bridge, self)

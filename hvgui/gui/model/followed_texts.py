@@ -88,9 +88,7 @@ FOLLOWED_TEXTS = {
     "{now} will be closed. All changes are saved in its file.": "hvgui will close {now}. Its recording is kept.",
     "Open another lab": "Open a lab",
     # What a reading doesn't tell
-    "{name} was removed from the cluster at {moment}.": "{name} went down at {moment}.",
     "Updating network switches": "Finishing",
-    "No virtual machine has stopped.": "",
     "No connection was lost.": "",
     "{count} connection is lost.": "",
     "{count} connections are lost.": "",

@@ -13,6 +13,7 @@ from hvgui.lab.messages.old_events import reason_of
 _HANG_STOP_CODE = 0x9E
 _NODE_STATES = {
     "node-isolated": SpanState.ISOLATED,
+    "node-removed": SpanState.DOWN,
     "isolation-over": SpanState.DOWN,
     "node-quarantined": SpanState.QUARANTINED,
     "quarantine-ended": SpanState.DOWN,
@@ -61,6 +62,8 @@ class FailedParts:
             course.stop_code = _HANG_STOP_CODE
         elif event.code == "node-boots" and course.state is SpanState.DOWN:
             course.enter(SpanState.STARTING, event.time_ns)
+        elif event.code == "node-removed" and course.state is not SpanState.ISOLATED:
+            return False
         elif event.code in _NODE_STATES:
             course.enter(_NODE_STATES[event.code], event.time_ns)
         else:

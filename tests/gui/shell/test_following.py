@@ -12,7 +12,16 @@ import numpy as np
 import pytest
 
 import hvgui.gui
-from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.results.incident import (
+    IncidentAccount,
+    IncidentKind,
+    IncidentPart,
+    IncidentPartKind,
+    SpanState,
+    StateSpan,
+    VmOutage,
+    VmRecovery,
+)
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.ring_buffers import gap_moments
@@ -25,8 +34,18 @@ _NOW_NS = 360 * DAY_NS + 14 * 60 * MINUTE_NS
 """Sunday, 27 December, 14:00."""
 
 
-def _alert(minute: int, node: int, vm: int | None = None) -> Event:
-    return Event(1, minute * MINUTE_NS, Level.ERROR, "", "It is down." if vm is None else "It has failed.", vm, node)
+def _outage(minute: int, *nodes: int, vms: int = 0) -> IncidentAccount:
+    spans = (StateSpan(SpanState.DOWN, minute * MINUTE_NS, None),)
+    return IncidentAccount(
+        key=str(minute),
+        kind=IncidentKind.OUTAGE,
+        began_ns=minute * MINUTE_NS,
+        ended_ns=None,
+        parts=tuple(
+            IncidentPart(kind=IncidentPartKind.NODE, name=f"N{node}", node=node, spans=spans) for node in nodes
+        ),
+        vms=(VmOutage(name="VM", recovery=VmRecovery.WAITING, down_seconds=None, spans=spans),) * vms,
+    )
 
 
 def _findings(*keys: str) -> list[SimpleNamespace]:
@@ -34,19 +53,15 @@ def _findings(*keys: str) -> list[SimpleNamespace]:
 
 
 def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
-    news = News()
+    news = News(5 * MINUTE_NS)
     assert not news.of_findings(_findings("old"), 0)
-    assert (
-        news.of_alerts([_alert(10, 0), *(_alert(10, 0, vm) for vm in range(20))]) == "It is down. 20 VMs have failed."
-    )
-    assert not news.of_alerts([_alert(11, 1, 21)])
+    assert not news.of_outages([_outage(1, 3)], 6 * MINUTE_NS), "A log tells what happened before the window opened."
+    assert news.of_outages([_outage(10, 0, vms=20)], 10 * MINUTE_NS) == [_outage(10, 0, vms=20)]
+    assert not news.of_outages([_outage(10, 0, vms=21)], 11 * MINUTE_NS)
     assert not news.of_findings(_findings("old", "node"), 11 * MINUTE_NS)
-    assert not news.of_alerts([_alert(14, 0)])
-    assert not news.of_alerts([_alert(20, 0, 22)])
-    assert news.of_alerts([_alert(21, 1, 30)]) == "It has failed."
-    assert news.of_alerts([_alert(22, 2)]) == "It is down."
-    news.note_nodes_up({0})
-    assert news.of_alerts([_alert(30, 0)]) == "It is down."
+    assert news.of_outages([_outage(10, 0, 2)], 12 * MINUTE_NS), "A further node is news."
+    assert news.of_outages([_outage(10, 0, 2), _outage(21, vms=1)], 21 * MINUTE_NS) == [_outage(21, vms=1)]
+    assert news.of_outages([_outage(30, 0)], 30 * MINUTE_NS)
 
 
 def test_finding_is_only_new_again_after_it_has_been_gone_for_long() -> None:

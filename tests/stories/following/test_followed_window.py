@@ -115,7 +115,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
         assert not [button.text() for button in followed.panes.page.band.buttons if "Show" not in button.text()]
     assert not followed.cluster.nodes[followed.node(first)].is_up
     assert len(followed.notifications) == 1
-    assert followed.notifications[0].startswith(f"{record.name}: {first} is ")
+    assert followed.notifications[0].startswith(f"{record.name}: {first} dropped out of the cluster at ")
 
     followed.simulated.lose_connection()
     followed.read(90)
@@ -165,7 +165,7 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     name, notice, tasks = _names(followed)[0], followed.window.notice, followed.panes.activity
     followed.simulated.apply(CrashNode(followed.node(name, simulated=True)))
     followed.read(60)
-    assert re.fullmatch(rf"{record.name}, 09:0\d:\d\d: {name} is .*", notice.text)
+    assert re.fullmatch(rf"{record.name}, 09:0\d:\d\d: {name} dropped out of the cluster at .*", notice.text)
     assert notice.mapToGlobal(notice.rect().bottomLeft()).y() < tasks.mapToGlobal(tasks.rect().topLeft()).y()
     followed.simulated.apply(PowerOnNode(followed.node(name, simulated=True)))
     followed.read(600, every=30)

@@ -118,7 +118,7 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
 
 def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
-    story.says("NODE1 failed at 00:00:00. Its 6 virtual machines are unavailable. 60 clients are cut off.")
+    story.says("NODE1 failed at 00:00:00. Its 6 VMs are down. 60 clients are cut off.")
     story.says("and will react in")
     assert [button.text() for button in story.band.buttons] == ["Skip ahead", "Power on NODE1", "Undo"]
     story.press("band time.skip")
@@ -127,24 +127,24 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     isolated, isolated_ns = story.band.text, story.now_ns
     assert state_text(story.panes.cluster_view, vm_ref(0)) == "Unmonitored"
     assert story.on(node_ref(0)) == isolated
-    assert "is unavailable. 10 clients are cut off." in story.on(vm_ref(0))
+    assert "is down. 10 clients are cut off." in story.on(vm_ref(0))
     assert story.on(node_ref(1)) == story.on(vm_ref(6)) == story.on(Ref(Kind.EVENTS)) == isolated
     assert label_text(story.band, "band title") == "NODE1 failed at 00:00:00."
-    assert [row.line.text[:17] for row in story.band.findings.rows] == ["Its 6 virtual mac", "The cluster waits"]
+    assert [row.line.text[:17] for row in story.band.findings.rows] == ["Its 6 VMs are dow", "The cluster waits"]
 
     run_command(story.app, "time.skip")
-    story.says("6 VMs are restarting. The last restart ends in")
+    story.says("Its 6 VMs are starting. 60 clients are cut off. The last restart ends in")
     assert f"waits {span(story.events('isolation-over')[0].time_ns - isolated_ns)} for NODE1" in isolated
     story.press("band time.skip")
-    story.says("6 VMs restarted on")
+    story.says("6 VMs were down for")
     assert story.app.window.focusWidget() is story.panes.page, "not Undo, which the space bar would press"
     vms = [cluster_of(story.app).vms[VmId(one)] for one in range(6)]
     assert all(vm.is_running for vm in vms)
     assert story.now_ns == story.events("failover-succeeded")[0].time_ns
     assert {vm.owner for vm in vms} == {1}
     result = (
-        f"6 VMs restarted on NODE2 after {span(story.now_ns)}. "
-        "60 connections were lost. NODE1 failed at 00:00:00. NODE1 is still down."
+        f"NODE1 failed at 00:00:00. Its 6 VMs were down for {span(story.now_ns)}, and all run again. "
+        "60 connections were lost. NODE1 is still down."
     )
     assert story.band.text == story.on(node_ref(0)) == story.on(vm_ref(6)) == result
     assert "10 connections were lost." in story.on(vm_ref(0))
@@ -180,13 +180,13 @@ def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None
         session.skip_to(seconds * NANOSECONDS)
         story.until(lambda: story.now_ns == seconds * NANOSECONDS)  # noqa: B023
         count = sum(one.amount for one in unavailable_vms(cluster_of(story.app)))
-        story.says(f"{count} virtual machines are unavailable" if count else "6 VMs restarted")
-        counts.add((count, "restarting" in story.band.text))
+        story.says(f"{count} VMs are " if count else "6 VMs were down")
+        counts.add((count, "starting" in story.band.text))
     assert {(6, True), (0, False)} <= counts, "the overview counts VMs that are restarting, as the band does"
     story.press("band node.power-on")
     session.skip_to(2000 * NANOSECONDS)
     story.until(lambda: story.now_ns == 2000 * NANOSECONDS)
-    story.says("6 VMs restarted")
+    story.says("6 VMs were down")
     story.ask(SetMoveType(VmId(5), MoveType.QUICK))
     story.until(lambda: not story.band.text)
 
@@ -199,7 +199,7 @@ def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(stor
     story.until(lambda: story.now_ns == 600 * NANOSECONDS)
     story.says("succeeded")
     story.ask(CrashNode(NodeId(0)))
-    story.says("NODE1 failed at 00:10:00. Its 6 virtual machines are unavailable.")
+    story.says("NODE1 failed at 00:10:00. Its 6 VMs are down.")
     story.offers("time.skip")
     story.ask(ShutDownVm(VmId(6)))
     story.says("is shutting down. The guest is stopping its services.")
@@ -209,7 +209,7 @@ def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(stor
 def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story: Story) -> None:
     story.ask(FailSan(SanId(1)))
     told = (
-        "FLASH-N failed at 00:00:00. 6 virtual machines are paused. 60 clients are cut off. "
+        "FLASH-N failed at 00:00:00. 6 VMs are paused. 60 clients are cut off. "
         "6 VMs fail in 30 min unless they can access their disks again."
     )
     story.says(told)
@@ -229,7 +229,7 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     model, view = story.panes.events.model, story.panes.events.view
     (group,) = model.rows
     assert isinstance(group, EventGroup)
-    assert view.written()[1][1] == "FLASH-N has failed (8 events, 8 errors)"
+    assert view.written()[1][1] == "FLASH-N failed. 6 VMs paused (8 events, 8 errors)"
     story.until(lambda: view.viewport().width() > view.visualRect(model.index(0, 1)).right())
     story.qtbot.mouseClick(view.viewport(), Qt.MouseButton.LeftButton, pos=view.visualRect(model.index(0, 1)).center())
     assert model.rows == (group, *model.events)
@@ -242,7 +242,7 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     story.panes.cluster_view.bridge.session.skip_to(10 * NANOSECONDS)
     story.says("fail in 29 min 50 s")
     story.press("band san.restore")
-    story.says("6 VMs resumed after 10 s. No connection was lost. FLASH-N failed at 00:00:00.")
+    story.says("FLASH-N failed at 00:00:00. 6 VMs were paused for 10 s, and all run again. No connection was lost.")
     assert len(story.events("runs-on")) == 6
 
 
@@ -300,12 +300,12 @@ def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Sto
 def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     network = cluster_of(story.app).networks[NetworkId(0)].name
     failures: tuple[tuple[Request, str, str], ...] = (
-        (FailLun(LunId(1)), "LUN1 failed at 00:00:00. 6 virtual machines are paused.", "lun.restore"),
+        (FailLun(LunId(1)), "LUN1 failed at 00:00:00. 6 VMs are paused.", "lun.restore"),
         (FailPath(NodeId(2), SanId(1)), "The path from NODE3 to FLASH-N failed at 00:00:00.", "path.restore"),
         (CutLink(NodeId(3), NetworkId(0)), f"The link from NODE4 to {network} failed at 00:00:00.", "link.restore"),
         (PartitionNetwork(groups=((NodeId(0),),)), "All networks were partitioned at 00:00:00.", "network.heal"),
-        (FailWitnessShare(), "The file share witness failed at 00:00:00.", "cluster.restore-share"),
-        (FailPlace(site="North"), "The site North failed at 00:00:00. 7 virtual machines are", "place.restore"),
+        (FailWitnessShare(), "The witness failed at 00:00:00.", "cluster.restore-share"),
+        (FailPlace(site="North"), "The site North failed at 00:00:00. 7 VMs are", "place.restore"),
     )
     past = story.app.window.context.past
     assert past is not None
@@ -319,7 +319,7 @@ def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
         past.undo()
         story.until(story.band.isHidden)
     story.ask(HangClusterService(NodeId(0)))
-    story.says("stopped responding at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
+    story.says("The Cluster service on NODE1 failed at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
 
 
 def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
@@ -340,7 +340,7 @@ def test_band_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish)
     story.ask(CutLink(NodeId(0), client))
     story.says("18 virtual machines have no network.")
     story.press("band link.restore")
-    story.says("No virtual machine has stopped.")
+    story.says("No VM was interrupted.")
 
 
 def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: QtBot, furnished: Furnish) -> None:
@@ -363,4 +363,4 @@ def test_vms_that_were_saved_to_make_room_are_unavailable(qtbot: QtBot, furnishe
     story.panes.cluster_view.bridge.session.skip_to(900 * NANOSECONDS)
     story.until(lambda: story.now_ns == 900 * NANOSECONDS)
     story.says("1 VM was saved to make room.")
-    story.says("1 virtual machine is unavailable.")
+    story.says(f"{vms[1].name} is down. {vms[0].name} restarted on NODE2 after")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from PySide6.QtCore import QEvent, QModelIndex, QObject, QPoint, Qt, Signal
 from PySide6.QtGui import QGuiApplication, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
@@ -232,11 +234,16 @@ class EventPane(QWidget):
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.addAction(self.view.copy_action)
         current = self.model.row_at(self.view.currentIndex())
+        if (told := self.model.account_of(current)) is not None:
+            menu.addAction(tr("What happened")).triggered.connect(partial(self._show_account, told.account.key))
         if isinstance(current, Event) and current.number:
             only = menu.addAction(tr("Show only events {number}", number=number_of(current)))
             only.triggered.connect(self._only_this_number)
         menu.addAction(tr("Export as CSV...")).triggered.connect(self.ask_export)
         menu.popup(place)
+
+    def _show_account(self, key: str, _checked: bool = False) -> None:
+        self._bridge.incident_wanted.emit(key)
 
     def _only_this_number(self) -> None:
         self.tools.search.setText(number_of(self.model.row_at(self.view.currentIndex())))

@@ -15,12 +15,14 @@ from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, place_ref, vm_ref
+from hvgui.gui.model.shown_account import ToldIncident
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import Cell
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
 from hvgui.gui.tables.table_view import NewestFirst
+from hvgui.lab.incidents.tracked import Incident
 from hvgui.lab.messages.frames import Opening
 from hvgui.lab.messages.old_events import longer_names, mentions
 
@@ -149,11 +151,14 @@ def _explained_with(text: str) -> frozenset[str]:
 class EventGroup:
     """Events with one cause: those of an outage or maintenance, or the same event for many VMs at one moment."""
 
-    __slots__ = ("cause", "errors", "events", "is_open", "level")
+    __slots__ = ("cause", "errors", "events", "incident", "is_open", "level")
 
-    def __init__(self, cause: Event | None) -> None:
-        """`cause`: the event with which the outage or maintenance began."""
-        self.cause = cause
+    def __init__(self, incident: Incident | None) -> None:
+        self.incident = incident
+        self.cause: Event | None = None
+        """The event with which the outage or maintenance began."""
+        if incident is not None and incident.first.serial:
+            self.cause = incident.first
         self.events: list[Event] = []
         self.errors = 0
         self.level = Level.INFORMATION
@@ -175,12 +180,13 @@ class EventGroup:
         """The event that explains the group."""
         return self.cause or self.events[0]
 
-    @property
-    def summary(self) -> Event:
-        """Return the row's contents: the cause and the number of events, with their most serious level."""
+    def summary(self, told: ToldIncident | None) -> Event:
+        """Return the row's contents: the account and the number of events, with their most serious level."""
         count = counted(len(self.events), "{count} event", "{count} events")
         if self.errors:
             count = f"{count}, {counted(self.errors, '{count} error', '{count} errors')}"
+        if told is not None:
+            return replace(self.first, message=f"{told.headline} ({count})", level=self.level)
         if self.cause is None:
             what = tr(help_for(self.first.code).title)
             return replace(self.first, message=f"{what} ({count})", level=self.level, vm=None, node=None, task=None)
@@ -204,6 +210,8 @@ class EventModel(NewestFirst):
         self._take_world()
         bridge.world_replaced.connect(self._take_world)
         bridge.events_arrived.connect(self.add)
+        self._account_revision = 0
+        bridge.frame_arrived.connect(self._follow_account)
 
     @property
     def name(self) -> str:
@@ -228,7 +236,23 @@ class EventModel(NewestFirst):
                 yield from reversed(group.events) if group.is_open else ()
 
     def record(self, row: Event | EventGroup) -> Event:
-        return row.summary if isinstance(row, EventGroup) else row
+        if isinstance(row, EventGroup):
+            return row.summary(self.account_of(row))
+        return row
+
+    def account_of(self, row: Event | EventGroup | None) -> ToldIncident | None:
+        """Return the account of the incident that a row belongs to, if there is one."""
+        group = row if isinstance(row, EventGroup) else self._group_of.get(id(row))
+        if group is None or group.incident is None:
+            return None
+        return self._bridge.account.of(group.incident)
+
+    def _follow_account(self) -> None:
+        """Update the rows of groups. An account also changes without new events, for example when a log was read."""
+        revision = self._bridge.account.revision()
+        if revision != self._account_revision and self._groups:
+            self._account_revision = revision
+            self.notify_all()
 
     def cell(self, index: Index) -> Cell | None:
         """Return a cell. A group has an arrow, and its events are indented."""
@@ -267,8 +291,7 @@ class EventModel(NewestFirst):
             key = incident or (event.code, event.time_ns)
             group = self._groups.get(key)
             if group is None:
-                cause = incident.first if incident is not None and incident.first.serial else None
-                group = self._groups[key] = EventGroup(cause)
+                group = self._groups[key] = EventGroup(incident)
             group.add(event)
             self._group_of[id(event)] = grown[key] = group
         return [group for group in grown.values() if group.is_row]

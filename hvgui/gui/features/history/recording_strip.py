@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
@@ -10,6 +10,8 @@ from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.history.timeline_marks import Marks, TimeScale
@@ -30,6 +32,7 @@ class RecordedMarks(Marks):
         self._recorded = RecordedSpan()
         self._recent: tuple[Event, ...] = ()
         """Those that this window has heard of. The recording may not have them yet, or there may be none."""
+        self._outages: tuple[Event, ...] = ()
 
     def take_timeline(self, timeline: Timeline) -> None:
         """Do nothing: there are no commands."""
@@ -48,6 +51,13 @@ class RecordedMarks(Marks):
         self._recorded = recorded
         self._mark()
 
+    def take_outages(self, outages: Iterable[IncidentAccount]) -> None:
+        """Mark the beginning of each outage. One that only Windows' logs tell has no events."""
+        marks = tuple(Event(0, outage.began_ns, Level.ERROR, "", incident_title(outage)) for outage in outages)
+        if marks != self._outages:
+            self._outages = marks
+            self._mark()
+
     def show_open_gap(self, gap_ns: tuple[int, int] | None) -> None:
         """Add the time since the connection was lost."""
         gaps_ns = (*self._recorded.gaps_ns, *(() if gap_ns is None else (gap_ns,)))
@@ -56,7 +66,7 @@ class RecordedMarks(Marks):
             self.version += 1
 
     def _mark(self) -> None:
-        events = _distinct((*self._recorded.events, *self._recent))
+        events = _distinct((*self._recorded.events, *self._recent, *self._outages))
         plain = (event for event in events if event.level < Level.WARNING)
         marks = tuple(CommandMark(number, 0, event.time_ns, event.message) for number, event in enumerate(plain))
         super().take_timeline(Timeline(0, "", 0, commands=marks))
@@ -80,7 +90,9 @@ class RecordingStrip(TimelineStrip):
         first_ns = past.present_ns if status is None or status.recorded_from_ns is None else status.recorded_from_ns
         self._asked: Future[RecordedSpan] | None = None
         self._asked_about: tuple[int, int] | None = None
+        self._account_revision = 0
         super().__init__(past, parent, self._recorded_marks)
+        self._mark_outages()
         self._ask_soon = QTimer(self, singleShot=True, interval=_SETTLE_MS)
         self._ask_soon.setObjectName("read the timeline")
         self._ask_soon.timeout.connect(self._ask)
@@ -108,6 +120,7 @@ class RecordingStrip(TimelineStrip):
     def _take_frame(self, frame: Frame) -> None:
         super()._take_frame(frame)
         status, before = self.past.bridge.following, self.marks.version
+        self._mark_outages()
         is_cut_off = status is not None and self.past.bridge.is_cut_off
         since_ns = status.read_ns if status is not None and is_cut_off else None
         self._recorded_marks.show_open_gap(None if since_ns is None else (since_ns, self.past.present_ns))
@@ -115,6 +128,19 @@ class RecordingStrip(TimelineStrip):
             self._ask()
         if self.marks.version != before:
             self.update()
+
+    def _outages(self) -> Sequence[IncidentAccount]:
+        """Return all outages, also those after the moment that is shown."""
+        status = self.past.bridge.following
+        if status is None or status.what_happened is None:
+            return ()
+        return status.what_happened.outages
+
+    def _mark_outages(self) -> None:
+        revision = self.past.bridge.account.revision()
+        if revision != self._account_revision:
+            self._account_revision = revision
+            self._recorded_marks.take_outages(self._outages())
 
     def _scale_changed(self) -> None:
         if self._asked_about not in (None, (self._scale.begin_ns, self._scale.end_ns)):

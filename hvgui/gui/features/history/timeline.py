@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import textwrap
+from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -28,6 +30,8 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import QMenu, QSizePolicy, QToolTip, QWidget
 
 from hvgui.cluster.records.events import Event
+from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.results.incident_text import incident_sentence, incident_title
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.history.timeline_marks import (
     COUNT_GAP,
@@ -40,12 +44,13 @@ from hvgui.gui.features.history.timeline_marks import (
     ticks,
     whole,
 )
-from hvgui.gui.model.terms import clock_text
+from hvgui.gui.model.terms import clock_seconds, clock_text
 from hvgui.gui.model.undo import UndoController, branch_of, shown_branch
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.incidents.from_events import account_of_log
 from hvgui.lab.messages.frames import Frame, Opening, Timeline
 
 if TYPE_CHECKING:
@@ -70,6 +75,7 @@ _SHAPES = {
 }
 
 _MAX_COMMANDS, _MAX_EVENTS = 6, 6
+_MAX_OUTAGES = 3
 _LONGEST = 110
 _MENU_ROWS = 20
 
@@ -341,7 +347,39 @@ class TimelineStrip(QWidget):
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.addAction(tr("Go to command") if self.marks.commands else tr("No commands yet")).setEnabled(False)
         self._fill(menu, pointed or self.marks.commands)
+        span_ns = (self._scale.begin_ns, self._scale.end_ns)
+        if is_pointed:
+            span_ns = self._span_at(event.pos().x() - 1)
+        if outages := self._outages_between(*span_ns):
+            menu.addSeparator()
+        for outage in outages:
+            action = menu.addAction(escape_mnemonic(tr("What happened: {title}", title=incident_title(outage))))
+            action.triggered.connect(partial(self._show_account, outage.key))
         menu.popup(event.globalPos())
+
+    def _show_account(self, key: str, _checked: bool = False) -> None:
+        self.past.bridge.incident_wanted.emit(key)
+
+    def _outages(self) -> Sequence[IncidentAccount]:
+        """Return the outages of this history. Those in the logs of an imported cluster aren't part of it."""
+        bridge = self.past.bridge
+        return account_of_log(bridge.incidents, bridge.cluster, bridge.time_ns).outages
+
+    def _outages_between(self, begin_ns: int, end_ns: int) -> list[IncidentAccount]:
+        """Return the last few outages that have a mark between two moments."""
+        marked_ns = {event.time_ns for event in self.marks.events_near(begin_ns, end_ns)}
+        if not marked_ns:
+            return []
+        return [outage for outage in self._outages() if _is_marked(outage, marked_ns)][-_MAX_OUTAGES:]
+
+    def text_between(self, begin_ns: int, end_ns: int) -> str:
+        """Return the tooltip of the marks between two moments. An outage's account stands for its events."""
+        outages = self._outages_between(begin_ns, end_ns)
+        events = self.marks.events_near(begin_ns, end_ns)
+        for outage in outages:
+            events = _apart_from(outage, events)
+        accounts = [textwrap.fill(incident_sentence(outage, clock_seconds), _LONGEST) for outage in outages]
+        return "\n".join(filter(None, (marks_text(self.marks.commands_near(begin_ns, end_ns), events), *accounts)))
 
     def _fill(self, menu: QMenu, commands: tuple[CommandMark, ...]) -> None:
         """List commands, or submenus for parts of a long list. These are filled when they open."""
@@ -410,8 +448,7 @@ class TimelineStrip(QWidget):
         return self._scale.moment(found.x) - 1, self._scale.moment(found.last_x + 1)
 
     def _show_tooltip(self, x: float, place: QPoint) -> None:
-        begin, end = self._span_at(x)
-        words = marks_text(self.marks.commands_near(begin, end), self.marks.events_near(begin, end))
+        words = self.text_between(*self._span_at(x))
         if words:
             QToolTip.showText(place, words, self)
         elif QToolTip.isVisible():
@@ -580,6 +617,23 @@ def _label(painter: QPainter, scale: TimeScale, handles: Handles, colours: Color
     painter.drawRoundedRect(QRectF(area).adjusted(0.5, 0.5, -0.5, -0.5), 3, 3)
     painter.setPen(QColor(colours.text))
     painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), handles.words)
+
+
+def _is_marked(outage: IncidentAccount, marked_ns: set[int]) -> bool:
+    return outage.began_ns in marked_ns or any(line.time_ns in marked_ns for line in outage.evidence)
+
+
+def _apart_from(outage: IncidentAccount, events: tuple[Event, ...]) -> tuple[Event, ...]:
+    """Return the events that the account of an outage doesn't tell."""
+    vms = {stopped.vm for stopped in outage.vms} - {None}
+    nodes = {part.node for part in outage.parts} - {None}
+
+    def is_told(event: Event) -> bool:
+        if event.time_ns < outage.began_ns or (outage.ended_ns is not None and event.time_ns > outage.ended_ns):
+            return False
+        return event.time_ns == outage.began_ns or event.vm in vms or event.node in nodes
+
+    return tuple(event for event in events if not is_told(event))
 
 
 def marks_text(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> str:

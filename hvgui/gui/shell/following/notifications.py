@@ -8,15 +8,16 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QApplication, QSystemTrayIcon
 
+from hvgui.cluster.results.incident import IncidentAccount, IncidentPart
+from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.gui.model.labels.following import kind_text
-from hvgui.gui.model.terms import time_of_day
+from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.style.icons import program_icon
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
 if TYPE_CHECKING:
-    from hvgui.cluster.records.events import Event
     from hvgui.cluster.values.ids import NodeId
     from hvgui.gui.model.cluster_view import ClusterView
     from hvgui.gui.shell.main_window import MainWindow
@@ -28,40 +29,43 @@ _FORGOTTEN_NS = 60 * MINUTE_NS
 
 
 class News:
-    """Decides what is worth a notification. Each method returns its text, or an empty string."""
+    """Decides what is worth a notification."""
 
-    def __init__(self) -> None:
+    def __init__(self, since_ns: int = 0) -> None:
+        """`since_ns`: an outage that began before isn't news, even if a log only tells it later."""
+        self._since_ns = since_ns
+        self._told_nodes: dict[str, set[str]] = {}
+        """The failed nodes of each outage that was reported, by its key."""
         self._absent: set[NodeId | None] = set()
         """The nodes that were reported, and haven't come back."""
-        self._node_failed_ns = self._failed_ns = -_CONSEQUENCES_NS
+        self._failed_ns = -_CONSEQUENCES_NS
         self._critical_ns: dict[str, int] | None = None
         """When each critical finding was last seen, by its key. None until the first look."""
         self._looked_ns = 0
 
-    def of_alerts(self, alerts: Sequence[Event]) -> str:
-        """Take the failures of nodes and VMs that have come together."""
-        of_nodes = [alert for alert in alerts if alert.vm is None]
-        of_vms = [alert for alert in alerts if alert.vm is not None]
-        new = [alert for alert in of_nodes if alert.node not in self._absent]
-        self._absent.update(alert.node for alert in of_nodes)
-        self._failed_ns = alerts[-1].time_ns
-        if of_nodes:
-            self._node_failed_ns = self._failed_ns
-        if new:
-            failed = counted(len(of_vms), "{count} VM has failed.", "{count} VMs have failed.") if of_vms else ""
-            return f"{_first_and_more([alert.message for alert in new])} {failed}".rstrip()
-        if self._failed_ns - self._node_failed_ns < _CONSEQUENCES_NS:
-            return ""
-        return _first_and_more([alert.message for alert in of_vms if alert.node not in self._absent])
+    def of_outages(self, outages: Sequence[IncidentAccount], now_ns: int) -> list[IncidentAccount]:
+        """Return those that are news: once when a node or a VM fails, and again for each further node."""
+        news = []
+        for outage in outages:
+            if not (outage.nodes or outage.vms) or _last_failure_ns(outage) < self._since_ns:
+                continue
+            if outage.key not in self._told_nodes or not self._told_nodes[outage.key].issuperset(outage.nodes):
+                self._told_nodes.setdefault(outage.key, set()).update(outage.nodes)
+                self._absent.update(part.node for part in outage.parts if _is_absent_node(part))
+                self._failed_ns = now_ns
+                news.append(outage)
+            changes_ns = (vm.spans[-1].began_ns for vm in outage.vms if vm.spans)
+            self._failed_ns = max(self._failed_ns, max(changes_ns, default=0))
+        return news
 
     def note_nodes_up(self, nodes: set[NodeId]) -> bool:
-        """Let the next failure of these nodes be news again. Return whether the last absent node is among them."""
+        """Let findings on these nodes be news again. Return whether the last absent node is among them."""
         had_absent = bool(self._absent)
         self._absent -= nodes
         return had_absent and not self._absent
 
     def of_findings(self, findings: Sequence[HealthFinding], now_ns: int) -> str:
-        """Take the critical findings of a look at the present."""
+        """Take the critical findings of a look at the present, and return the text for those that are news."""
         before = self._critical_ns
         known = {key: ns for key, ns in (before or {}).items() if now_ns - ns < _FORGOTTEN_NS or ns == self._looked_ns}
         self._critical_ns, self._looked_ns = known | {finding.key: now_ns for finding in findings}, now_ns
@@ -72,6 +76,14 @@ class News:
 
     def _is_of_absent_node(self, finding: HealthFinding) -> bool:
         return any(subject.kind == "node" and subject.id in self._absent for subject in finding.objects)
+
+
+def _last_failure_ns(outage: IncidentAccount) -> int:
+    return max([outage.began_ns, *(part.spans[0].began_ns for part in outage.parts if part.spans)])
+
+
+def _is_absent_node(part: IncidentPart) -> bool:
+    return part.node is not None and any(span.ended_ns is None for span in part.spans)
 
 
 def _first_and_more(sentences: Sequence[str]) -> str:
@@ -85,38 +97,68 @@ class Notifier(QObject):
 
     def __init__(self, cluster_view: ClusterView, window: MainWindow, parent: QObject) -> None:
         super().__init__(parent)
-        self._bridge, self._window, self._news = cluster_view.bridge, window, News()
-        self._last_serial = max((alert.serial for alert in self._alerts), default=0)
+        self._bridge = cluster_view.bridge
+        self._window = window
+        # An outage begins with the last reading before it, which may be the first one of this window.
+        self._news = News(self._bridge.present_ns - MINUTE_NS)
+        self._news.of_outages(self._outages, self._bridge.present_ns)
+        self._account_revision = self._bridge.account.revision()
+        self._outage_key = ""
+        """The outage of the last notification, if it was about one."""
         self._notice_of_nodes = ""
-        """What the window's notice said after the last failure of a node. It goes when the nodes are back."""
+        """What the window's notice says about that outage. It follows the account, and goes when the nodes are back."""
         self._notice_of_findings: tuple[str, set[str]] = ("", set())
         """The same for critical findings, with their keys. It goes when Health has none of them anymore."""
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
             self._tray.setToolTip(tr("hvgui follows {name}", name=self._bridge.name))
-            self._tray.messageClicked.connect(self._show_window)
+            self._tray.messageClicked.connect(self._show_news)
             self._tray.activated.connect(self._show_window)
             self._tray.show()
-        self._bridge.frame_arrived.connect(self._look_for_alerts)
+        self._bridge.frame_arrived.connect(self._look_for_outages)
         cluster_view.health.looked.connect(self._look_for_findings)
 
     @property
-    def _alerts(self) -> tuple[Event, ...]:
-        return () if self._bridge.following is None else self._bridge.following.alerts
+    def _outages(self) -> tuple[IncidentAccount, ...]:
+        """Those up to the present, also while the past is shown."""
+        status = self._bridge.following
+        if status is None or status.what_happened is None:
+            return ()
+        return status.what_happened.outages
 
-    def _look_for_alerts(self) -> None:
-        if new := [alert for alert in self._alerts if alert.serial > self._last_serial]:
-            self._last_serial = new[-1].serial
-            # A notice lists all open errors. One that has any other must stay.
-            has_others = self._window.notice.text not in ("", self._notice_of_nodes)
-            self._tell(text := self._news.of_alerts(new))
-            if text and not has_others and any(alert.vm is None for alert in new):
-                self._notice_of_nodes = self._window.notice.text
-        elif not self._bridge.is_in_past:
+    def _look_for_outages(self) -> None:
+        revision = self._bridge.account.revision()
+        if revision != self._account_revision:
+            self._account_revision = revision
+            self._tell_outages()
+        if not self._bridge.is_in_past:
             nodes = self._bridge.cluster.nodes.values()
             if self._news.note_nodes_up({node.id for node in nodes if node.is_up and node.unanswered_since_ns is None}):
                 self._withdraw_notice()
+
+    def _tell_outages(self) -> None:
+        notice = self._window.notice
+        # A notice lists all open errors. One that has any other must stay.
+        has_others = notice.text not in ("", self._notice_of_nodes)
+        if news := self._news.of_outages(self._outages, self._bridge.present_ns):
+            self._withdraw_notice()
+            self._tell(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
+            self._outage_key = news[-1].key
+        elif notice.text and not has_others:
+            self._update_notice()
+        if not has_others:
+            self._notice_of_nodes = notice.text
+
+    def _update_notice(self) -> None:
+        """Keep an open notice from contradicting the account, without calling for attention again."""
+        outage = next((outage for outage in self._outages if outage.key == self._outage_key), None)
+        if outage is None:
+            return
+        text = incident_sentence(outage, clock_seconds)
+        if text not in self._window.notice.text:
+            self._withdraw_notice()
+            self._show_notice(self._title(), text)
 
     def _withdraw_notice(self) -> None:
         if self._notice_of_nodes and self._window.notice.text == self._notice_of_nodes:
@@ -135,17 +177,33 @@ class Notifier(QObject):
                 self._notice_of_findings = (notice.text, keys)
 
     def _tell(self, text: str) -> None:
+        if text:
+            self._outage_key = ""
+            self.notify(self._title(), text)
+
+    def _title(self) -> str:
         status = self._bridge.following
-        if text and status is not None:
-            self.notify(kind_text(status) if status.is_practice else status.cluster, text)
+        if status is None:
+            return self._bridge.name
+        if status.is_practice:
+            return kind_text(status)
+        return status.cluster
 
     def notify(self, title: str, text: str) -> None:
         """Show one notification."""
         QApplication.alert(self._window)
         if self._tray is None:
-            self._window.show_message(f"{title}, {time_of_day(self._bridge.present_ns)}: {text}", "bad")
+            self._show_notice(title, text)
         else:
             self._tray.showMessage(title, text, QSystemTrayIcon.MessageIcon.Critical)
+
+    def _show_notice(self, title: str, text: str) -> None:
+        self._window.show_message(f"{title}, {time_of_day(self._bridge.present_ns)}: {text}", "bad")
+
+    def _show_news(self) -> None:
+        self._show_window()
+        if self._outage_key:
+            self._bridge.incident_wanted.emit(self._outage_key)
 
     def _show_window(self) -> None:
         if self._window.isMinimized():

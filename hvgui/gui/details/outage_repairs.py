@@ -1,4 +1,4 @@
-"""Describes the causes of an outage: what failed and when, which objects that concerns, and how to repair it."""
+"""What is still broken after an outage, which objects that concerns, and the buttons that repair it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.details.status import StatusAction, clock, joined, listed, sentence
+from hvgui.gui.details.status import StatusAction, clock, joined, listed
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref
 from hvgui.gui.style.translate import counted, tr
@@ -27,67 +27,29 @@ _Id = TypeVar("_Id")
 _Record = TypeVar("_Record")
 _MAX_READ = 200
 """Only the latest causes are examined. With random failures, one outage can have thousands."""
-_OF_NODE = {
-    "node-down": "{name} failed at {moment}.",
-    "service-hangs": "The Cluster service on {name} stopped responding at {moment}.",
-    "service-crashed": "The Cluster service on {name} crashed at {moment}.",
-    "heartbeats-lost": "{name} missed too many heartbeats at {moment}.",
-    "node-removed": "{name} was removed from the cluster at {moment}.",
-    "node-isolated": "{name} was isolated at {moment}.",
-    "quorum-lost": "{name} lost quorum at {moment}.",
-}
 
 
-class Cause(msgspec.Struct, frozen=True):
-    """One failure, or all failures of an outage."""
+class OpenRepairs(msgspec.Struct, frozen=True):
+    """What is left of one failure, or of all failures of an outage."""
 
-    words: str
-    """What failed and when, as a sentence. If there are several failures, it describes the latest."""
     refs: frozenset[Ref] = frozenset()
     still: str = ""
     """What hasn't been repaired yet, in sentences."""
     ways: tuple[StatusAction, ...] = ()
-    before: str = ""
-    """The earlier failures, in sentences."""
 
 
-def causes_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> Cause:
-    """Return all failures of an outage as one."""
-    events = outage.causes[-_MAX_READ:]
-    found = [_cause(cluster, event) for event in events]
-    told = list(dict.fromkeys(_told(cluster, events, found)))
-    before = told[-3:-1]
-    if len(told) > 3:
-        before = [tr("There were more failures since {moment}.", moment=clock(outage.first.time_ns)), told[-2]]
+def repairs_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> OpenRepairs:
+    """Return what is left of all failures of an outage."""
+    failures = [(event.code, _repairs(cluster, event)) for event in reversed(outage.causes[-_MAX_READ:])]
     # One command restores everything in a site.
-    whole = [one for event, one in zip(events, found, strict=True) if event.code == "place-failed" and one.ways]
-    parts = [one for one in found if not any(one.refs and one.refs < place.refs for place in whole)]
-    absent = [one for one in sorted(outage.absent) if not any(node_ref(one) in place.refs for place in whole)]
+    whole = [repairs for code, repairs in failures if code == "place-failed" and repairs.ways]
+    parts = [part for _, part in failures if not any(part.refs and part.refs < place.refs for place in whole)]
+    absent = [node for node in sorted(outage.absent) if not any(node_ref(node) in place.refs for place in whole)]
     nodes = node_troubles(cluster, absent)
-    refs = frozenset(map(node_ref, outage.nodes)).union(*(one.refs for one in found))
-    still = list(dict.fromkeys(one.still for one in reversed(parts) if one.still))
-    ways = _merged((*(way for one in reversed(parts) for way in one.ways), *nodes.ways))
-    return Cause(told[-1] if told else "", refs, joined(*still[:2], nodes.still), ways, joined(*before))
-
-
-def _told(cluster: Cluster, events: list[Event], found: list[Cause]) -> Iterator[str]:
-    """Yield a sentence for each failure.
-
-    A site stands for its contents, and nodes that failed together share a sentence.
-    """
-    with_place = {event.time_ns for event in events if event.code == "place-failed"}
-    names: dict[tuple[str, int], list[str]] = {}
-    for event in events:
-        if event.code in _OF_NODE and event.node is not None:
-            names.setdefault((event.code, event.time_ns), []).append(node_name(cluster, event.node))
-    for event, cause in zip(events, found, strict=True):
-        if event.time_ns in with_place and event.code in ("node-down", "san-failed"):
-            continue
-        if event.code in _OF_NODE and event.node is not None:
-            together = names[event.code, event.time_ns]
-            yield tr(_OF_NODE[event.code], name=listed(together), moment=clock(event.time_ns))
-        else:
-            yield cause.words
+    refs = frozenset(map(node_ref, outage.nodes)).union(*(part.refs for _, part in failures))
+    still = list(dict.fromkeys(part.still for part in parts if part.still))
+    ways = _merged(way for part in (*parts, nodes) for way in part.ways)
+    return OpenRepairs(refs, joined(*still[:2], nodes.still), ways)
 
 
 def _merged(ways: Iterable[StatusAction]) -> tuple[StatusAction, ...]:
@@ -111,7 +73,7 @@ _OF_SEVERAL = {
 }
 
 
-def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> Cause:
+def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> OpenRepairs:
     """Return which of these nodes don't come back by themselves, and the commands that bring them back."""
     nodes = [cluster.nodes[one] for one in among if one in cluster.nodes and cluster.nodes[one].is_member]
     held = [node for node in nodes if node.quarantined_until_ns is not None and not node.is_up]
@@ -136,7 +98,7 @@ def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> Cause:
             one, many = ("{names} is quarantined until {moment}.", "{names} are quarantined until {moment}.")
         still.append(counted(len(held), one, many, names=_names(held), moment=clock(until_ns)))
         ways.append(StatusAction(tr("Clear quarantine"), "node.clear-quarantine", _refs(held)))
-    return Cause("", still=joined(*still), ways=tuple(ways))
+    return OpenRepairs(still=joined(*still), ways=tuple(ways))
 
 
 def _names(nodes: list[Node]) -> str:
@@ -147,21 +109,19 @@ def _refs(nodes: list[Node]) -> tuple[Ref, ...]:
     return tuple(node_ref(node.id) for node in nodes)
 
 
-def _cause(cluster: Cluster, event: Event) -> Cause:
-    """Return the failure that an event reports. If its object is gone, the event's own words describe it."""
-    read = _READERS.get(event.code)
-    found = read(cluster, event) if read is not None else None
-    if found is not None:
-        return found
-    words = tr("{what} (at {moment}).", what=sentence(event.message).rstrip("."), moment=clock(event.time_ns))
-    return Cause(words, frozenset(() if event.node is None else (node_ref(event.node),)))
+def _repairs(cluster: Cluster, event: Event) -> OpenRepairs:
+    """Return what is left of the failure that an event reports. Its object may be gone."""
+    if event.code in _READERS and (repairs := _READERS[event.code](cluster, event)) is not None:
+        return repairs
+    if event.node is None:
+        return OpenRepairs()
+    return OpenRepairs(frozenset({node_ref(event.node)}))
 
 
-def _failed(name: str, event: Event, refs: Iterable[Ref], way: StatusAction | None) -> Cause:
-    words = tr("{name} failed at {moment}.", name=name, moment=clock(event.time_ns))
+def _failed(name: str, refs: Iterable[Ref], way: StatusAction | None) -> OpenRepairs:
     if way is None:
-        return Cause(words, frozenset(refs))
-    return Cause(words, frozenset(refs), tr("{name} is still down.", name=name), (way,))
+        return OpenRepairs(frozenset(refs))
+    return OpenRepairs(frozenset(refs), tr("{name} is still down.", name=name), (way,))
 
 
 def _restore(name: str, command: str, ref: Ref) -> StatusAction:
@@ -187,67 +147,61 @@ def _first(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> _Record | None
     return next(iter(_existing(records, ids)), None)
 
 
-def _san(cluster: Cluster, event: Event) -> Cause | None:
+def _san(cluster: Cluster, event: Event) -> OpenRepairs | None:
     san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None:
         return None
     way = None if san.up else _restore(san.name, "san.restore", Ref(Kind.SAN, san.id))
-    return _failed(san.name, event, _of_san(cluster, san.id), way)
+    return _failed(san.name, _of_san(cluster, san.id), way)
 
 
-def _lun(cluster: Cluster, event: Event) -> Cause | None:
+def _lun(cluster: Cluster, event: Event) -> OpenRepairs | None:
     lun = _first(cluster.luns, failed_objects(cluster, event).luns)
     if lun is None:
         return None
     way = None if lun.up else _restore(lun.name, "lun.restore", Ref(Kind.LUN, lun.id))
-    return _failed(lun.name, event, _stored_on(cluster, [lun]), way)
+    return _failed(lun.name, _stored_on(cluster, [lun]), way)
 
 
-def _path(cluster: Cluster, event: Event) -> Cause | None:
+def _path(cluster: Cluster, event: Event) -> OpenRepairs | None:
     san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None or event.node is None or (event.node, san.id) not in cluster.paths:
         return None
     name = tr("The path from {node} to {san}", node=node_name(cluster, event.node), san=san.name)
     way = StatusAction(tr("Restore path"), "path.restore", (), requests=(RestorePath(event.node, san.id),))
     refs = (node_ref(event.node), Ref(Kind.SAN, san.id))
-    return _failed(name, event, refs, None if cluster.paths[event.node, san.id].up else way)
+    return _failed(name, refs, None if cluster.paths[event.node, san.id].up else way)
 
 
-def _link(cluster: Cluster, event: Event) -> Cause | None:
+def _link(cluster: Cluster, event: Event) -> OpenRepairs | None:
     network = _first(cluster.networks, failed_objects(cluster, event).networks)
     if network is None or event.node is None or (event.node, network.id) not in cluster.links:
         return None
     ref = link_ref(event.node, network.id)
     name = tr("The link from {node} to {network}", node=node_name(cluster, event.node), network=network.name)
     way = None if cluster.links[ref.link].up else StatusAction(tr("Restore link"), "link.restore", (ref,))
-    return _failed(name, event, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), way)
+    return _failed(name, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), way)
 
 
-def _partition(cluster: Cluster, event: Event) -> Cause:
+def _partition(cluster: Cluster, event: Event) -> OpenRepairs:
     networks = _existing(cluster.networks, failed_objects(cluster, event).networks)
-    words = tr("All networks were partitioned at {moment}.", moment=clock(event.time_ns))
-    if len(networks) == 1:
-        words = tr(
-            "The network {name} was partitioned at {moment}.", name=networks[0].name, moment=clock(event.time_ns)
-        )
     refs = frozenset(Ref(Kind.NETWORK, one.id) for one in networks)
     if not any(one.partition for one in networks):
-        return Cause(words, refs)
-    return Cause(
-        words,
+        return OpenRepairs(refs)
+    return OpenRepairs(
         refs,
         tr("The partition is still in effect."),
         (StatusAction(tr("Remove partition"), "network.heal", ()),),
     )
 
 
-def _witness(cluster: Cluster, event: Event) -> Cause:
+def _witness(cluster: Cluster, event: Event) -> OpenRepairs:
     name = tr("The cloud witness") if event.code == "cloud-witness-failed" else tr("The file share witness")
     way = StatusAction(tr("Restore witness"), "cluster.restore-share", (Ref(Kind.CLUSTER),))
-    return _failed(name, event, (), None if cluster.quorum.share_up else way)
+    return _failed(name, (), None if cluster.quorum.share_up else way)
 
 
-def _place(cluster: Cluster, event: Event) -> Cause | None:
+def _place(cluster: Cluster, event: Event) -> OpenRepairs | None:
     failed = [FaultDomain(*names) for names in failed_objects(cluster, event).places]
     place = next((known for known in places(cluster) if known in failed), None)
     if place is None:
@@ -258,7 +212,7 @@ def _place(cluster: Cluster, event: Event) -> Cause | None:
     is_off = any(cluster.nodes[node].state is NodeState.DOWN for node in nodes)
     is_off = is_off or any(not cluster.sans[san].up for san in sans)
     way = _restore(place.name, "place.restore", refs[0]) if is_off else None
-    return _failed(f"The {place.kind} {place.name}{within}", event, refs, way)
+    return _failed(f"The {place.kind} {place.name}{within}", refs, way)
 
 
 _READERS = {

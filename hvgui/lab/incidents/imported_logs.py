@@ -1,0 +1,48 @@
+"""The incidents in the logs that a lab was imported with. Nothing that is rehearsed in the lab changes them."""
+
+from __future__ import annotations
+
+from datetime import datetime, time
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
+from hvgui.cluster.values.calendar import DAY_NS
+
+
+def clock_zero(cluster: Cluster) -> datetime | None:
+    """Return when the lab's clock began, in the cluster's time zone. None: it wasn't read at a known time."""
+    first_day = cluster.calendar.first_day
+    if first_day is None or not cluster.collected:
+        return None
+    return datetime.combine(first_day, time(), datetime.fromisoformat(cluster.collected).tzinfo)
+
+
+def logged_account(cluster: Cluster) -> WhatHappened | None:
+    """Return what the logs of a lab's readings tell. None: the lab is no real cluster's."""
+    zero = clock_zero(cluster)
+    if zero is None:
+        return None
+    if not cluster.readings.packed_logs:
+        read_ns = cluster.calendar.read_ns
+        unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=read_ns - 7 * DAY_NS, ended_ns=read_ns)
+        return WhatHappened(began_ns=0, ended_ns=read_ns, blind_spots=(unread,))
+    from hvgui.lab.incidents.from_logs.account import what_logs_tell  # noqa: PLC0415  other labs don't wait for it
+
+    return what_logs_tell(cluster.readings.logs(), zero_ms=round(1000 * zero.timestamp()), cluster=cluster)
+
+
+def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHappened:
+    """Return both accounts as one. What was logged comes first: a lab's clock begins at the midnight before its reading,
+    but the lab continues from that reading."""
+    if logged is None:
+        return simulated
+    return replace(
+        logged,
+        began_ns=min(logged.began_ns, simulated.began_ns),
+        ended_ns=max(logged.ended_ns, simulated.ended_ns),
+        incidents=(*logged.incidents, *simulated.incidents),
+        sources=(*logged.sources, *simulated.sources),
+        blind_spots=(*logged.blind_spots, *simulated.blind_spots),
+    )

@@ -1,0 +1,184 @@
+"""A lab's events give the account of every incident, and it agrees with the states that the VMs went through."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import guest, lab_record
+from hvgui import Lab
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery
+from hvgui.cluster.results.incident_text import incident_sentence, incident_title, quiet_rating, tally_text
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import NANOSECONDS, format_clock
+from hvgui.lab.file import reading
+from hvgui.lab.incidents.as_of import as_of
+from hvgui.lab.incidents.from_events import account_of_log
+from hvgui.lab.incidents.incident_log import IncidentLog
+from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
+from hvgui.requests.vms.create_and_delete import DeleteVm
+from hvgui.requests.vms.settings import RenameVm
+
+
+@pytest.fixture
+def lab() -> Lab:
+    return Lab.new(nodes=4, vms=12)
+
+
+def _only_outage(lab: Lab) -> IncidentAccount:
+    (outage,) = lab.what_happened().outages
+    return outage
+
+
+def _seconds_down(lab: Lab, seconds: int) -> Counter[str]:
+    """Run the lab, and count the seconds in which each VM doesn't run."""
+    down: Counter[str] = Counter()
+    for _ in range(seconds):
+        down.update(vm.name for vm in lab.world.cluster.vms.values() if not vm.is_running)
+        lab.run(seconds=1)
+    return down
+
+
+def test_crash_has_the_vms_that_did_not_run_also_one_that_was_migrating(lab: Lab) -> None:
+    lab.live_migrate(lab.vms_on("NODE1")[0], to="NODE2")
+    lab.run(seconds=1)
+    lab.crash("NODE1")
+    assert len(_only_outage(lab).vms) == 3
+    down = _seconds_down(lab, 400)
+    outage = _only_outage(lab)
+    assert {vm.name: vm.down_seconds for vm in outage.vms} == pytest.approx(dict(down), abs=1)
+    assert all((vm.ran_on, vm.came_back_on) == ("NODE1", lab.node_of(vm.name).name) for vm in outage.vms)
+    assert [span.state.value for span in outage.parts[0].spans] == ["down", "isolated", "down"]
+    assert [span.state.value for span in outage.vms[0].spans] == ["down", "starting"]
+
+
+def test_vm_that_stops_twice_is_not_down_in_between(lab: Lab) -> None:
+    for seconds in (4, 3):
+        lab.fail_san("SAN1")
+        lab.run(seconds=seconds)
+        lab.restore_san("SAN1")
+        lab.run(seconds=5)
+    outage = _only_outage(lab)
+    assert {(vm.recovery, vm.down_seconds, len(vm.spans)) for vm in outage.vms} == {(VmRecovery.RESUMED, 7, 2)}
+    assert [part.spans[0].ended_ns for part in outage.parts] == [4 * NANOSECONDS, 12 * NANOSECONDS]
+
+
+def test_vm_on_a_cut_off_node_is_only_down_once_it_stops() -> None:
+    lab = Lab(lab_record(guest(0, 0, 4), nodes=3, profile=PROFILES["2022"]))
+    for volume in list(lab.world.cluster.volumes.values()):
+        lab.world.cluster.put(replace(volume, share=r"\\files\vms"))
+    lab.ask(PartitionNetwork(groups=((0,),)))
+    lab.run(seconds=100)
+    outage = _only_outage(lab)
+    assert (outage.vms, outage.ended_ns, outage.parts[1].cause) == ((), None, IncidentCause.CUT_OFF)
+    healed = lab.fork()
+    healed.ask(HealNetwork())
+    healed.run(minutes=5)
+    assert incident_sentence(_only_outage(healed), format_clock).endswith("No VM was interrupted.")
+    down = _seconds_down(lab, 300)
+    assert [vm.down_seconds for vm in _only_outage(lab).vms] == pytest.approx([down.total()], abs=1)
+
+
+def test_vm_that_makes_room_is_down_until_it_is_restored() -> None:
+    vms = (replace(guest(0, 0, 16), priority=Priority.HIGH), replace(guest(1, 1, 20), priority=Priority.LOW))
+    lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
+    lab.crash("NODE1")
+    lab.run(minutes=15)
+    assert [vm.recovery for vm in _only_outage(lab).vms] == [VmRecovery.RESTARTED, VmRecovery.WAITING]
+    lab.power_on("NODE1")
+    lab.run(minutes=15)
+    assert _only_outage(lab).vms[1].recovery is VmRecovery.RESUMED
+
+
+def _eventful_night(lab: Lab) -> None:
+    renamed, deleted, _ = lab.vms_on("NODE1")
+    lab.crash("NODE1")
+    lab.run(minutes=10)
+    lab.ask(RenameVm(renamed.id, "NEW"))
+    lab.turn_off(deleted)
+    lab.ask(DeleteVm(deleted.id))
+    lab.fail_san("SAN1")
+    lab.run(seconds=9)
+    lab.restore_san("SAN1")
+    lab.power_on("NODE1")
+    lab.run(minutes=5)
+    for _ in range(2):
+        lab.drain("NODE2")
+        lab.run_until_idle()
+        lab.resume_node("NODE2")
+        lab.run(minutes=1)
+
+
+def test_all_incidents_are_kept_with_the_names_of_their_time(lab: Lab) -> None:
+    names = {vm.name for vm in lab.vms_on("NODE1")}
+    _eventful_night(lab)
+    incidents = lab.what_happened().incidents
+    assert tally_text(incidents) == "2 outages, 2 drains, 1 change"
+    crash, _, storage, drain, _ = incidents
+    assert {vm.name for vm in crash.vms} == names
+    assert "NEW" in {vm.name for vm in storage.vms}
+    assert crash.parts[0].spans[-1].ended_ns is not None, "The node came back after the next outage had begun."
+    quick = [task for task in lab.recorder.tasks if task.kind.value == "quick-migrate"]
+    assert quick
+    assert [vm.down_seconds for vm in drain.vms] == pytest.approx([task.result.blackout_seconds for task in quick])
+
+
+def test_account_is_the_same_event_by_event_and_after_reopening(
+    lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    _eventful_night(lab)
+    lab.save(tmp_path / "night.hvlab")
+    monkeypatch.setattr(reading, "OPENING_EVENTS", 3)
+    monkeypatch.setattr(reading.last_events, "__defaults__", (3, 2**63 - 1))
+    assert Lab.open(tmp_path / "night.hvlab").what_happened() == lab.what_happened()
+
+    log = IncidentLog()
+    for event in lab.recorder.events:
+        log.take(lab.world.cluster, [event], ())
+        growing = account_of_log(log, lab.world.cluster, event.time_ns)
+    for grown, whole in zip(growing.incidents, lab.what_happened().incidents, strict=True):
+        assert (grown.key, grown.ended_ns, grown.evidence) == (whole.key, whole.ended_ns, whole.evidence)
+        assert [vm.spans for vm in grown.vms] == [vm.spans for vm in whole.vms]
+
+    monkeypatch.setattr(reading, "_MAX_EARLIER_EVENTS", 4)
+    cut = Lab.open(tmp_path / "night.hvlab").what_happened()
+    assert (cut.outages, quiet_rating(cut)) == ((), Rating.UNKNOWN)
+
+
+def test_account_cut_at_a_moment_is_the_account_of_that_moment(lab: Lab) -> None:
+    lab.crash("NODE1")
+    lab.run(seconds=290)
+    then = _only_outage(lab)
+    assert {vm.spans[-1].state for vm in then.vms} == {SpanState.STARTING}
+    lab.run(minutes=5)
+    lab.crash("NODE2")
+    assert as_of(lab.what_happened(), 290 * NANOSECONDS).incidents == (then,)
+
+
+def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
+    lab.ask("maintain-nodes")
+    lab.run_until_idle()
+    (night,) = lab.what_happened().incidents
+    assert incident_title(night) == "4 nodes were maintained"
+    assert all([span.state.value for span in part.spans] == ["moving", "down"] for part in night.parts)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("platform", ["2008 R2", "2012 R2", "2022"])
+@pytest.mark.parametrize("seed", range(3))
+def test_random_failures_leave_exactly_the_failed_vms_waiting(platform: str, seed: int) -> None:
+    lab = Lab.new(nodes=4, vms=16, platform=platform, seed=seed)
+    lab.ask(CHAOS)
+    for _ in range(40):
+        lab.run(seconds=131)
+        outages = lab.what_happened().outages
+        told = {vm.vm for outage in outages for vm in outage.vms if vm.spans[-1].ended_ns is None}
+        vms = lab.world.cluster.vms.values()
+        assert told >= {vm.id for vm in vms if vm.state.value in ("critical", "paused-critical")}
+        assert told <= {vm.id for vm in vms if not vm.is_running}
+    assert any(outage.vms for outage in outages)
