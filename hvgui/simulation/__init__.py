@@ -15,6 +15,7 @@ A `Lab` holds a simulated cluster and its clock. Time passes only when you let i
   and scenarios can do. What takes time is a `LabTask`, or a `LabOperation` if it's about nodes or storage. What can't
   be done raises `RefusedError`.
 - **Look at it**: `vms`, `nodes`, `volumes`, `pool`, `drives`, `events`, `tasks`, `figures`, `readings`.
+  `incidents` tells which VMs were down, for how long, and why.
 - **Check it**: `health` lists what to fix first. `try_fix`, `fix` and `accept_risk` take one of its findings.
   `capacity` says how many more VMs fit, and until when the cluster lasts.
 - **Try things out**: `fork` makes an independent copy within milliseconds. `forecast`, `what_if`, `balance_plan`,
@@ -27,6 +28,7 @@ from hvgui.simulation.capacity import LabCapacity
 from hvgui.simulation.errors import RefusedError, WrongArgumentError, WrongRequestError
 from hvgui.simulation.figures import Figures
 from hvgui.simulation.health import LabHealth, LabHealthFinding
+from hvgui.simulation.incidents import LabIncident
 from hvgui.simulation.lab import Lab
 from hvgui.simulation.maintenance import LabMaintenancePlan
 from hvgui.simulation.operations import LabOperation
@@ -39,6 +41,7 @@ __all__ = [
     "LabCapacity",
     "LabHealth",
     "LabHealthFinding",
+    "LabIncident",
     "LabMaintenancePlan",
     "LabOperation",
     "LabTask",

@@ -20,6 +20,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.ids import TaskId
@@ -33,11 +34,13 @@ from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.first_state import add_cluster_as_read, readings_of_lab
-from hvgui.lab.file.opening import LabHistory, last_saved_world, write_lab_of
-from hvgui.lab.file.reading import LoggedRequest
+from hvgui.lab.file.opening import LabHistory, resume_world, write_lab_of
+from hvgui.lab.file.reading import LoggedRequest, finished_tasks, read_lab
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.samples import load_sample
+from hvgui.lab.incidents.from_events import account_of_events
+from hvgui.lab.incidents.imported_logs import logged_account, with_logged
 from hvgui.lab.maintenance.choices import node_nights, requests_of
 from hvgui.lab.messages.errors import DamagedLabError, LabError
 from hvgui.lab.scenarios.scenario import read_scenario
@@ -63,6 +66,7 @@ from hvgui.simulation.arguments import (
 from hvgui.simulation.errors import NotInLabError, RefusedError, WrongArgumentError, WrongRequestError
 from hvgui.simulation.figures import Figures, MetricsRecorder
 from hvgui.simulation.health import LabHealthFinding, finding_in, with_fix
+from hvgui.simulation.incidents import LabIncident, Since, incident_records
 from hvgui.simulation.linked_records import (
     LabDrive,
     LabNode,
@@ -182,12 +186,17 @@ class Lab(Verbs, Questions):
     @classmethod
     def open(cls, path: str | Path) -> Lab:
         """Return the cluster of a lab file at its last moment. The file is only read. Raises LabError."""
-        world = last_saved_world(as_path("path", path))
+        path = as_path("path", path)
+        world, kept = resume_world(read_lab(path), path)
+        recorder = _Recorder()
+        stored = (*kept.earlier, *kept.events)
+        recorder.stored_events = tuple(event for event in stored if event.serial <= world.last_event)
+        recorder.stored_tasks = tuple(ended.task for ended in finished_tasks(world, ()))
         with suppress(LabError):  # An earlier version kept less of its import.
             if world.cluster.collected and world.cluster.readings.own is None:
-                world.cluster.put(readings_of_lab(world.cluster.readings, Path(path)))
-            add_cluster_as_read(world.cluster, Path(path))
-        return cls._of(world, _Recorder())
+                world.cluster.put(readings_of_lab(world.cluster.readings, path))
+            add_cluster_as_read(world.cluster, path)
+        return cls._of(world, recorder)
 
     @classmethod
     def inventory(cls, path: str | Path, seed: int = 1, *, cut_off: bool = False) -> Lab:
@@ -548,6 +557,20 @@ class Lab(Verbs, Questions):
         }
         return Records("event", self._told.events, columns)
 
+    def incidents(self, since: Since = None) -> Records[LabIncident]:
+        """Return the outages, drains and changes of settings, oldest first, after those in an inventory's logs.
+
+        `since` leaves out what was over by then: seconds on the lab's clock, or a date and time of an imported lab.
+        """
+        return incident_records(self.world.cluster, self.what_happened(), since)
+
+    def what_happened(self) -> WhatHappened:
+        """Return the full account behind `incidents`. Its `blind_spots` are the times that no evidence covers."""
+        cluster, told = self.world.cluster, self._told
+        events = (*told.stored_events, *told.events)
+        simulated = account_of_events(cluster, self.world.now_ns, events, (*told.stored_tasks, *told.tasks))
+        return with_logged(simulated, logged_account(cluster))
+
     @property
     def tasks(self) -> Records[LabTask]:
         """Every task since then, those in progress included, in the order of their requests."""
@@ -596,10 +619,15 @@ class _Recorder(Recorder):
         super().__init__()
         self.ended: dict[TaskId, Task] = {}
         self.figures = MetricsRecorder()
+        self.stored_events: tuple[Event, ...] = ()
+        """From the file that the lab was opened from, as far as incidents need them."""
+        self.stored_tasks: tuple[Task, ...] = ()
 
     def fork(self) -> _Recorder:
         copy = _Recorder()
         copy.events, copy.tasks, copy.ended = self.events.copy(), self.tasks.copy(), self.ended.copy()
+        copy.stored_events = self.stored_events
+        copy.stored_tasks = self.stored_tasks
         copy.figures = self.figures.fork()
         return copy
 

@@ -14,6 +14,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.lab.incidents.as_of import as_of
 from hvgui.lab.incidents.from_events import account_of_incident, account_of_log
+from hvgui.lab.incidents.imported_logs import logged_account, with_logged
 from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage
 
 if TYPE_CHECKING:
@@ -112,7 +113,8 @@ class ShownAccount:
     def _told_anew(self) -> WhatHappened:
         bridge = self._bridge
         if bridge.following is None:
-            return account_of_log(bridge.incidents, bridge.cluster, bridge.time_ns)
+            simulated = account_of_log(bridge.incidents, bridge.cluster, bridge.time_ns)
+            return with_logged(simulated, logged_account(bridge.cluster))
         present = bridge.following.what_happened
         if present is None:
             return WhatHappened(began_ns=bridge.time_ns, ended_ns=bridge.time_ns)

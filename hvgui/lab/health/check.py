@@ -44,6 +44,7 @@ from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
 from hvgui.lab.health.findings.validated import validated_findings
+from hvgui.lab.health.logged_outages import with_outages
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.parts import CRITICAL
@@ -237,7 +238,7 @@ def _report(
         checked,
         not_checked,
         evidence.assessment.assumed,
-        summary,
+        with_outages(cluster, summary),
         cluster.collected,
         lacking,
         evidence.node_failure,

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.sources import SIZES, Subject, inputs_of, is_tried
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
+from hvgui.lab.messages.as_read import record_as_read
 from hvgui.requests.health.report import HealthFinding, HealthSeverity, RealFinding
 
 NOT_READ = "not-read"
@@ -35,15 +36,6 @@ def packed_as_read(record: ClusterRecord) -> ClusterAsRead:
 
 
 @lru_cache(maxsize=1)
-def record_as_read(as_read: ClusterAsRead) -> ClusterRecord | None:
-    """Return the cluster as it was read. None: the lab doesn't have it, or it's damaged."""
-    try:
-        state = zlib.decompressobj().decompress(as_read.packed, saved_world.MAX_BYTES + 1)
-        return saved_world.restore(state, shortcuts=False).cluster.record() if state else None
-    except (zlib.error, ValueError):
-        return None
-
-
 def real_cluster(lab: Cluster) -> ClusterRecord | None:
     """Return the cluster as it was read, with all that the lab has learned about it. None: see `record_as_read`."""
     as_read = record_as_read(lab.readings.as_read)

@@ -20,7 +20,7 @@ from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.sections.nodes import short_name
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.lab.health.only_in_lab import record_as_read
+from hvgui.lab.messages.as_read import record_as_read
 
 
 def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecord) -> ImportedInventory:

@@ -12,7 +12,8 @@ from hvgui.exchange.inventory.comparing.carried_over import LabSettings, Setting
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.only_in_lab import NOT_READ, gone_or_milder, record_as_read
+from hvgui.lab.health.only_in_lab import NOT_READ, gone_or_milder
+from hvgui.lab.messages.as_read import record_as_read
 
 
 def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from datetime import datetime, time
+from functools import lru_cache
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.readings import ClusterAsRead, Readings
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
 from hvgui.cluster.values.calendar import DAY_NS
 
@@ -14,9 +16,10 @@ from hvgui.cluster.values.calendar import DAY_NS
 def clock_zero(cluster: Cluster) -> datetime | None:
     """Return when the lab's clock began, in the cluster's time zone. None: it wasn't read at a known time."""
     first_day = cluster.calendar.first_day
-    if first_day is None or not cluster.collected:
+    reading = cluster.readings.own
+    if first_day is None or reading is None or reading.date is None:
         return None
-    return datetime.combine(first_day, time(), datetime.fromisoformat(cluster.collected).tzinfo)
+    return datetime.combine(first_day, time(), reading.date.tzinfo)
 
 
 def logged_account(cluster: Cluster) -> WhatHappened | None:
@@ -28,14 +31,35 @@ def logged_account(cluster: Cluster) -> WhatHappened | None:
         read_ns = cluster.calendar.read_ns
         unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=read_ns - 7 * DAY_NS, ended_ns=read_ns)
         return WhatHappened(began_ns=0, ended_ns=read_ns, blind_spots=(unread,))
+    zero_ms = round(1000 * zero.timestamp())
+    readings = cluster.readings
+    # While it's imported, the cluster is still as it was read.
+    return _told_as_read(readings.packed_logs, readings.as_read, zero_ms) or _told(
+        readings.packed_logs, cluster, zero_ms
+    )
+
+
+@lru_cache(maxsize=2)
+def _told_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -> WhatHappened | None:
+    from hvgui.lab.messages.as_read import record_as_read  # noqa: PLC0415  it brings the engine along
+
+    record = record_as_read(as_read)
+    if record is None:
+        return None
+    return _told(packed_logs, Cluster(record), zero_ms)
+
+
+def _told(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
     from hvgui.lab.incidents.from_logs.account import what_logs_tell  # noqa: PLC0415  other labs don't wait for it
 
-    return what_logs_tell(cluster.readings.logs(), zero_ms=round(1000 * zero.timestamp()), cluster=cluster)
+    return what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
 
 
 def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHappened:
-    """Return both accounts as one. What was logged comes first: a lab's clock begins at the midnight before its reading,
-    but the lab continues from that reading."""
+    """Return both accounts as one, with what was logged first.
+
+    A lab continues from its reading, although its clock begins at the midnight before that.
+    """
     if logged is None:
         return simulated
     return replace(

@@ -174,7 +174,7 @@ class HealthCard(msgspec.Struct, frozen=True):
 class SinceLine(msgspec.Struct, frozen=True, gc=False):
     """A few words on changes of one kind."""
 
-    topic: Literal["findings", "vms", "memory", "storage", "updates", "moves", "other"]
+    topic: Literal["findings", "outages", "vms", "memory", "storage", "updates", "moves", "other"]
     text: str
     rating: Rating = Rating.UNKNOWN
 

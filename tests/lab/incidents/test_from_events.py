@@ -161,7 +161,7 @@ def test_account_cut_at_a_moment_is_the_account_of_that_moment(lab: Lab) -> None
 
 
 def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
-    lab.ask("maintain-nodes")
+    lab.ask("patch-nodes")
     lab.run_until_idle()
     (night,) = lab.what_happened().incidents
     assert incident_title(night) == "4 nodes were maintained"
@@ -173,7 +173,7 @@ def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
 @pytest.mark.parametrize("seed", range(3))
 def test_random_failures_leave_exactly_the_failed_vms_waiting(platform: str, seed: int) -> None:
     lab = Lab.new(nodes=4, vms=16, platform=platform, seed=seed)
-    lab.ask(CHAOS)
+    lab.ask("start-chaos", faults_per_hour=20)
     for _ in range(40):
         lab.run(seconds=131)
         outages = lab.what_happened().outages

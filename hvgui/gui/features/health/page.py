@@ -23,7 +23,7 @@ from hvgui.gui.features.health.cards import CardRow
 from hvgui.gui.features.health.dialogs import accept_risk, basis_dialog
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.gui.features.health.fixes import LabFixes
-from hvgui.gui.features.health.side_panels import BasisLine, BasisPanel, SincePanel
+from hvgui.gui.features.health.side_panels import BasisLine, BasisPanel, LatestOutagePanel, SincePanel
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import SourceMark, source_marks
@@ -70,7 +70,8 @@ class HealthPage(QWidget):
         self._side.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         side = QWidget(self._side)
         self.since, self.basis = SincePanel(side), BasisPanel(side)
-        side.setLayout(vbox(self.since, (self.basis, 1), margins=0, spacing=_GAP))
+        self.outage = LatestOutagePanel(side)
+        side.setLayout(vbox(self.outage, self.since, (self.basis, 1), margins=0, spacing=_GAP))
         self._side.setWidget(side)
         side.setAutoFillBackground(False)
         self._side.viewport().setAutoFillBackground(False)
@@ -85,10 +86,11 @@ class HealthPage(QWidget):
         self._tab_bar = tab_bar
         self._stops: list[QWidget] = []
         self.cards.chosen.connect(self._follow_card)
-        for part in (self.list, self.since, self.basis):
+        for part in (self.list, self.outage, self.since, self.basis):
             part.asked.connect(self._carry_out)
         self.list.verdict.again.clicked.connect(self._monitor.check_again)
         self._monitor.changed.connect(self._follow_monitor)
+        cluster_view.happened_changed.connect(self._show_outage)
         self.fixes.changed.connect(self._refresh_soon)
         self.fixes.ended.connect(self._monitor.check_again)
         self.fixes.refused.connect(self._warn)
@@ -101,6 +103,7 @@ class HealthPage(QWidget):
         self._mark_open_card()
         self.list.why_not = reason_of(self._bridge.timeline)
         self.list.refresh()
+        self._show_outage()
         has_changes = report is not None and report.since is not None
         self.since.setVisible(is_imported and (has_changes or is_simulated()))
         self.since.show_since(None if report is None else report.since)
@@ -180,7 +183,7 @@ class HealthPage(QWidget):
         self._refresh_soon()
 
     def _order_tab_stops(self) -> None:
-        stops = [*self.cards.cards, *self.list.tab_stops, *self.since.links, *self.basis.links]
+        stops = [*self.cards.cards, *self.list.tab_stops, *self.outage.links, *self.since.links, *self.basis.links]
         stops += () if self.what_if is None else self.what_if.tab_stops
         stops = [stop for stop in stops if stop.focusPolicy() != Qt.FocusPolicy.NoFocus]
         if stops != self._stops:
@@ -195,6 +198,10 @@ class HealthPage(QWidget):
     def _refresh_soon(self) -> None:
         if self.isVisible():
             self._soon.start()
+
+    def _show_outage(self) -> None:
+        if self.isVisible():
+            self.outage.show_latest(self._cluster_view)
 
     def _warn(self, sentences: str) -> None:
         self._context.window.show_message(sentences, "warning")
@@ -221,6 +228,8 @@ class HealthPage(QWidget):
             self.command_wanted.emit(_COMMANDS[what])
         elif what == "correct" and isinstance(about, SourceMark):
             self._context.window.correct_input(about)
+        elif what == "what happened":
+            self._cluster_view.incident_wanted.emit(self.outage.key)
         elif what == "inputs":
             self._context.window.show_tab(Ref(Kind.CLUSTER), "summary")
         elif what == "import notes":

@@ -8,8 +8,11 @@ from typing import NamedTuple
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QPushButton, QVBoxLayout, QWidget
 
+from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.results.incident_text import MomentText, incident_sentence
 from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
-from hvgui.gui.model.terms import is_simulated
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.terms import clock_seconds, is_simulated
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
@@ -88,6 +91,38 @@ class SincePanel(SidePanel):
             lines.addWidget(WrappedLabel(tr("Nothing has changed."), role="muted"))
         if is_simulated():
             add_layout(lines, hbox(self._link(tr("All changes"), "readings"), spring()))
+
+
+class LatestOutagePanel(SidePanel):
+    """The account of the latest outage. It's hidden if there is none."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__("health outage", tr("Latest outage"), parent)
+        self._outage: IncidentAccount | None = None
+        lines = self._new_body()
+        self.sentence = WrappedLabel("")
+        lines.addWidget(self.sentence)
+        add_layout(lines, hbox(self._link(tr("What happened"), "what happened"), spring()))
+        self.hide()
+
+    @property
+    def key(self) -> str:
+        """The key of its incident."""
+        if self._outage is None:
+            return ""
+        return self._outage.key
+
+    def show_latest(self, cluster_view: ClusterView) -> None:
+        """Show the latest outage up to the moment that the window shows."""
+        outage = next(reversed(cluster_view.what_happened().outages), None)
+        self.setVisible(outage is not None)
+        if outage is None or outage is self._outage:
+            return
+        self._outage = outage
+        moment: MomentText = clock_seconds
+        if is_simulated() and cluster_view.incidents.log.outage is None:
+            moment = cluster_view.cluster.calendar.time_and_date  # It's from the logs of the real cluster.
+        self.sentence.setText(incident_sentence(outage, moment))
 
 
 class BasisLine(NamedTuple):

@@ -94,7 +94,7 @@ _OF_NODES = {
     BadState.NODE_REMOVED: ConditionWording(
         "A node dropped out of the cluster recently",
         "{who} logged event 1135 in the week before the reading. If that repeats, the node is quarantined.",
-        "Find the node in the event, and check why it restarted or missed its heartbeats.",
+        "Find the node in Cluster Events or in the event, and check why it restarted or missed its heartbeats.",
         Urgency.SOON,
     ),
     BadState.NAME_SIGN_IN: ConditionWording(

@@ -14,6 +14,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
 from hvgui.lab.health.findings.condition_wording import CONDITIONS, SERVICES, Each
+from hvgui.lab.health.logged_outages import with_lost_nodes
 from hvgui.lab.health.parts import CRITICAL, count_of, key_of, of_cluster, of_node, of_vms, of_volume
 from hvgui.lab.validation.reported_states import OF_VOLUMES, still_applies
 from hvgui.requests.health.report import HealthFinding, HealthFix
@@ -32,7 +33,9 @@ def condition_findings(cluster: Cluster) -> Iterator[HealthFinding]:
             names = {Each.NODE: fault.name, Each.PART: fault.part, Each.CLUSTER: ""}
             causes.setdefault((fault.kind, names[CONDITIONS[fault.kind].each].casefold()), []).append(fault)
     for (kind, name), faults in causes.items():
-        if kind is not BadState.MAC_DUPLICATE or len(faults) > 1:
+        if kind is BadState.NODE_REMOVED:
+            yield with_lost_nodes(cluster, _finding(cluster, name, faults))
+        elif kind is not BadState.MAC_DUPLICATE or len(faults) > 1:
             yield _finding(cluster, name, faults)
 
 

@@ -1,0 +1,18 @@
+"""Unpacks the cluster as its import made it, before anything was rehearsed in the lab."""
+
+from __future__ import annotations
+
+import zlib
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.engine.saving import saved_world
+
+
+def record_as_read(as_read: ClusterAsRead) -> ClusterRecord | None:
+    """Return the cluster as it was read. None: the lab doesn't have it, or it's damaged."""
+    try:
+        state = zlib.decompressobj().decompress(as_read.packed, saved_world.MAX_BYTES + 1)
+        return saved_world.restore(state, shortcuts=False).cluster.record() if state else None
+    except (zlib.error, ValueError):
+        return None
