@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
-import math
-from datetime import datetime, timedelta
+from datetime import datetime
+from typing import TYPE_CHECKING
 
 import msgspec
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.incident import IncidentAccount, VmOutage, WhatHappened
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, VmOutage
 from hvgui.cluster.results.incident_text import incident_sentence, incident_title, vm_line
-from hvgui.cluster.values.units import format_clock, in_seconds, nanoseconds
-from hvgui.lab.incidents.imported_logs import clock_zero
-from hvgui.simulation.arguments import python_value, wrong_argument
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.lab.messages.errors import LabError
+from hvgui.simulation.arguments import as_string, python_value, wrong_argument
+from hvgui.simulation.errors import WrongArgumentError
 from hvgui.simulation.records import Records
 
+if TYPE_CHECKING:
+    from hvgui.lab.batch.dated_incidents import DatedIncidents
+
 Since = str | float | datetime | None
-_MOMENTS = 'seconds on the lab\'s clock or, for an imported lab, a date and time such as "2026-11-28 22:00"'
+_MAX_SECONDS = 200 * 365 * 86_400
 
 
 class LabVmOutage(msgspec.Struct, frozen=True):
@@ -37,13 +40,11 @@ class LabIncident(msgspec.Struct, frozen=True):
 
     kind: str
     title: str
-    sentence: str
+    summary: str
     began: str
     """In ISO 8601 for an imported lab, and otherwise on the lab's clock."""
     ended: str | None
     """None: it's in progress, or its end isn't known."""
-    began_seconds: float
-    """On the lab's clock. It's negative before the lab's first day."""
     cause: str
     nodes: tuple[str, ...]
     vms: Records[LabVmOutage]
@@ -52,66 +53,60 @@ class LabIncident(msgspec.Struct, frozen=True):
     evidence: tuple[str, ...]
 
     def __repr__(self) -> str:
-        return self.sentence
+        return self.summary
 
 
-def incident_records(cluster: Cluster, happened: WhatHappened, since: Since) -> Records[LabIncident]:
-    """Return the incidents that weren't over before a moment, in the form that a `Lab` returns."""
-    zero = clock_zero(cluster)
-    if since is not None:
-        happened = happened.since(_since_ns(since, zero))
+def incident_records(
+    of_lab: DatedIncidents, recorded: DatedIncidents | None, since: Since, kind: str
+) -> Records[LabIncident]:
+    """Return the incidents of a kind that weren't over before a moment. A recording has a clock of its own."""
+    kinds = [known.value for known in IncidentKind]
+    if as_string("kind", kind) not in (*kinds, "all"):
+        raise wrong_argument("kind", kind, f"one of {', '.join(kinds)} or all")
+    incidents: list[LabIncident] = []
+    for told in filter(None, (recorded, of_lab)):
+        happened = told.happened
+        if since is not None:
+            happened = happened.since(_since_ns(since, told, of_lab))
+        wanted = (account for account in happened.incidents if kind in (account.kind.value, "all"))
+        incidents += (_lab_incident(told, account) for account in wanted)
     columns = {
         "began": lambda incident: incident.began,
-        "kind": lambda incident: incident.kind,
         "what happened": lambda incident: incident.title,
         "VMs": lambda incident: len(incident.vms),
     }
-    return Records("incident", [_lab_incident(cluster, account, zero) for account in happened.incidents], columns)
+    return Records("incident", incidents, columns)
 
 
-def _since_ns(since: object, zero: datetime | None) -> int:
+def _since_ns(since: object, told: DatedIncidents, of_lab: DatedIncidents) -> int:
     moment = python_value(since)
-    if isinstance(moment, int | float) and not isinstance(moment, bool) and abs(moment) < math.inf:
-        return nanoseconds(max(-1e12, min(moment, 1e12)))
-    if isinstance(moment, str):
-        try:
-            moment = datetime.fromisoformat(moment)
-        except ValueError:
-            raise wrong_argument("since", since, _MOMENTS) from None
-    if not isinstance(moment, datetime) or zero is None:
-        raise wrong_argument("since", since, _MOMENTS)
-    if moment.tzinfo is None:
-        moment = moment.replace(tzinfo=zero.tzinfo)
-    return nanoseconds((moment - zero).total_seconds())
+    if isinstance(moment, int | float) and not isinstance(moment, bool) and abs(moment) < _MAX_SECONDS:
+        if told is of_lab:
+            return nanoseconds(moment)
+        moment = of_lab.moment(nanoseconds(moment))
+    if isinstance(moment, datetime):
+        moment = moment.isoformat()
+    if not isinstance(moment, str):
+        raise wrong_argument("since", since, 'a time such as "22:00" or "12h", or seconds on the lab\'s clock')
+    try:
+        return told.parse_time(moment)
+    except LabError as error:
+        raise WrongArgumentError(str(error)) from None
 
 
-def _lab_incident(cluster: Cluster, account: IncidentAccount, zero: datetime | None) -> LabIncident:
-    def exact(time_ns: int) -> str:
-        if zero is None:
-            return format_clock(time_ns).partition(".")[0]
-        return (zero + timedelta(seconds=in_seconds(time_ns))).isoformat(timespec="seconds")
-
-    def spoken(time_ns: int) -> str:
-        if zero is None:
-            return exact(time_ns)
-        return cluster.calendar.time_and_date(time_ns)
-
-    ended = None
-    if account.ended_ns is not None:
-        ended = exact(account.ended_ns)
+def _lab_incident(told: DatedIncidents, account: IncidentAccount) -> LabIncident:
     vm_columns = {"name": lambda vm: vm.name, "ran on": lambda vm: vm.ran_on, "result": vm_line}
     return LabIncident(
         kind=account.kind.value,
         title=incident_title(account),
-        sentence=incident_sentence(account, spoken),
-        began=exact(account.began_ns),
-        ended=ended,
-        began_seconds=in_seconds(account.began_ns),
+        summary=incident_sentence(account, told.clock.dated),
+        began=told.iso(account.began_ns) or "",
+        ended=told.iso(account.ended_ns),
         cause=account.cause.value,
         nodes=account.nodes,
         vms=Records("VM", account.vms, vm_columns, _lab_vm_outage),
         has_all_vms=account.has_all_vms,
-        evidence=tuple(f"{exact(line.time_ns)} {line.sentence}" for line in account.evidence),
+        evidence=tuple(f"{told.clock.exact(line.time_ns)} {line.sentence}" for line in account.evidence),
     )
 
 

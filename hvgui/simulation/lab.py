@@ -30,6 +30,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
+from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.batch.runbook import replay_as_runbook
@@ -206,7 +207,8 @@ class Lab(Verbs, Questions):
         """
         fate = NodeFate.CUT_OFF if cut_off else NodeFate.FAILED
         seed = as_seed(seed)
-        return cls._built(import_inventory(as_path("path", path), fate=fate).record, seed)
+        path = as_path("path", path)
+        return cls._built(import_inventory(path, fate=fate).record, seed)._read_from(path)
 
     @classmethod
     def load(cls, named: str | Path) -> Lab:
@@ -224,7 +226,7 @@ class Lab(Verbs, Questions):
             except ScenarioError as error:
                 raise LabError(str(error)) from None
             return cls._built(scenario.record, scenario.seed)
-        return cls._built(load_cluster(os.fsdecode(named)).cluster.record())
+        return cls._built(load_cluster(os.fsdecode(named)).cluster.record())._read_from(path)
 
     def fork(self, seed: int | None = None) -> Lab:
         """Return an independent copy. With another seed, loads vary differently from here on."""
@@ -557,19 +559,33 @@ class Lab(Verbs, Questions):
         }
         return Records("event", self._told.events, columns)
 
-    def incidents(self, since: Since = None) -> Records[LabIncident]:
-        """Return the outages, drains and changes of settings, oldest first, after those in an inventory's logs.
+    def incidents(self, since: Since = None, *, kind: str = "outage") -> Records[LabIncident]:
+        """Return the outages, oldest first. Those in the lab's inventory or recording come before its own.
 
-        `since` leaves out what was over by then: seconds on the lab's clock, or a date and time of an imported lab.
+        `since` leaves out what was over by then: "22:00", "12h", a datetime, or seconds on the lab's clock.
+        `kind` can also be "drain", "maintenance", "changes", "gap" or "all".
         """
-        return incident_records(self.world.cluster, self.what_happened(), since)
+        from hvgui.lab.batch import dated_incidents  # noqa: PLC0415  it brings recordings and reports along
+
+        if self._told.recording is None:
+            recorded, happened = None, self.what_happened()
+        else:
+            recorded, happened = dated_incidents.recorded_incidents(self._told.recording), self._simulated_account()
+        return incident_records(dated_incidents.incidents_of_lab(self.world.cluster, happened), recorded, since, kind)
 
     def what_happened(self) -> WhatHappened:
-        """Return the full account behind `incidents`. Its `blind_spots` are the times that no evidence covers."""
-        cluster, told = self.world.cluster, self._told
-        events = (*told.stored_events, *told.events)
-        simulated = account_of_events(cluster, self.world.now_ns, events, (*told.stored_tasks, *told.tasks))
-        return with_logged(simulated, logged_account(cluster))
+        """Return the full account of the lab and its imported logs. Its `blind_spots` are what no evidence covers."""
+        return with_logged(self._simulated_account(), logged_account(self.world.cluster))
+
+    def _simulated_account(self) -> WhatHappened:
+        events = (*self._told.stored_events, *self._told.events)
+        tasks = (*self._told.stored_tasks, *self._told.tasks)
+        return account_of_events(self.world.cluster, self.world.now_ns, events, tasks)
+
+    def _read_from(self, path: Path) -> Lab:
+        if is_recording(path):
+            self._told.recording = path.absolute()
+        return self
 
     @property
     def tasks(self) -> Records[LabTask]:
@@ -622,12 +638,15 @@ class _Recorder(Recorder):
         self.stored_events: tuple[Event, ...] = ()
         """From the file that the lab was opened from, as far as incidents need them."""
         self.stored_tasks: tuple[Task, ...] = ()
+        self.recording: Path | None = None
+        """The recording that the lab was loaded from. Its incidents are only read when they are asked for."""
 
     def fork(self) -> _Recorder:
         copy = _Recorder()
         copy.events, copy.tasks, copy.ended = self.events.copy(), self.tasks.copy(), self.ended.copy()
         copy.stored_events = self.stored_events
         copy.stored_tasks = self.stored_tasks
+        copy.recording = self.recording
         copy.figures = self.figures.fork()
         return copy
 

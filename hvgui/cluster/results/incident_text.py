@@ -178,9 +178,13 @@ def failure_text(incident: IncidentAccount, moment: MomentText) -> str:
 
 def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str]:
     """Return a sentence for each failure, oldest first. There is at least one."""
-    if incident.began_earlier:
-        return [f"{words} before {moment(time_ns)}." for words, time_ns in _failures(incident)]
-    return [f"{words} at {moment(time_ns)}." for words, time_ns in _failures(incident)]
+    sentences = []
+    for words, time_ns in _failures(incident):
+        if incident.began_earlier and time_ns <= incident.began_ns:
+            sentences.append(f"{words} before {moment(time_ns)}.")
+        else:
+            sentences.append(f"{words} at {moment(time_ns)}.")
+    return sentences
 
 
 def cause_text(part: IncidentPart) -> str:

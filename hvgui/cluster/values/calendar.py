@@ -116,10 +116,6 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
         """Return `Sat 28 Nov, 22:00`, or `Sat 22:00` if there are no dates."""
         return f"{self.day(time_ns)}{'' if self.first_day is None else ','} {format_time_of_day(time_ns)}"
 
-    def time_and_date(self, time_ns: int) -> str:
-        """Return `22:00 on Sat 28 Nov`, which can follow "at"."""
-        return f"{format_time_of_day(time_ns)} on {self.day(time_ns)}"
-
     def night_time(self, time_ns: int, start_ns: int) -> str:
         """Format a moment of a night, with its weekday if it's 12 hours or more after the start."""
         return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS // 2 else self.weekday_and_time(time_ns)

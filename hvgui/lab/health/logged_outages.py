@@ -12,6 +12,7 @@ from hvgui.cluster.results.incident_text import incident_rating, incident_senten
 from hvgui.cluster.results.rating import worst_rating
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.units import nanoseconds
+from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.lab.health.parts import of_cluster, of_node
 from hvgui.lab.incidents.imported_logs import clock_zero, logged_account
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSince, SinceLine
@@ -28,7 +29,8 @@ def with_lost_nodes(cluster: Cluster, finding: HealthFinding) -> HealthFinding:
     outages = [outage for outage in _outages_since(cluster, cluster.calendar.read_ns - _RECENT_NS) if outage.nodes]
     if not outages:
         return finding
-    latest, *earlier = (incident_sentence(outage, cluster.calendar.time_and_date) for outage in reversed(outages))
+    clock = IncidentClock(cluster.calendar)
+    latest, *earlier = (incident_sentence(outage, clock.dated) for outage in reversed(outages))
     names = {name for outage in outages for name in outage.nodes}
     nodes = tuple(of_node(node) for node in cluster.nodes.values() if node.name in names)
     return replace(

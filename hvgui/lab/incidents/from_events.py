@@ -109,6 +109,7 @@ class _EventTeller:
             parts=tuple(self._failed_part(course, ended_ns) for course in outage.parts),
             has_all_vms=outage.has_all_vms and is_each_told,
             lost_quorum=outage.lost_quorum,
+            began_earlier=not outage.first.serial,
         )
 
     def _work(self, work: DrainIncident | Maintenance, account: IncidentAccount) -> IncidentAccount:

@@ -10,7 +10,10 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.readings import ClusterAsRead, Readings
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
-from hvgui.cluster.values.calendar import DAY_NS
+from hvgui.cluster.values.calendar import MINUTE_NS, WEEK_NS
+
+_READING_NS = 5 * MINUTE_NS
+"""How much older than a reading its own logs can be."""
 
 
 def clock_zero(cluster: Cluster) -> datetime | None:
@@ -27,16 +30,22 @@ def logged_account(cluster: Cluster) -> WhatHappened | None:
     zero = clock_zero(cluster)
     if zero is None:
         return None
-    if not cluster.readings.packed_logs:
-        read_ns = cluster.calendar.read_ns
-        unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=read_ns - 7 * DAY_NS, ended_ns=read_ns)
-        return WhatHappened(began_ns=0, ended_ns=read_ns, blind_spots=(unread,))
-    zero_ms = round(1000 * zero.timestamp())
     readings = cluster.readings
-    # While it's imported, the cluster is still as it was read.
-    return _told_as_read(readings.packed_logs, readings.as_read, zero_ms) or _told(
-        readings.packed_logs, cluster, zero_ms
-    )
+    read_ns = cluster.calendar.read_ns
+    if not readings.packed_logs:
+        return _with_unread(WhatHappened(began_ns=0, ended_ns=0), read_ns - WEEK_NS, read_ns)
+    zero_ms = round(1000 * zero.timestamp())
+    logged = _told_as_read(readings.packed_logs, readings.as_read, zero_ms)
+    if logged is None:  # While it's imported, the cluster is still as it was read.
+        logged = _told(readings.packed_logs, cluster, zero_ms)
+    if logged.ended_ns < read_ns - _READING_NS:  # Only an earlier reading has logs.
+        return _with_unread(logged, logged.ended_ns, read_ns)
+    return logged
+
+
+def _with_unread(logged: WhatHappened, began_ns: int, ended_ns: int) -> WhatHappened:
+    unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=began_ns, ended_ns=ended_ns)
+    return replace(logged, ended_ns=ended_ns, blind_spots=(*logged.blind_spots, unread))
 
 
 @lru_cache(maxsize=2)
@@ -62,11 +71,14 @@ def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHap
     """
     if logged is None:
         return simulated
+    sources = logged.sources
+    if simulated.incidents:  # A quiet simulation is no evidence about the real cluster.
+        sources += simulated.sources
     return replace(
         logged,
         began_ns=min(logged.began_ns, simulated.began_ns),
         ended_ns=max(logged.ended_ns, simulated.ended_ns),
         incidents=(*logged.incidents, *simulated.incidents),
-        sources=(*logged.sources, *simulated.sources),
+        sources=sources,
         blind_spots=(*logged.blind_spots, *simulated.blind_spots),
     )

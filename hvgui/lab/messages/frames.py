@@ -52,8 +52,6 @@ class FollowingStatus(msgspec.Struct, frozen=True):
     recording: Path | None = None
     recorded_from_ns: int | None = None
     why_not_recording: str = ""
-    alerts: tuple[Event, ...] = ()
-    """The latest failures of nodes and VMs, also while the past is shown. Their serials tell which are new."""
     local_time: LocalTime = LocalTime()
     about_clock: str = ""
     """Sentences for a while after this computer's clock was set."""

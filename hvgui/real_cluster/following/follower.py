@@ -33,7 +33,7 @@ from hvgui.real_cluster.following.configuration_changes import ConfigurationWatc
 from hvgui.real_cluster.following.failed_queries import FailedQueryWatch
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
 from hvgui.real_cluster.following.known import KnownCluster, merged
-from hvgui.real_cluster.following.narration import ALERTS, Narrator
+from hvgui.real_cluster.following.narration import Narrator
 from hvgui.real_cluster.following.read_times import ReadTimes
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -63,8 +63,6 @@ class Update(msgspec.Struct, frozen=True, eq=False):
     record: ClusterRecord
     happenings: tuple[Happening, ...] = ()
     events: tuple[Event, ...] = ()
-    alerts: tuple[Event, ...] = ()
-    """The events that are worth a notification."""
     ended: tuple[EndedTask, ...] = ()
     migrations: tuple[MigrationProgress, ...] = ()
     needs_full_reading: bool = False
@@ -162,7 +160,6 @@ class Follower:
             record,
             happenings,
             (*seen_events, *beginnings, *end_events),
-            tuple(event for event, change in zip(seen_events, seen, strict=True) if change.change in ALERTS),
             ended,
             tuple(self.narrator.progress(job, reading.time_ms) for job in moving),
             self._has_new_gap(record) | any(map(_changes_configuration, happenings)),

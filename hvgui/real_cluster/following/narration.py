@@ -58,7 +58,6 @@ CHANGE_EVENTS = {
     Change.QUERY_FAILED: ("query-failed", _WARNING, "The query of {query} failed on {subject}."),
 }
 UNKNOWN_END = "end-unknown"
-ALERTS = (Change.NODE_DOWN, Change.NODE_ISOLATED, Change.VM_FAILED, Change.VM_PAUSED_CRITICAL)
 
 _JOBS = {
     TaskKind.LIVE_MIGRATION: ("Live migration of {vm} to {target}", Phase.SETUP),

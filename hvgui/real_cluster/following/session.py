@@ -84,7 +84,6 @@ from hvgui.real_cluster.following.stable_ids import StableIds
 
 LOST_AFTER_MS = 30_000
 """Without a light reading for so long, the last one no longer counts as the present. Slow readings get more time."""
-_KEPT_ALERTS = 200
 _REAL_TIME = Pace(True, 1.0, 1.0)
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
@@ -489,7 +488,7 @@ class FollowedSession(ClusterSession):
         status = replace(self._status, is_connected=reading.cluster_answers)
         if reading.cluster_answers:
             status = replace(status, read_ns=follower.clock.in_ns(reading.time_ms), trouble="")
-        self._status = replace(status, alerts=(*status.alerts, *update.alerts)[-_KEPT_ALERTS:])
+        self._status = status
         if update.needs_full_reading:
             self.read_fully()
         if not self.connected.done():

@@ -77,7 +77,7 @@ def test_the_frames_and_the_recording_follow_a_migration_a_drain_and_a_crash(fol
         assert states(followed.cluster) == states(truth)
     codes = [event.code for event in followed.events]
     assert [codes.count(code) for code in ("drain-began", "drain-completed", "node-removed")] == [1, 1, 1]
-    assert codes.count("vm-lost") == len(followed.session.following.alerts) - codes.count("node-isolated") - 1 > 0
+    assert codes.count("vm-lost") == len(followed.session.following.what_happened.outages[0].vms) > 0
     assert (followed.ended[0].state, followed.ended[0].target) == (TaskState.SUCCEEDED, 1)
     assert followed.ended[0].result.blackout_seconds > 0
     messages = [event.message for event in followed.events if event.code != "live-migrate-began"]
@@ -101,7 +101,7 @@ def test_readings_go_on_while_the_past_is_shown(followed):
     followed.source.simulated.apply(CrashNode(0))
     followed.read(8)
     assert (followed.time_ns, states(followed.cluster)) == (then_ns, then)
-    assert followed.session.following.alerts
+    assert followed.session.following.what_happened.outages
     followed.wait_for(followed.session.return_to_present())
     assert not followed.cluster.nodes[0].is_up
     figures = followed.session.figures(0, followed.time_ns).result()

@@ -145,7 +145,6 @@ def test_a_crash_is_one_failure_of_each_vm_even_if_no_reading_sees_it_failed(wat
     updates.append(watched.read())
     told = [change for update in updates for change in changes(update)]
     assert told == [Change.NODE_DOWN, Change.VM_FAILED, Change.VM_FAILED_OVER]
-    assert [alert.code for update in updates for alert in update.alerts] == ["node-removed", "vm-lost"]
     assert watched.unknowns() == []
 
 

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QPushButton, QVBoxLayout, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import MomentText, incident_sentence
+from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.terms import clock_seconds, is_simulated
@@ -121,7 +122,7 @@ class LatestOutagePanel(SidePanel):
         self._outage = outage
         moment: MomentText = clock_seconds
         if is_simulated() and cluster_view.incidents.log.outage is None:
-            moment = cluster_view.cluster.calendar.time_and_date  # It's from the logs of the real cluster.
+            moment = IncidentClock(cluster_view.cluster.calendar).dated  # It's from the logs of the real cluster.
         self.sentence.setText(incident_sentence(outage, moment))
 
 

@@ -1,0 +1,106 @@
+"""`Lab.incidents`, and the incidents that an imported lab and its Health take from the cluster's logs."""
+
+from __future__ import annotations
+
+import json
+import pickle
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.results.incident_text import quiet_rating
+from hvgui.cluster.results.rating import Rating
+from hvgui.exchange.inventory.writing import inventory_of, write_inventory
+from hvgui.lab.health.check import first_look
+from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.simulation import WrongArgumentError
+from stepped_source import SteppedSource
+
+
+def test_outages_have_the_names_of_the_json_and_can_be_narrowed() -> None:
+    lab = Lab.new(nodes=3, vms=9)
+    name = lab.vms_on("NODE1")[0].name
+    lab.crash("NODE1")
+    assert (lab.incidents()[0].ended, lab.incidents()[0].vms[name].down_seconds) == (None, None)
+    lab.run(minutes=10)
+    lab.drain("NODE2")
+    (outage,) = pickle.loads(pickle.dumps(lab.incidents()))  # noqa: S301
+    assert (outage.began, outage.ended, outage.cause, outage.nodes) == (
+        "00:00:00",
+        "00:05:14",
+        "power-loss",
+        ("NODE1",),
+    )
+    assert outage.vms[name].down_seconds == pytest.approx(314.5, abs=0.1)
+    assert [len(lab.incidents(since)) for since in (300, 320, "00:05", "2 min")] == [1, 0, 1, 0]
+    assert [incident.kind for incident in lab.incidents(kind="all")] == ["outage", "drain"]
+    for wrong in ("soon", float("nan"), True, datetime(2026, 1, 1, tzinfo=UTC)):
+        with pytest.raises(WrongArgumentError):
+            lab.incidents(wrong)
+
+
+def _simulated() -> SimulatedCluster:
+    return SimulatedCluster(Lab.new(nodes=3, vms=9).world.cluster.record())
+
+
+def _now(simulated: SimulatedCluster) -> datetime:
+    return datetime.fromtimestamp(simulated.now_ms / 1000, UTC)
+
+
+def test_logged_crash_is_told_by_the_lab_and_health_also_after_reopening_and_reading_again(tmp_path: Path) -> None:
+    simulated = _simulated()
+    cluster = simulated.world.cluster
+    write_inventory(cluster.record(), tmp_path / "before.json", _now(simulated))
+    assert quiet_rating(Lab.inventory(tmp_path / "before.json").what_happened()) is Rating.UNKNOWN
+    simulated.advance(600)
+    crashed = _now(simulated)
+    for request in (CrashNode(0), PowerOnNode(0)):
+        simulated.apply(request)
+        simulated.advance(600)
+    logs = [excerpt for node in cluster.nodes.values() for excerpt in simulated.logs.read_all(node.name)]
+    errors = {"errorLogs": [{"ComputerName": "NODE2", "Events": [{"Id": 1135}]}]}
+    (tmp_path / "after.json").write_text(json.dumps(inventory_of(cluster.record(), _now(simulated), logs) | errors))
+
+    lab = Lab.inventory(tmp_path / "after.json")
+    (outage,) = lab.incidents()
+    assert (outage.nodes, len(outage.vms)) == (("NODE1",), 3)
+    assert abs(datetime.fromisoformat(outage.began) - crashed).total_seconds() < 5
+    lab.add_readings(tmp_path / "before.json")
+    report = first_look(lab.world.cluster)
+    finding = next(finding for finding in report.findings if finding.key == "node-removed")
+    assert [subject.name for subject in finding.objects] == ["NODE1"], "not the node that logged it"
+    assert finding.consequence.partition(". ")[2] == outage.summary.partition(". ")[2]
+    assert "1 outage in Windows' logs" in [line.text for line in report.since.lines]
+
+    lab.crash("NODE2")
+    lab.save(tmp_path / "own.hvlab")
+    logged, own = Lab.open(tmp_path / "own.hvlab").incidents()
+    assert (logged.summary, own.nodes) == (outage.summary, ("NODE2",))
+
+    simulated.advance(600)
+    write_inventory(cluster.record(), tmp_path / "again.json", _now(simulated))
+    again = Lab.inventory(tmp_path / "again.json").world.cluster.record()
+    again = with_lab_settings(again, lab.world.cluster.record())
+    assert [incident.began for incident in Lab(again).incidents()] == [outage.began]
+    assert Lab(again).what_happened().blind_spots[-1].ended_ns == Lab(again).world.cluster.calendar.read_ns
+
+
+def test_lab_of_a_recording_has_its_outages(tmp_path: Path) -> None:
+    source = SteppedSource(_simulated())
+    session = FollowedSession(source, tmp_path / "night.hvrec")
+    try:
+        for reading in range(20):
+            while session.work():
+                pass
+            if reading == 1:
+                source.simulated.apply(CrashNode(0))
+            source.read(20)
+    finally:
+        session.close()
+    lab = Lab.load(tmp_path / "night.hvrec")
+    assert [(outage.nodes, len(outage.vms)) for outage in lab.incidents(since=0)] == [(("NODE1",), 3)]
