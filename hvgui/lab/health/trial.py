@@ -13,7 +13,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.past_use import days_until_full
-from hvgui.cluster.values.calendar import DAY_NS, span_text
+from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, span_text
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.engine import run
@@ -97,6 +97,14 @@ def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], Non
     run.advance_to(world, world.now_ns, sink)
     if not is_over():
         run.advance_to(world, world.now_ns + _LONGEST_NS, sink, is_over)
+        run.advance_to(world, world.now_ns, sink)
+
+    def have_volumes_settled() -> bool:
+        return all(volume.moving_to is None for volume in world.cluster.volumes.values())
+
+    # A node that has just joined takes over volumes, which have no direct access for that moment.
+    if not have_volumes_settled():
+        run.advance_to(world, world.now_ns + MINUTE_NS, sink, have_volumes_settled)
         run.advance_to(world, world.now_ns, sink)
     return ""
 

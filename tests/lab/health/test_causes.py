@@ -23,6 +23,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.building.generated import generate_cluster
+from hvgui.exchange.building.samples import sample
 from hvgui.lab.health.check import first_look
 from hvgui.lab.health.trial import carry_out, try_fix
 from hvgui.requests.failover.quorum import SetQuorum
@@ -89,6 +90,13 @@ def test_failed_node_is_one_critical_finding_that_powering_on_removes() -> None:
     (finding,) = (finding for finding in _new(world.cluster) if finding.severity != "info")
     assert (finding.kind, finding.severity, finding.fix.label) == ("node", "critical", "Power on")
     assert try_fix(world, finding).is_fixed
+
+
+def test_powering_on_does_not_report_the_moment_in_which_a_volume_changes_hands() -> None:
+    world = new_world(sample("medium-business-3"))
+    carry_out(world, [CrashNode(NodeId(1))])
+    (finding,) = (finding for finding in _new(world.cluster) if finding.kind == "node")
+    assert not [title for title in try_fix(world, finding).caused if "redirected" in title]
 
 
 def _with_growth(free_gib: int, gib_per_day: int, days: int) -> Cluster:
