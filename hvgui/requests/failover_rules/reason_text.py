@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import HOUR_SECONDS
 from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
-from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.cluster.values.units import format_bytes, format_percent, in_seconds
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.core.problems import vm_names
 
@@ -39,6 +40,10 @@ def _when(cluster: Cluster, reason: Reason) -> str:
         return "at that hour"
     if reason.peak_ns is None:
         return "at their usual load"
+    if cluster.calendar.first_day is None and not cluster.sources.origins:
+        # Made-up offices are busy when the lab begins, so a weekday and a time of day would mislead.
+        hours = round(in_seconds(reason.peak_ns) / HOUR_SECONDS)
+        return f"at the usual peak ({hours} h after the lab's start)"
     return f"at the usual peak ({cluster.calendar.weekday_and_time(reason.peak_ns)})"
 
 

@@ -11,13 +11,16 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.lab.maintenance.can_lose import tolerance
 from hvgui.lab.what_if.trial import remaining_capacity
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import hourly
 from hvgui.requests.verdicts.assessment import assess
 from measured_inventories import SATURDAY_22, imported, inventory, on_saturday_night, vm, week
+from small_cluster import small_record
 
 DATA = Path(__file__).parents[2] / "data" / "inventories"
 
@@ -124,3 +127,8 @@ def test_room_for_more_vms_ends_where_the_peak_no_longer_fits(tmp_path) -> None:
 
     assert remaining_capacity(lab_with(4).world.cluster).covered == 4
     assert (lab_with(8).assess().n_minus_1, lab_with(9).assess().n_minus_1) == ("yes", "no")
+
+
+def test_made_up_peak_has_no_weekday() -> None:
+    reason = Reason(ReasonCode.PROCESSORS_SHORT, share=1.2, peak_ns=5 * 3600 * NANOSECONDS)
+    assert "at the usual peak (5 h after the lab's start)" in reason_clause(Cluster(small_record(())), reason)
