@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, cast
 
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import VmId
 
@@ -45,19 +46,38 @@ def has_job(bridge: Bridge, task: Task) -> bool:
     return task.kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
 
 
-def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | None:
-    """Return the VM's running job or else its last one, or the task from which that can be made."""
+def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
+    """Return the VM's running job or else its last one, or the task or event from which that can be made."""
     task = bridge.task_log.latest(vm, JOB_TASK_KINDS)
     if task is not None and not task.state.has_ended:
         return task
     # A change of memory without a restart has no task.
     kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and vm in job.vms]
     job: Job[Any] | None = max(kept_jobs, key=_began_ns, default=None)
+    change = _memory_change_after(bridge, vm, task)
+    if change is not None and (job is None or _is_superseded(job, change)):
+        return change
     if job is None:
         return task
     if task is not None and task.asked_ns >= _began_ns(job):
         return task
     return job
+
+
+def _memory_change_after(bridge: Bridge, vm: VmId, task: Task | None) -> Event | None:
+    change = bridge.task_log.memory_changes.get(vm)
+    if change is None or bridge.following is not None:
+        return None
+    if task is not None and change.time_ns <= (task.ended_ns or 0):
+        return None
+    return change
+
+
+def _is_superseded(job: Job[Any], memory_change: Event) -> bool:
+    """A job on memory shows the present settings, whoever has made them."""
+    if TaskKind.MEMORY_RESTART in job.task_kinds:
+        return False
+    return job.phase.is_over and _began_ns(job) < memory_change.time_ns
 
 
 def _began_ns(job: Job[Any]) -> int:

@@ -145,7 +145,7 @@ class Bridge(QObject):
         """The last events before this window opened the lab."""
         self.opening_ended: tuple[EndedTask, ...] = opening.ended
         """The last tasks that had finished by then."""
-        self.task_log = TaskLog(self.cluster, opening.ended)
+        self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
         self.earlier_events: tuple[Event, ...] = opening.earlier
         self.incidents = self._incidents_at(opening)
         """The outages and maintenance up to the moment that is shown."""
@@ -318,7 +318,7 @@ class Bridge(QObject):
         self.revision += 1
         self.cluster = Cluster(opening.record)
         self.latest = None
-        self.task_log = TaskLog(self.cluster, opening.ended)
+        self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
         self.opening_events, self.opening_ended = opening.events, opening.ended
         self.earlier_events, self.incidents = opening.earlier, self._incidents_at(opening)
 

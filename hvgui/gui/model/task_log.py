@@ -6,6 +6,7 @@ from collections import OrderedDict
 from collections.abc import Collection, Iterable
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import EndedTask, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.lab.messages.frames import Frame
@@ -17,17 +18,26 @@ _MAX_ENDED = 20_000
 class TaskLog:
     """The tasks up to the moment that is shown."""
 
-    def __init__(self, cluster: Cluster, ended: Iterable[EndedTask]) -> None:
+    def __init__(self, cluster: Cluster, ended: Iterable[EndedTask], events: Iterable[Event]) -> None:
         self._cluster = cluster
         self._ended: OrderedDict[TaskId, EndedTask] = OrderedDict()
         self._last_ended: dict[tuple[VmId, TaskKind], Task] = {}
         for ended_task in ended:
             self._keep(ended_task)
+        self.memory_changes: dict[VmId, Event] = {}
+        """The last one of each VM. Without a restart it has no task, and only this event tells of it."""
+        self._keep_memory_changes(events)
 
     def take(self, frame: Frame) -> None:
         """Note the tasks that end in a frame. Call it before its changes are applied, which may remove their VMs."""
         for task in frame.ended_tasks:
             self._keep(EndedTask(task, self.vm_name_of(task)))
+        self._keep_memory_changes(frame.events)
+
+    def _keep_memory_changes(self, events: Iterable[Event]) -> None:
+        for event in events:
+            if event.code == "memory-changed" and event.vm is not None:
+                self.memory_changes[event.vm] = event
 
     def _keep(self, ended: EndedTask) -> None:
         task = ended.task

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
@@ -54,6 +55,8 @@ def open_latest_job(context: CommandContext, vm: VmId) -> None:
     work = latest_work_on(context.bridge, vm)
     if isinstance(work, Task):
         open_job(context, work)
+    elif isinstance(work, Event):
+        _open(MemoryJob.of_applied_change(context.bridge, vm, work.time_ns), vm, context)
     elif work is not None:
         _open(work, vm, context)
 

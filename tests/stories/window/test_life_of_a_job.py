@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import QCoreApplication, QPoint, QRect, Qt
 from PySide6.QtWidgets import QMenu, QPushButton
 
@@ -22,6 +23,7 @@ from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from realistic_inventory import realistic_inventory
 from user_actions import run_command, select_object, visible_widget
 
@@ -221,6 +223,34 @@ def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
         assert user.waits_for_end(user.dialog.job) is JobPhase.DONE
         qtbot.waitUntil(lambda: user.dialog.job.parts[0].vm_name in user.dialog.answer.text)
         assert app.bridge.cluster.vms[task.vm].is_running
+
+
+def test_memory_change_without_restart_opens_after_the_lab_was_reopened(qtbot, furnished, record):
+    app = furnished(record)
+    user = JobUser(qtbot, app, JobCase("vm.show-job"))
+    settings = replace(app.bridge.cluster.vms[user.vm].memory.settings, buffer_percent=35)
+    app.bridge.submit(SetMemory(user.vm, settings))
+    qtbot.waitUntil(lambda: app.bridge.cluster.vms[user.vm].memory.settings == settings)
+    user.reopens_lab()
+    job = user.opens_form()
+    qtbot.waitUntil(lambda: "The new settings were applied." in user.dialog.answer.text)
+    qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled)
+    run_command(app, "edit.undo")
+    qtbot.waitUntil(lambda: job.phase is JobPhase.DRAFTING)
+
+
+@pytest.mark.thorough
+def test_axis_of_a_reopened_migration_begins_with_it(qtbot, furnished, record):
+    user = JobUser(qtbot, furnished(record), CASES["migrate"])
+    job = user.opens_form()
+    task = user.sends()
+    user.waits_for_end(job)
+    user.reopens_lab()
+    user.opens_task(task)
+    user.dialog.redraw()
+    drawing = user.dialog.graphs.memory.drawing
+    lead_seconds = task.asked_ns / NANOSECONDS - drawing.start_seconds
+    assert 0 <= lead_seconds < 0.05 * (drawing.end_seconds - drawing.start_seconds)
 
 
 def test_reopened_import_knows_its_original(qtbot, furnished, record):

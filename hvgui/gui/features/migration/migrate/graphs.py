@@ -44,6 +44,7 @@ _AXIS_STEP = 1.15
 _ROOM_AHEAD = 1.1
 _PAST_SHARE = 0.4
 _PAST_SHARE_IF_MEASURED = 0.15
+_PAST_SHARE_IF_REOPENED = 0.02
 _SPACING = 14
 _PASSES_SHARE = 0.52
 _PASSES_SHARE_ABOVE_ALL = 0.38
@@ -72,6 +73,7 @@ class MigrationGraphs(QWidget):
         self._is_live = True
         self._has_video = False
         self._is_only_network = False
+        self._past_share = _PAST_SHARE_IF_REOPENED
         self.steps: tuple[ListedStep, ...] = ()
         """Those of the scene that was drawn last."""
         self.passes = PassChart(self)
@@ -105,6 +107,9 @@ class MigrationGraphs(QWidget):
         """Draw the current state, and update `steps`."""
         cluster = self._bridge.cluster
         self._fit_to(is_live=scene.kind is TaskKind.LIVE_MIGRATION, has_video=scene.vm.clients.video is not None)
+        if scene.task is None:
+            # A draft shows what leads up to now, and its axis must not jump when it is sent.
+            self._past_share = _PAST_SHARE
         course = self._courses.course_of(scene)
         self.steps = steps_in_words(self._bridge, scene, course.whole)
         if self._is_live:
@@ -123,7 +128,7 @@ class MigrationGraphs(QWidget):
             seconds = in_seconds(end_ns - asked_ns)
         if scene.task is not None and not scene.task.state.has_ended:
             seconds = max(seconds, in_seconds(now_ns - asked_ns))
-        return _steady_span(in_seconds(asked_ns), seconds, _PAST_SHARE)
+        return _steady_span(in_seconds(asked_ns), seconds, self._past_share)
 
     def _draw_course(self, course: MigrationCourse, span: TimeSpan) -> None:
         scene = course.scene

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Self
 
 from msgspec.structs import replace
 from PySide6.QtCore import Signal
@@ -12,6 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
@@ -38,6 +39,26 @@ class MemoryJob(Job[MemoryDraft]):
         super().__init__(bridge, vms)
         self.outlook = MemoryOutlook(bridge, self.forecast, vms)
         self.phase_changed.connect(self._resume_forecast)
+
+    @classmethod
+    def of_applied_change(cls, bridge: Bridge, vm: VmId, applied_ns: int) -> Self:
+        """Return the finished job of a change that needed no restart, and therefore has no task."""
+        job = cls(bridge, (vm,))
+        job.parts = (JobPart(None, vm, bridge.cluster.vms[vm].name, JobPhase.DONE),)
+        job.began_ns = applied_ns
+        bridge.world_replaced.connect(job._notice_undo)
+        job.update()
+        return job
+
+    def _notice_undo(self) -> None:
+        """The venue only notices that for parts with a request or a task."""
+        if self.began_ns is None or self.bridge.is_in_past:
+            return
+        if any(part.request is not None or part.task is not None for part in self.parts):
+            return
+        change = self.bridge.task_log.memory_changes.get(self.vms[0])
+        if change is None or change.time_ns < self.began_ns:
+            self.take_undo()
 
     @property
     def verb(self) -> str:
