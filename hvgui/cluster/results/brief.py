@@ -32,6 +32,13 @@ class Detail(msgspec.Struct, frozen=True):
     lines: tuple[str, ...]
 
 
+class GroupedDetail(Detail, frozen=True):
+    """A detail whose lines are in groups."""
+
+    headings: frozenset[str] = frozenset()
+    """The lines that begin a group."""
+
+
 class Brief(msgspec.Struct, frozen=True):
     """Make it with `brief_of`, so that the sentence says why the answer has its color."""
 

@@ -12,10 +12,10 @@ import enum
 from collections.abc import Collection
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
 
@@ -85,7 +85,7 @@ def _why_the_guest_stands(cluster: Cluster, vm: VirtualMachine) -> str:
     if not vm.guest.integration_components:
         return f"Memory can't be adjusted because integration services aren't installed in the guest of {vm.name}."
     if vm.state is not VmState.RUNNING:
-        return f"Memory can't be adjusted because {vm.name} is {label(vm.state)}."
+        return f"Memory can't be adjusted because {vm.name} is {vm_state_words(cluster, vm)}."
     if is_driver_silent(vm):
         return f"Memory can't be adjusted because the memory driver in the guest of {vm.name} doesn't answer."
     if is_held_by_task(cluster, vm):

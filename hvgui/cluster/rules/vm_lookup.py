@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line
+
+_SHORT_ID_LENGTH = 4
 
 
 def vms_called(vms: Collection[VirtualMachine], text: str) -> list[VirtualMachine]:
@@ -40,3 +44,26 @@ def vm_reference(vms: Collection[VirtualMachine], vm: VirtualMachine) -> str:
         if has_name != has_id:
             return vm.guid or vm.name
     return vm.name
+
+
+def namesake_labels(vms: Collection[VirtualMachine]) -> dict[VmId, str]:
+    """Return a label such as `WEB (ID 3f2a)` for each VM whose name another one has too."""
+    counts = Counter(vm.name for vm in vms)
+    by_name: dict[str, list[VirtualMachine]] = {}
+    for vm in vms:
+        if counts[vm.name] > 1:
+            by_name.setdefault(vm.name, []).append(vm)
+    labels = {}
+    for namesakes in by_name.values():
+        for vm, mark in zip(namesakes, _marks(namesakes), strict=True):
+            labels[vm.id] = f"{vm.name} ({mark})"
+    return labels
+
+
+def _marks(namesakes: Sequence[VirtualMachine]) -> list[str]:
+    """Return the beginnings of their IDs, or else the ends. If neither tells them apart, they are numbered."""
+    for part in (slice(_SHORT_ID_LENGTH), slice(-_SHORT_ID_LENGTH, None)):
+        short_ids = [vm.guid[part] for vm in namesakes]
+        if all(short_ids) and len(set(short_ids)) == len(namesakes):
+            return [f"ID {short_id}" for short_id in short_ids]
+    return [str(number + 1) for number in range(len(namesakes))]

@@ -31,6 +31,16 @@ def rating_of_share(used_share: float) -> Rating:
     return Rating.GOOD
 
 
+def rating_of_space(used_share: float, days_left: float | None) -> Rating:
+    """Return the same for a volume that is full in so many days. None: it isn't known to grow."""
+    by_share = rating_of_share(used_share)
+    if days_left is None or days_left > WARNING_DAYS or by_share is Rating.BAD:
+        return by_share
+    if days_left <= CRITICAL_DAYS:
+        return Rating.BAD
+    return Rating.WARNING
+
+
 class StoragePlace(NamedTuple):
     """Where files are stored: on a volume, on a dedicated LUN, or else on a node's own disk."""
 

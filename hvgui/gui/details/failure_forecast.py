@@ -12,7 +12,6 @@ from PySide6.QtGui import QHideEvent
 from PySide6.QtWidgets import QFrame, QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.verdict import (
@@ -22,6 +21,7 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.gaps import gap_remedy
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.model.cluster_view import ClusterView
@@ -156,7 +156,9 @@ class FailureForecast(QFrame):
             why = tr(
                 "A forecast for the failure of {node} is shown while the VM runs.", node=node_name(cluster, vm.owner)
             )
-            self._show(FailureText("muted", tr("{name} is {state}", name=vm.name, state=label(vm.state)), why))
+            self._show(
+                FailureText("muted", tr("{name} is {state}", name=vm.name, state=vm_state_words(cluster, vm)), why)
+            )
         elif vm is not None:
             self._show_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
         elif node is not None and node.is_up:

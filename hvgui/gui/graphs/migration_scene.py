@@ -117,13 +117,32 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
         switch = tr("The blackout begins: sends {rest}", rest=rest, **values)
     return (
         tr("Reserves {memory} on {node}", **values),
-        tr("All of it, while {vm} keeps running", **values),
+        _first_pass_text(bridge, scene),
         tr(
             "Until little is left, {most} passes at most" if most else "Pass after pass, until little is left",
             most=most,
         ),
         switch,
         tr("An ARP packet tells the switch"),
+    )
+
+
+def _first_pass_text(bridge: Bridge, scene: MigrationScene) -> str:
+    """While it runs, say why more memory remains than its percentage leaves."""
+    usual_text = tr("All of it, while {vm} keeps running", vm=scene.vm.name)
+    task = scene.task
+    if task is None or task.state.has_ended or task.phase is not Phase.COPYING:
+        return usual_text
+    recording = history_of(bridge).migrations.of_task(task.id)
+    if recording is None or recording.latest is None:
+        return usual_text
+    progress = recording.latest
+    left_bytes = progress.pass_left_memory_bytes
+    if left_bytes is None or progress.pass_number != 1:
+        return usual_text
+    changed_bytes = max(0, progress.remaining_memory_bytes - left_bytes)
+    return tr(
+        "{left} left + {changed} changed again", left=format_bytes(left_bytes), changed=format_bytes(changed_bytes)
     )
 
 

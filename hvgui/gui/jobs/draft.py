@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Detail
 from hvgui.gui.style.translate import tr
@@ -62,7 +64,7 @@ class Draft:
         if len(self.checks) <= _MAX_LISTED_CHECKS:
             return detail
         limit = tr("All VMs were checked, but this list only covers {count} of them.", count=_MAX_LISTED_CHECKS)
-        return Detail(detail.link, (limit, *detail.lines))
+        return replace(detail, lines=(limit, *detail.lines))
 
     def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
         """Return the remedy for the first problem with this code."""

@@ -31,6 +31,7 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
+from hvgui.cluster.rules.vm_lookup import namesake_labels
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
@@ -137,6 +138,9 @@ class ClusterView(QObject):
         self._owners = {vm.id: vm.owner for vm in vms}
         self._running = {vm.id for vm in vms if vm.state.holds_memory}
         self._seen = dict(self.cluster.vms)
+        self.namesakes = namesake_labels(vms)
+        """The labels of the VMs that share a name."""
+        self._has_new_names = False
         self._volumes = dict(self.cluster.volumes)
         self._tips = self.cluster.tips
         self._state_of = {vm.id: vm.state for vm in vms}
@@ -215,6 +219,8 @@ class ClusterView(QObject):
             self._timer.wake()
             if not refresh:
                 return
+        if self._has_new_names or refresh.removed_vms:
+            self._relabel_namesakes(refresh)
         refresh.vms.intersection_update(self.cluster.vms)
         refresh.nodes.intersection_update(self.cluster.nodes)
         self._gathered.follow(refresh)
@@ -224,6 +230,12 @@ class ClusterView(QObject):
             self.health.follow(is_change=has_vms or bool(refresh.removed_vms or refresh.nodes or refresh.things))
         self._has_vm_changed = False
         self.refreshed.emit(refresh)
+
+    def _relabel_namesakes(self, refresh: Refresh) -> None:
+        labels = namesake_labels(self.cluster.vms.values())
+        refresh.vms.update(vm for vm, _ in labels.items() ^ self.namesakes.items())
+        self.namesakes = labels
+        self._has_new_names = False
 
     def _take_world(self, _opening: Opening) -> None:
         """Emit immediately that another moment is shown, because the objects in the views may no longer exist."""
@@ -358,6 +370,8 @@ class ClusterView(QObject):
             return
         self._new.vms.add(vm.id)
         self._has_vm_changed = True
+        if before is None or before.name != vm.name:
+            self._has_new_names = True
         self._update_duplicates(before, vm)
         state = self._state_of.get(vm.id)
         if state is not vm.state:
@@ -562,6 +576,12 @@ class Incidents(QObject):
             remember(_CLOSED_KEY, closed)
 
     # Changes
+
+    def _relabel_namesakes(self, refresh: Refresh) -> None:
+        labels = namesake_labels(self.cluster.vms.values())
+        refresh.vms.update(vm for vm, _ in labels.items() ^ self.namesakes.items())
+        self.namesakes = labels
+        self._has_new_names = False
 
     def _take_world(self, opening: Opening) -> None:
         self._begin()

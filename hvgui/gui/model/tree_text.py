@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.volume_facts import is_use_known
@@ -43,6 +44,8 @@ def cell_text(cluster_view: ClusterView, ref: Ref, column: int) -> str:
     """Return a row's name or state."""
     if ref.kind in OF_PEOPLE:
         return cluster_view.folders.name_of(ref) if column == 0 else f"{len(cluster_view.vms_in(ref)):,}"
+    if column == 0 and ref.kind is Kind.VM and ref.vm in cluster_view.namesakes:
+        return cluster_view.namesakes[ref.vm]
     return ref_name(cluster_view.cluster, ref) if column == 0 else state_text(cluster_view, ref)
 
 
@@ -135,16 +138,22 @@ def _thing_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
 def _storage_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
     cluster = cluster_view.cluster
     if ref.kind is Kind.VOLUME:
-        tone = cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1]
-        volume = cluster.volumes[VolumeId(ref.number)]
-        if tone == "good" and fullness(volume).is_trouble and is_use_known(cluster, volume):
-            tone = fullness(volume).value
+        tone = volume_tone(cluster_view, cluster.volumes[VolumeId(ref.number)])
         return ("stack-2", "text" if tone == "good" else tone)
     if ref.kind is Kind.LUN:
         tone = lun_text(cluster, cluster.luns[LunId(ref.number)])[1]
         return ("device-sd-card", "text" if tone == "good" else tone)
     tone = _system_text(cluster_view, ref)[1]
     return ("database", "text" if tone == "good" else tone)
+
+
+def volume_tone(cluster_view: ClusterView, volume: Volume) -> str:
+    """Return the worse of a volume's access and its space."""
+    _, access_tone = cluster_view.of_hardware(volumes_text)[volume.id]
+    space = fullness(volume)
+    if space.is_trouble and is_use_known(cluster_view.cluster, volume):
+        return worst_tint((access_tone, space.value))
+    return access_tone
 
 
 def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | None:
@@ -164,7 +173,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | 
     if ref.kind is Kind.VOLUME and cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1] == "good":
         volume = cluster.volumes[VolumeId(ref.number)]
         if not is_use_known(cluster, volume):
-            return None
+            return tr("Not read"), "muted"
         rating = fullness(volume)
         return percent(volume.used_bytes / max(1, volume.size_bytes)), rating.value if rating.is_trouble else "muted"
     return None
@@ -259,7 +268,7 @@ def branch_tint(cluster_view: ClusterView, kind: Kind) -> str:
             pool = cluster_view.of_hardware(pool_text)[1] if cluster.pool.exists else ""
             return worst_tint((pool, *(lun_text(cluster, lun)[1] for lun in cluster.luns.values())))
         case Kind.VOLUMES:
-            return worst_tint(tone for _, tone in cluster_view.of_hardware(volumes_text).values())
+            return worst_tint(volume_tone(cluster_view, volume) for volume in cluster.volumes.values())
         case Kind.NETWORKS:
             return worst_tint(network_tint(cluster, network) for network in cluster.networks)
         case _:

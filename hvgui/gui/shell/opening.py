@@ -362,7 +362,10 @@ def name_of(path: str) -> str:
     if Path(path).suffix.lower() == RECORDING_SUFFIX:
         return tr("{name} (recording)", name=stem)
     own = _MADE_AT.sub("", stem)
-    return own if own == stem or " " in own else own.replace("-", " ").capitalize()
+    is_key_of_sample = own != stem and own.islower() and " " not in own
+    if is_key_of_sample:
+        return own.replace("-", " ").capitalize()
+    return own
 
 
 def last_saved_text(path: str) -> str:

@@ -71,14 +71,14 @@ class MoveFilesPage(RequestPage):
         if self._source is not None:
             relieved = volume_option(cluster, self._source, -moved.leaving[self._source])
             if relieved.concern:
-                remarks.append(Remark(Rating.WARNING, tr("That isn't enough. {why}", why=relieved.concern)))
+                remarks.append(Remark(relieved.rating, tr("That isn't enough. {why}", why=relieved.concern)))
         for target, size_bytes in moved.arriving.items():
             option = volume_option(cluster, target, size_bytes)
             if option.rating is Rating.UNKNOWN:
                 remarks.append(Remark(option.rating, tr("The free space of {volume} wasn't read.", volume=option.name)))
             # The forecast itself names a volume that becomes nearly full.
             elif option.concern and (target.volume is None or not rating_of_share(option.share_after).is_trouble):
-                remarks.append(Remark(Rating.WARNING, option.concern))
+                remarks.append(Remark(option.rating, option.concern))
         return remarks
 
     def _add_remarks(self) -> None:

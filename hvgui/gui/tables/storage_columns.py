@@ -32,6 +32,7 @@ from hvgui.gui.model.labels.storage import (
 )
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
+from hvgui.gui.model.tree_text import volume_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
 from hvgui.requests.checks.disk_plan import slot_text
@@ -99,13 +100,26 @@ LUN_TABLE = TableKind(
 )
 
 
-def _volume_tone(view: ClusterView, volume: Volume) -> str:
+def _access_tone(view: ClusterView, volume: Volume) -> str:
     return view.of_hardware(volumes_text)[volume.id][1]
 
 
 def _volume_icon(view: ClusterView, volume: Volume) -> tuple[str, str]:
-    tone = _volume_tone(view, volume)
+    tone = volume_tone(view, volume)
     return "stack-2", "text" if tone == "good" else tone
+
+
+def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
+    if not is_use_known(view.cluster, volume):
+        return None
+    return volume.size_bytes
+
+
+def _volume_iops(view: ClusterView, volume: Volume) -> float:
+    iops = metric_value(getattr(view.sample, "volume_iops", None), volume.id)
+    if not iops and view.cluster.collected and view.bridge.following is None:
+        return -1.0  # A dash: an import gives no disk load to the VMs that weren't measured.
+    return iops
 
 
 def _volume_free_bytes(view: ClusterView, volume: Volume) -> int | None:
@@ -135,19 +149,13 @@ VOLUME_TABLE = TableKind(
             "State",
             lambda view, volume: view.of_hardware(volumes_text)[volume.id][0],
             14,
-            tint=_volume_tone,
+            tint=_access_tone,
         ),
         Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 14),
-        Number("size", "Capacity", lambda _, volume: volume.size_bytes, 10, format_bytes),
+        Number("size", "Capacity", _volume_size_bytes, 10, format_bytes),
         LiveNumber("used", "Used", _volume_used_share, 7, percent, tint=_fullness_tint),
         LiveNumber("free", "Free", _volume_free_bytes, 9, format_bytes),
-        LiveNumber(
-            "iops",
-            "IOPS",
-            lambda view, volume: metric_value(getattr(view.sample, "volume_iops", None), volume.id),
-            8,
-            count_or_dash,
-        ),
+        LiveNumber("iops", "IOPS", _volume_iops, 8, count_or_dash),
         Column("path", "Path", lambda _, volume: volume.path, 30),
     ),
     empty="This cluster has no Cluster Shared Volumes.",
@@ -284,5 +292,5 @@ DISK_TABLE = TableKind(
         Column("path", "Path", lambda _, row: row[1].path, 40, takes_rest=True),
     ),
     sorted_by=1,
-    empty="This VM has no disks.",
+    empty="No disks of this VM are known.",
 )

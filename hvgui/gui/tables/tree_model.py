@@ -26,7 +26,7 @@ from PySide6.QtGui import QColor, QStandardItem, QStandardItemModel
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import places
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import BRANCHES
 from hvgui.gui.model.objects import (
@@ -97,6 +97,7 @@ class TreeModel(QStandardItemModel):
         """The keys of rows, by the internal ID that Qt gives to all rows of one parent."""
         self._add_shape()
         self._unseen = ("", "")
+        self._volume_uses = self._read_volume_uses()
         cluster_view.refreshed.connect(self.follow)
 
     # Searching
@@ -407,11 +408,24 @@ class TreeModel(QStandardItemModel):
             item.setChild(row, self._item(child))
         return item
 
+    def _read_volume_uses(self) -> dict[VolumeId, int]:
+        """Return how many thousandths of each volume are used. Finer changes aren't worth a repaint."""
+        volumes = self._cluster_view.cluster.volumes.values()
+        return {volume.id: 1000 * volume.used_bytes // max(1, volume.size_bytes) for volume in volumes}
+
+    def _keys_of_changed_volumes(self) -> list[int]:
+        """A refresh doesn't name them, because their use is a measurement."""
+        uses_before = self._volume_uses
+        self._volume_uses = self._read_volume_uses()
+        changed = self._volume_uses.items() - uses_before.items()
+        return [tree_key(Ref(Kind.VOLUME, volume)) for volume, _ in changed]
+
     def _notify_changed(self, refresh: Refresh) -> None:
+        keys = self._keys_of_changed_volumes()
         if refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
             self._notify_all()
             return
-        keys = [tree_key(vm_ref(vm)) for vm in refresh.vms]
+        keys += [tree_key(vm_ref(vm)) for vm in refresh.vms]
         keys += [tree_key(vm_ref(vm), on_node=True) for vm in refresh.vms]
         keys += [tree_key(node_ref(node)) for node in refresh.nodes]
         if refresh.nodes or refresh.things:

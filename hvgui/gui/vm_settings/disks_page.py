@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_wording import no_disks_text
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.commands import COMMANDS
 from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
@@ -52,7 +53,7 @@ class AttachedDisksPage(SettingsPage):
         self.removals = {slot_text(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
         buttons = CommandButtons(self.subject, by_id(COMMANDS, "vm.add-disk", "vm.disk-management"))
         rows: list[Row] = [setting for _, setting in self.removals.values()]
-        self.card(tr("Disks"), *(rows or [Explanation(tr("This VM has no disks."))]), buttons)
+        self.card(tr("Disks"), *(rows or [Explanation(no_disks_text(self.subject.cluster, vm))]), buttons)
         self.controllers = Setting(
             number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), disabled_reason=self.subject.fixed),
             tr("SCSI controllers"),

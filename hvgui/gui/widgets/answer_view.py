@@ -9,7 +9,7 @@ from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
 
-from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.cluster.results.brief import Brief, Detail, GroupedDetail
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -86,12 +86,22 @@ class DetailLinks(QWidget):
         self._show_open()
 
     def _show_open(self) -> None:
-        lines = next((detail.lines for detail in self._details if detail.link == self._open), ())
-        self.lines.setText("\n".join(f"•  {line}" for line in lines))
-        self._area.setVisible(bool(lines))
+        shown = next((detail for detail in self._details if detail.link == self._open), Detail("", ()))
+        self.lines.setText(_as_list(shown))
+        self._area.setVisible(bool(shown.lines))
         self._area.fit()
         for link, detail in zip(self.links, self._details, strict=False):
             link.setAccessibleDescription(self.lines.text() if detail.link == self._open else "")
+
+
+def _as_list(detail: Detail) -> str:
+    rows = []
+    for line in detail.lines:
+        if isinstance(detail, GroupedDetail) and line in detail.headings:
+            rows += ["", f"{line}:"]
+        else:
+            rows.append(f"•  {line}")
+    return "\n".join(rows).lstrip()
 
 
 class AnswerView(QWidget):

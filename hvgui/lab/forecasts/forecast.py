@@ -88,6 +88,7 @@ MAX_COMBINED_SECONDS = 8.0
 """Processor time after which the forecast returns its partial result."""
 SHARE = 0.05
 """Maximum relative error of the model's durations in 95 of 100 measured runs (see `forecast`)."""
+_PAIR = 2
 
 
 class ForecastRun(msgspec.Struct, frozen=True):
@@ -482,15 +483,18 @@ def forecast_together(
 
 def _combined_forecast(told: _Awaited, count: int, followed_seconds: float, since_ns: int) -> Forecast:
     ended = told.ended
+    subject = f"All {count}"
+    if count == _PAIR:
+        subject = "Both"
     if told.left:
-        text = f"All {count} together will take longer than {format_seconds(followed_seconds)}, the end of the forecast"
+        text = f"{subject} together will take longer than {format_seconds(followed_seconds)}, the end of the forecast"
         text = f"{text}. {len(ended)} will be complete by then."
         return Forecast("unfinished", text, converges=False, tasks=ended)
     if not ended:
         return Forecast("succeeded", "They will take effect immediately.")
     seconds = in_seconds(max(task.ended_ns or since_ns for task in ended) - since_ns)
     failed = [task for task in ended if task.state is not TaskState.SUCCEEDED]
-    text = f"All {count} together will take about {format_seconds(seconds)}."
+    text = f"{subject} together will take about {format_seconds(seconds)}."
     if failed:
         text = f"{len(failed)} of {count} will fail: {failed[0].message.rstrip('.')}."
     took = Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE))

@@ -29,7 +29,7 @@ from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.real_faults import DOUBT_CODES, doubtful_destinations, has_doubtful_targets, is_doubtful_for
@@ -147,7 +147,7 @@ class HostRatings:
         for node in self._cluster.nodes.values():
             found = (*self._rules(machine, node), *self._scarce(machine, node))
             target = self._rated(machine, node.id, found)
-            if target.is_suitable and _macs_of(machine):
+            if target.is_suitable and _macs_of(machine) and self.macs[node.id] < _FEW_MACS:
                 text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
                 target = replace(target, explanation=text)
             yield target
@@ -418,22 +418,23 @@ class Resource(enum.Enum):
     DISK = "disk"
 
 
-_WORDS = {Resource.MEMORY: "{:.0%} of its memory available", Resource.PROCESSORS: "{:.0%} of its processors idle"}
+_WORDS = {Resource.MEMORY: "{} of its memory available", Resource.PROCESSORS: "{} of its processors idle"}
+_FEW_MACS = 20
 _WHERE_SCARCE = {
-    Resource.VIRTUAL_PROCESSORS: "{:.0%} of its virtual processors available",
-    Resource.NETWORK: "{:.0%} of its network bandwidth available",
-    Resource.DISK: "{:.0%} of its disk throughput available",
+    Resource.VIRTUAL_PROCESSORS: "{} of its virtual processors available",
+    Resource.NETWORK: "{} of its network bandwidth available",
+    Resource.DISK: "{} of its disk throughput available",
 }
 
 
 def _headroom_text(lefts: tuple[Left, ...]) -> str:
     """Return the free capacity in words: always memory and processors, another resource only if it decides."""
-    by_resource = {one.resource: max(0.0, one.share) for one in lefts}
+    by_resource = {left.resource: format_percent(max(0.0, left.share)) for left in lefts}
     text = ", ".join(words.format(by_resource[one]) for one, words in _WORDS.items() if one in by_resource)
     scarcest = lefts[0]
     if scarcest.resource in _WORDS:
         return text
-    return f"{text}, {_WHERE_SCARCE[scarcest.resource].format(max(0.0, scarcest.share))}"
+    return f"{text}, {_WHERE_SCARCE[scarcest.resource].format(by_resource[scarcest.resource])}"
 
 
 def rate_targets(

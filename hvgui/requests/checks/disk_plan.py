@@ -466,7 +466,7 @@ class DiskPlan:
                 continue
             option = volume_option(self.cluster, StoragePlace(volume, lun), need)
             if option.concern:
-                yield warning("nearly-full", option.concern, "Select another location, or extend this one.")
+                yield option.concern_as_warning("nearly-full", "Select another location, or extend this one.")
             if not option.is_known:
                 text = f"The free space of {name} wasn't read, so it isn't known whether the disks fit."
                 yield warning("not-read", text, "Look that up first, or select another location.")

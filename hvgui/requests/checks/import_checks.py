@@ -129,7 +129,7 @@ def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Prob
             continue
         option = volume_option(cluster, StoragePlace(volume), needed_bytes)
         if option.concern:
-            yield warning("little-room", option.concern, "Select another volume, or extend this one.")
+            yield option.concern_as_warning("little-room", "Select another volume, or extend this one.")
         elif not option.is_known:
             yield warning("room-not-read", f"The free space of {option.name} isn't known.", "Read the cluster again.")
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, RESIZED_MEMORY_VERSION, has_version, version_of
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move, shrinking_problems
 from hvgui.requests.checks.storage_checks import memory_file_room
@@ -115,7 +115,7 @@ def state_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
 
 def _why_off_is_needed(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> str:
     before = vm.memory.settings
-    because = f"of {vm.name} because it is {label(vm.state)}."
+    because = f"of {vm.name} because it is {vm_state_words(cluster, vm)}."
     fixed_parts = []
     if settings.dynamic != before.dynamic:
         fixed_parts.append("the memory type")
@@ -131,7 +131,7 @@ def _why_off_is_needed(cluster: Cluster, vm: VirtualMachine, settings: MemorySet
         return f"Can't change the memory limits {because} Windows Server {cluster.profile.title} doesn't support this."
     if settings.least_bytes > before.least_bytes or settings.most_bytes < before.most_bytes:
         allowed = "its minimum memory can only be decreased and its maximum only increased"
-        return f"While {vm.name} is {label(vm.state)}, {allowed}."
+        return f"While {vm.name} is {vm_state_words(cluster, vm)}, {allowed}."
     return ""
 
 

@@ -28,6 +28,7 @@ from hvgui.cluster.rules.storage_access import (
 from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapters
 from hvgui.cluster.rules.switchless import seconds_to_find
 from hvgui.cluster.rules.versions import binding_features
+from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems
@@ -680,7 +681,7 @@ def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, i
     )
 
 
-def not_running_problems(vm: VirtualMachine, verb: str) -> tuple[Problem, ...]:
+def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None = None) -> tuple[Problem, ...]:
     """Check that a VM is running. `verb` is the action that needs this."""
     if vm.state is VmState.RUNNING:
         return ()
@@ -689,10 +690,12 @@ def not_running_problems(vm: VirtualMachine, verb: str) -> tuple[Problem, ...]:
         remedy = "Use Move."
     if vm.state in (VmState.STARTING, VmState.RESTORING):
         remedy = "Wait until it runs."
+    if cluster is not None and is_lost_unnoticed(cluster, vm):
+        remedy = WAIT_FOR_ISOLATED_NODE
     return (
         Problem(
             "not-running",
-            f"Can't {verb} {vm.name} because it is {label(vm.state)}.",
+            f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.",
             remedy,
         ),
     )

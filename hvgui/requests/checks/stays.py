@@ -8,10 +8,10 @@ from collections.abc import Mapping, Sequence
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.switches import lacking_switches
 from hvgui.cluster.rules.versions import version_of
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_needs import binding_files
@@ -152,7 +152,7 @@ def stay_for(cluster: Cluster, vm: VirtualMachine, code: StayCode) -> Stay:
     reason, remedy = _WORDS[code]
     if code is StayCode.NOT_RUNNING and vm.state is VmState.PAUSED:
         remedy = "Resume it."
-    return Stay(reason.format(owner=node_name(cluster, vm.owner), state=label(vm.state)), remedy, code)
+    return Stay(reason.format(owner=node_name(cluster, vm.owner), state=vm_state_words(cluster, vm)), remedy, code)
 
 
 def refused_stay(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> Stay:

@@ -11,10 +11,18 @@ from hvgui.cluster.records.storage import LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
-from hvgui.cluster.rules.volume_space import WARNING_DAYS, PlaceSize, StoragePlace, place_size, rating_of_share
+from hvgui.cluster.rules.volume_space import (
+    WARNING_DAYS,
+    PlaceSize,
+    StoragePlace,
+    place_size,
+    rating_of_share,
+    rating_of_space,
+)
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
+from hvgui.requests.core.problems import FILLS_VOLUME, Problem, Severity
 
 
 class VolumeOption(msgspec.Struct, frozen=True):
@@ -74,13 +82,20 @@ class VolumeOption(msgspec.Struct, frozen=True):
             return f"{how_full}, with {format_bytes(self.left_bytes)} left."
         return ""
 
+    def concern_as_warning(self, code: str, remedy: str) -> Problem:
+        """Return the concern as a problem that doesn't refuse the request, even if it's shown in red."""
+        cause = ""
+        if self.rating is Rating.BAD:
+            cause = FILLS_VOLUME
+        return Problem(code, self.concern, remedy, Severity.WARNING, cause)
+
     @property
     def rating(self) -> Rating:
-        """Bad with an obstacle, a warning with a concern, and unknown if a volume's space wasn't read."""
+        """Bad with an obstacle, as in Health with a concern, and unknown if a volume's space wasn't read."""
         if self.obstacle:
             return Rating.BAD
         if self.concern:
-            return Rating.WARNING
+            return rating_of_space(self.share_after, self.days_left)
         if self.size is None and not self.place.is_local:
             return Rating.UNKNOWN
         return Rating.GOOD
@@ -98,7 +113,9 @@ def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node
         trend = past_use_of(cluster, volume).trend
         if trend is not None and size is not None:
             days_left = trend.days_until_used(size.room_bytes - needed_bytes)
-        is_redirected = node is not None and volume_access(cluster, node, volume) is Access.REDIRECTED
+        is_node_redirected = node is not None and volume_access(cluster, node, volume) is Access.REDIRECTED
+        # The coordinator itself has direct access, but the VM loses that with its next migration.
+        is_redirected = is_node_redirected or volume.state is VolumeState.REDIRECTED
     no_access = _why_no_access(cluster, place, node)
     return VolumeOption(place, place.name_in(cluster), size, needed_bytes, days_left, no_access, is_redirected)
 
@@ -128,7 +145,7 @@ def better_option(options: Sequence[VolumeOption], place: StoragePlace) -> Volum
     for option in options:
         if option.place.volume is None or not option.is_known or option.obstacle:
             continue
-        if current is None or option.rating.rank < current.rating.rank:
+        if current is None or current.obstacle or option.rating.rank < current.rating.rank:
             return option
     return None
 
@@ -140,7 +157,7 @@ def _rank(option: VolumeOption) -> tuple[int, ...]:
     # A LUN or a local disk limits where the VM can run, which is worse than little space.
     binds_vm = option.place.volume is None and not option.home_of
     return (
-        rating is Rating.BAD,
+        bool(option.obstacle),
         binds_vm,
         binds_vm and option.place.is_local,
         rating.rank,

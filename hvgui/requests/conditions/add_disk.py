@@ -12,6 +12,7 @@ from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, PassThroughDi
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.conditions import add_disk_fixes as fixes
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
+from hvgui.requests.core.problems import FILLS_VOLUME
 from hvgui.requests.storage.disks import AddDisks
 
 _SCRIPT_CHECKS = "The script checks that before it changes anything."
@@ -160,7 +161,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             "The volume has space for the disk and its growth",
             Handling.REFUSES,
             "Select another volume, or extend this one.",
-            codes=("no-room", "nearly-full", "overcommitted"),
+            codes=("no-room", "nearly-full", FILLS_VOLUME, "overcommitted"),
             applies=_creates_files,
             why_unknown=_unread_space,
             fix=fixes.use_other_volume,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.brief import Detail, GroupedDetail
 from hvgui.requests.conditions.add_disk import ADD_DISK
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
 from hvgui.requests.conditions.importing import IMPORT
@@ -37,9 +37,11 @@ class ConditionState(enum.Enum):
 _HEADINGS = {
     ConditionState.NOT_MET: "Not met",
     ConditionState.UNKNOWN: "Unknown",
+    ConditionState.NOT_REACHED: "Not checked yet",
     ConditionState.IN_FORECAST: "See the forecast",
     ConditionState.PASSED: "Passed",
 }
+_PRODUCT_NAMES = ("Azure", "Hyper-V", "Windows")
 _OTHERS_NOT_REACHED = "The other conditions are listed once nothing refuses the job."
 
 
@@ -99,14 +101,27 @@ def checked_detail(conditions: Iterable[CheckedCondition]) -> Detail:
     worst_by_key: dict[str, CheckedCondition] = {}
     for checked in sorted(conditions, key=lambda checked: checked.state.value):
         worst_by_key.setdefault(checked.condition.key, checked)
-    lines = dict.fromkeys(_line(checked) for checked in worst_by_key.values())
-    return Detail(WHAT_WAS_CHECKED, tuple(lines))
+    lines_by_heading: dict[str, list[str]] = {}
+    for checked in worst_by_key.values():
+        lines_by_heading.setdefault(_HEADINGS[checked.state], []).append(_line(checked))
+    lines = []
+    for heading, group in lines_by_heading.items():
+        lines += [heading, *dict.fromkeys(group)]
+    return GroupedDetail(WHAT_WAS_CHECKED, tuple(lines), frozenset(lines_by_heading))
 
 
 def _line(checked: CheckedCondition) -> str:
+    """Only a condition that has passed is stated as a fact."""
+    holds = checked.condition.holds
+    if checked.state is ConditionState.PASSED:
+        return f"{holds}."
+    if checked.state is ConditionState.NOT_MET:
+        return checked.why
     if checked.state is ConditionState.NOT_REACHED:
         return _OTHERS_NOT_REACHED
-    return f"{_HEADINGS[checked.state]}: {checked.condition.holds}. {checked.why}".rstrip()
+    if not holds.startswith(_PRODUCT_NAMES):
+        holds = holds[0].lower() + holds[1:]
+    return f"Whether {holds}. {checked.why}".rstrip()
 
 
 def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:

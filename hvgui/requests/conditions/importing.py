@@ -15,7 +15,7 @@ from hvgui.requests.checks.import_checks import node_problems
 from hvgui.requests.checks.incoming_vm import without_saved_memory
 from hvgui.requests.checks.start_checks import switch_problems
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import FILLS_VOLUME, Problem, blockers
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
 ImportRequest = ImportVm | CloneVm
@@ -204,7 +204,15 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "The folder is empty, and its volume has room",
         Handling.REFUSES,
         "Enter another name, or select another volume.",
-        codes=("folder-in-use", "file-exists", "same-file-name", "no-room", "no-room-meanwhile", "little-room"),
+        codes=(
+            "folder-in-use",
+            "file-exists",
+            "same-file-name",
+            "no-room",
+            "no-room-meanwhile",
+            "little-room",
+            FILLS_VOLUME,
+        ),
         why_unknown=_only_the_script_knows("Files that belong to no VM aren't read."),
     ),
     Condition(

@@ -19,6 +19,9 @@ from hvgui.cluster.values.names import list_names
 TEMPORARY_CODES = frozenset({"node-busy", "busy"})
 """The problems of a node or VM that is only busy with other tasks."""
 
+FILLS_VOLUME = "fills-volume"
+"""The cause of a warning after which Health would call a volume critical."""
+
 
 class Severity(enum.Enum):
     """Whether a problem refuses the request (a blocker) or is only a warning."""

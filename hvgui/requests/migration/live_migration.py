@@ -45,7 +45,7 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
             return found
         vm = cluster.vms[self.vm]
         return (
-            *not_running_problems(vm, "live migrate"),
+            *not_running_problems(vm, "live migrate", cluster),
             *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *damaged_chain_problems(vm),
             *real_migration_problems(cluster, vm, self.to),

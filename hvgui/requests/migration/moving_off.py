@@ -6,12 +6,12 @@ from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.past_use import past_use_of
 from hvgui.cluster.rules.storage_access import has_failed, volume_access
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, vm_space
 from hvgui.cluster.values.ids import VmId, VolumeId
@@ -63,12 +63,12 @@ def sizes_on(cluster: Cluster, volume: VolumeId) -> dict[VmId, int]:
     return dict(sorted(sizes, key=lambda entry: -entry[1]))
 
 
-def why_files_stay(vm: VirtualMachine) -> str:
+def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return in a few words why a VM isn't proposed, or an empty string. It's quicker than the request's check."""
     if vm.task is not None:
         return "Busy with a task"
     if vm.state not in (VmState.RUNNING, VmState.OFF):
-        return capitalized(label(vm.state))
+        return capitalized(vm_state_words(cluster, vm))
     if any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks):
         return "Has a pass-through disk"
     if any(disk.shared for disk in vm.disks):
@@ -84,7 +84,9 @@ def propose_moves(
     """Return few and small moves that free so much on a volume, as far as the others have space to spare."""
     spare = spare_bytes_by_volume(cluster, besides=volume)
     sizes = sizes_on(cluster, volume)
-    candidates = [vm for vm in sizes if sizes[vm] and vm not in staying and not why_files_stay(cluster.vms[vm])]
+    candidates = [
+        vm for vm in sizes if sizes[vm] and vm not in staying and not why_files_stay(cluster, cluster.vms[vm])
+    ]
     moves: list[MoveStorage] = []
     while lacking_bytes > 0 and len(moves) < max_moves:
         most_spare_bytes = max(spare.values(), default=0)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import without_affinity_rules
@@ -51,7 +51,7 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
         vm = cluster.vms[self.vm]
         found = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
         return (
-            *not_running_problems(vm, "quick migrate"),
+            *not_running_problems(vm, "quick migrate", cluster),
             *found,
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
@@ -91,7 +91,7 @@ class MoveVm(Request, frozen=True, tag="move"):
         # It boots there, so it needs the memory that ballooning has taken from it again.
         booted = replace(vm, assigned_bytes=0, saved_bytes=0) if runs else vm
         found = (
-            *_must_stand_still_or_run(vm),
+            *_must_stand_still_or_run(cluster, vm),
             *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *(memory_problems(cluster, booted, self.to) if runs else ()),
             *storage_problems(cluster, vm, self.to),
@@ -108,7 +108,7 @@ class MoveVm(Request, frozen=True, tag="move"):
 
     def _start_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if vm.state is not VmState.OFF:
-            text = f"Can't start {vm.name} on another node because it is {label(vm.state)}."
+            text = f"Can't start {vm.name} on another node because it is {vm_state_words(cluster, vm)}."
             return (Problem("wrong-state", text, "Move it, or start it on its current node."),)
         # The rules for that node have already been checked.
         found = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
@@ -126,13 +126,13 @@ class MoveVm(Request, frozen=True, tag="move"):
         return steps(move, on_role(cluster, self.vm, "Start-ClusterGroup") if starts else "")
 
 
-def _must_stand_still_or_run(vm: VirtualMachine) -> tuple[Problem, ...]:
+def _must_stand_still_or_run(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     if vm.state in (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.CRITICAL):
         return ()
     return (
         Problem(
             "in-between",
-            f"Can't move {vm.name} because it is {label(vm.state)}.",
+            f"Can't move {vm.name} because it is {vm_state_words(cluster, vm)}.",
             "Wait until the operation has finished, or resume the virtual machine first.",
         ),
     )

@@ -17,9 +17,11 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage_access import disk_access, others_with
+from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, no_disks_text, vm_state_words
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
-from hvgui.cluster.values.units import format_compared_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.disk_plan import NewDisk, folder
@@ -109,15 +111,15 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             yield Problem("no-storage-migration", text, "Shut it down, export it, and import it in the new location.")
             return
         if vm.state not in (VmState.RUNNING, VmState.OFF):
-            text = f"Can't move the storage of {vm.name} because it is {label(vm.state)}."
-            yield Problem("wrong-state", text, _way_to_run(vm))
+            text = f"Can't move the storage of {vm.name} because it is {vm_state_words(cluster, vm)}."
+            yield Problem("wrong-state", text, _way_to_run(cluster, vm))
         raw = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
         if raw is not None:
             text = f"Can't move the storage of {vm.name} because {raw} is a pass-through disk."
             yield Problem("pass-through", text, "Remove the disk from the virtual machine first.")
         yield from _shared_disks(cluster, vm)
         if not vm.disks:
-            yield Problem("no-disks", f"{vm.name} has no virtual disks to move.")
+            yield Problem("no-disks", no_disks_text(cluster, vm))
         yield from self._home(cluster, vm)
 
     def _home(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -172,6 +174,9 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if place is not None and needed_bytes > place[2]:
             needed, free = format_compared_bytes(needed_bytes, place[2])
             text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
+            target = StoragePlace(self.volume, self.lun)
+            if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(disk)):
+                text += f" The {format_bytes(present_bytes)} that are already there are copied too."
             yield Problem("no-room", text, "Free space there, or select another location.")
 
     def powershell(self, cluster: Cluster) -> str:
@@ -204,10 +209,12 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
         return f"Cancel moving the storage of {vm_name(cluster, task.vm)}" if task else "Cancel a storage migration"
 
 
-def _way_to_run(vm: VirtualMachine) -> str:
+def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the action that gets a VM running again if it is neither running nor off."""
     if vm.state is VmState.PAUSED_CRITICAL:
         return "Free some space, then resume it." if vm.lacks_room else "Restore its storage first."
+    if is_lost_unnoticed(cluster, vm):
+        return WAIT_FOR_ISOLATED_NODE
     return "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
 
 

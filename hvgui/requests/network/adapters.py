@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.rules.switches import free_macs, switch_named
 from hvgui.cluster.rules.versions import MANY_ADAPTERS_VERSION, has_version, protects_networks
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.host_rules import older_version
 from hvgui.requests.checks.migration_checks import inner_switch_problems
@@ -77,7 +78,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
                     problem.remedy,
                 )
         if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _AT_REST:
-            text = f"Can't change the MAC address of {vm.name} because it is {label(vm.state)}."
+            text = f"Can't change the MAC address of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
@@ -206,7 +207,7 @@ def changes_adapters_while_running(profile: Profile, vm: VirtualMachine) -> bool
 def _while_running(cluster: Cluster, vm: VirtualMachine, what: str) -> Iterator[Problem]:
     if vm.state in _AT_REST or (vm.is_running and changes_adapters_while_running(cluster.profile, vm)):
         return
-    text = f"Can't {what} {vm.name} because it is {label(vm.state)}."
+    text = f"Can't {what} {vm.name} because it is {vm_state_words(cluster, vm)}."
     if vm.is_running and changes_adapters_while_running(cluster.profile, replace(vm, generation=2)):
         text = f"Can't {what} {vm.name} while it's running because it's a generation 1 virtual machine."
     way = (

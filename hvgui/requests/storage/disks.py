@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import (
     MIN_VOLUME_BYTES,
     Controller,
@@ -21,6 +20,7 @@ from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.file_users import other_users
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.vm_hardware import dvd_slots_of
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import protection_problems
@@ -63,7 +63,7 @@ class HardwareRequest(FreeVmRequest, frozen=True):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if vm.state not in (VmState.OFF, VmState.RUNNING):
-            text = f"Can't change the hardware of {vm.name} because it is {label(vm.state)}."
+            text = f"Can't change the hardware of {vm.name} because it is {vm_state_words(cluster, vm)}."
             return (Problem("wrong-state", text, "Start it or turn it off."),)
         return self.hardware_problems(cluster, vm)
 

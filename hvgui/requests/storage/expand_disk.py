@@ -136,8 +136,9 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
                 text = f"{disk.name} needs another {needed}, and {name} has"
                 yield Problem("no-room", f"{text} {free} free.", f"Extend {name} first.")
                 return
-            if concern := volume_option(cluster, StoragePlace.of(disk), needed_bytes).concern:
-                yield warning("nearly-full", concern, f"Extend {name} first.")
+            option = volume_option(cluster, StoragePlace.of(disk), needed_bytes)
+            if option.concern:
+                yield option.concern_as_warning("nearly-full", f"Extend {name} first.")
             if ahead_bytes > free_bytes - needed_bytes:
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")

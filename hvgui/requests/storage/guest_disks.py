@@ -18,6 +18,7 @@ from hvgui.cluster.records.storage import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks, mount_points, used_letters
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, one_line
 from hvgui.requests.checks.disk_plan import slot_text
@@ -41,7 +42,7 @@ class GuestDiskRequest(Request, frozen=True):
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        found = guest_problems(vm)
+        found = guest_problems(vm, cluster)
         if found:
             return found
         disk = disk_at(vm, self.slot)
@@ -71,10 +72,10 @@ class GuestDiskRequest(Request, frozen=True):
         return "?" if disk is None else str(disk.number)
 
 
-def guest_problems(vm: VirtualMachine) -> tuple[Problem, ...]:
+def guest_problems(vm: VirtualMachine, cluster: Cluster | None = None) -> tuple[Problem, ...]:
     """Check that the guest operating system is running, so that its disks can be changed."""
     if vm.state is not VmState.RUNNING:
-        text = f"Can't manage the disks in the guest because {vm.name} is {label(vm.state)}."
+        text = f"Can't manage the disks in the guest because {vm.name} is {vm_state_words(cluster, vm)}."
         return (Problem("not-running", text, "Start the virtual machine first."),)
     if not vm.guest.integration_components:
         text = f"Can't manage the disks in the guest of {vm.name} because integration services aren't installed."

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.snapshots import file_bytes
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
@@ -25,6 +24,7 @@ from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.guests import starts_with_uefi, system_of, usual_guest
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.rules.workloads import WORKLOADS, Workload, regions_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
@@ -325,7 +325,7 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.state not in (VmState.OFF, VmState.SAVED, VmState.CRITICAL):
-            text = f"Can't delete {vm.name} because it is {label(vm.state)}."
+            text = f"Can't delete {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("wrong-state", text, "Shut it down or turn it off first.")
             return
         refusals = self._needed_file_problems(cluster, vm)

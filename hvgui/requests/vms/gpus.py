@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, StopAction, first_level_of
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.versions import GPU_PARTITION_VERSION, has_version
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.host_rules import gpu_problems, older_version, shrinking_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -46,7 +46,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
         if not self.device.strip() or len(self.device) > 100:
             yield Problem("name", "A device's name must have 1 to 100 characters.", "Enter another name.")
         if vm.state is not VmState.OFF:
-            text = f"Can't change the devices of {vm.name} because it's {label(vm.state)}."
+            text = f"Can't change the devices of {vm.name} because it's {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
         if is_partition:
             yield from self._partition(cluster, vm)
@@ -116,7 +116,7 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
         if not vm.devices:
             yield Problem("no-devices", f"{vm.name} has no device of its host.")
         elif vm.state is not VmState.OFF:
-            text = f"Can't change the devices of {vm.name} because it's {label(vm.state)}."
+            text = f"Can't change the devices of {vm.name} because it's {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:

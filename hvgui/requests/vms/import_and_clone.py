@@ -14,6 +14,7 @@ from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.versions import exports_running_vms
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
@@ -208,7 +209,9 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
 def export_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why the state or the files of a VM prevent its export. None: it doesn't."""
-    return _state_problem(vm, "export", exports_running_vms(cluster.profile)) or _name_problem(cluster, vm, "export")
+    return _state_problem(cluster, vm, "export", exports_running_vms(cluster.profile)) or _name_problem(
+        cluster, vm, "export"
+    )
 
 
 def _name_problem(cluster: Cluster, vm: VirtualMachine, verb: str) -> Problem | None:
@@ -219,27 +222,28 @@ def _name_problem(cluster: Cluster, vm: VirtualMachine, verb: str) -> Problem | 
 
 def copy_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why this VM can't be copied under any name or to any location. None: it can be copied."""
-    found, node = original_problem(vm, may_run=exports_running_vms(cluster.profile)), cluster.nodes[vm.owner]
+    found = original_problem(vm, may_run=exports_running_vms(cluster.profile), cluster=cluster)
+    node = cluster.nodes[vm.owner]
     if found is None and vm.state.holds_memory and not node.is_up:
         text = f"Can't copy {vm.name} because its owner, {node.name}, is {node.state_text}."
         return Problem("node-down", text, "Wait until the virtual machine runs on a node that is up.")
     return found or _name_problem(cluster, vm, "copy")
 
 
-def original_problem(vm: VirtualMachine, *, may_run: bool = False) -> Problem | None:
+def original_problem(vm: VirtualMachine, *, may_run: bool = False, cluster: Cluster | None = None) -> Problem | None:
     """Return why the disks or the state of a VM prevent a copy. `may_run`: the platform copies running VMs."""
     raw = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
     if raw is not None:
         text = f"Can't copy {vm.name} because {raw} is a pass-through disk."
         return Problem("pass-through", text, "Remove the disk from the virtual machine first.")
-    return _state_problem(vm, "copy", may_run)
+    return _state_problem(cluster, vm, "copy", may_run)
 
 
-def _state_problem(vm: VirtualMachine, verb: str, may_run: bool) -> Problem | None:
+def _state_problem(cluster: Cluster | None, vm: VirtualMachine, verb: str, may_run: bool) -> Problem | None:
     is_live = vm.state in (VmState.RUNNING, VmState.PAUSED)
     if vm.state in (VmState.OFF, VmState.SAVED) or (is_live and may_run):
         return None
-    text = f"Can't {verb} {vm.name} because it is {label(vm.state)}."
+    text = f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}."
     if is_live:
         return Problem("wrong-state", text, "Shut it down or save it first, as Hyper-V requires before 2012 R2.")
     return Problem("wrong-state", text, "Turn it off first.")
@@ -381,12 +385,11 @@ class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
         return f"Convert {name} to a template" if self.is_template else f"Convert {name} to a virtual machine"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        del cluster
         if vm.is_template == self.is_template:
             what = "a template" if vm.is_template else "a virtual machine"
             yield Problem("nothing-to-do", f"{vm.name} is already {what}.")
         elif self.is_template and vm.state is not VmState.OFF:
-            text = f"Can't convert {vm.name} to a template because it is {label(vm.state)}."
+            text = f"Can't convert {vm.name} to a template because it is {vm_state_words(cluster, vm)}."
             yield Problem("wrong-state", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:
@@ -403,14 +406,13 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
     title_text = "Generalize the guest of {vm}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        del cluster
         if not system_of(vm.guest).name.startswith("Windows"):
             text = f"Sysprep requires Windows, and the guest operating system of {vm.name} is {vm.guest.system}."
             yield Problem("not-windows", text, "Change its host name and keys in the guest.")
         elif vm.state is not VmState.RUNNING:
             yield Problem(
                 "wrong-state",
-                f"Can't generalize {vm.name} because it is {label(vm.state)}.",
+                f"Can't generalize {vm.name} because it is {vm_state_words(cluster, vm)}.",
                 "Start it first, because Sysprep runs in the guest.",
             )
         elif not vm.guest.integration_components:

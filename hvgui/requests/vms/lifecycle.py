@@ -15,6 +15,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import disk_access, needed_disks
+from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
@@ -77,9 +78,11 @@ class VmRequest(Request, frozen=True):
         remedy = ""
         if vm.state in _IN_BETWEEN:
             remedy = "Wait until the operation has finished."
+        elif is_lost_unnoticed(cluster, vm):
+            remedy = WAIT_FOR_ISOLATED_NODE
         elif vm.state in self.from_states:
             remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
-        return Problem("wrong-state", f"{text} it is {label(vm.state)}.", remedy)
+        return Problem("wrong-state", f"{text} it is {vm_state_words(cluster, vm)}.", remedy)
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Return the problems that only this request has, given a suitable state."""

@@ -8,12 +8,12 @@ from typing import ClassVar
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemorySettings, Scheduling
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.corrections import with_vm_size
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.checks.host_rules import older_version
@@ -159,7 +159,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
         )
         fixed = [what for what, changed in changes if changed]
         if fixed:
-            text = f"Can't change {' and '.join(fixed)} of {vm.name} because it is {label(vm.state)}."
+            text = f"Can't change {' and '.join(fixed)} of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def _node(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -220,7 +220,7 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not vm.is_running:
-            text = f"Can't restart {vm.name} with another size because it is {label(vm.state)}."
+            text = f"Can't restart {vm.name} with another size because it is {vm_state_words(cluster, vm)}."
             yield Problem("wrong-state", text, "Change its memory and processors in its settings.")
             return
         off = replace(vm, state=VmState.OFF, assigned_bytes=0)

@@ -32,6 +32,7 @@ from hvgui.cluster.rules.versions import (
     runs_version,
     version_of,
 )
+from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move
@@ -303,7 +304,6 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        del cluster
         devices = start_order_of(vm.generation, ())
         if len(self.order) != len(devices) or set(self.order) != set(devices):
             names = ", ".join(label(one) for one in devices)
@@ -311,7 +311,7 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
                 "start-order", f"The start order of {vm.name} must contain each of these devices once: {names}."
             )
         elif vm.state not in (VmState.OFF, VmState.CRITICAL):
-            text = f"Can't change the start order of {vm.name} because it is {label(vm.state)}."
+            text = f"Can't change the start order of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
         elif self.order[0] is StartDevice.NETWORK:
             yield warning("starts-slower", f"{vm.name} tries to start from the network before it starts from its disk.")
@@ -412,12 +412,12 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         return (
-            self._why_not(vm)
+            self._why_not(cluster, vm)
             or warning("restart", f"The integration services are used after the next restart of {vm.name}."),
         )
 
     @staticmethod
-    def _why_not(vm: VirtualMachine) -> Problem | None:
+    def _why_not(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         if vm.guest.integration_components:
             return Problem("installed", f"Integration services are already installed in {vm.name}.")
         if vm.guest.components_at_restart:
@@ -429,7 +429,7 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
         if vm.state is not VmState.RUNNING:
             return Problem(
                 "wrong-state",
-                f"Can't install integration services because {vm.name} is {label(vm.state)}.",
+                f"Can't install integration services because {vm.name} is {vm_state_words(cluster, vm)}.",
                 "Start the virtual machine first.",
             )
         return None
@@ -502,7 +502,7 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
             text = f"{vm.name} already has the newest configuration version of Windows Server {cluster.profile.title}."
             yield Problem("newest-version", text)
         elif vm.state is not VmState.OFF:
-            text = f"Can't update the configuration version of {vm.name} because it's {label(vm.state)}."
+            text = f"Can't update the configuration version of {vm.name} because it's {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, _way_to_off(cluster, vm))
         elif (held := next((one for one in vm.snapshots if one.memory_bytes and not one.is_deleted), None)) is not None:
             text = f"Can't update the configuration version of {vm.name} because its checkpoint '{held.name}' contains"

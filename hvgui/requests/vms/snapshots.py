@@ -28,7 +28,9 @@ from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.file_users import disk_files
+from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
@@ -121,10 +123,11 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.state not in _TAKES:
-            text = (
-                f"Can't take a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} because it is {label(vm.state)}."
-            )
+            snapshot = in_terms_of(cluster.profile, "snapshot")
+            text = f"Can't take a {snapshot} of {vm.name} because it is {vm_state_words(cluster, vm)}."
             remedy = "Start it first." if vm.state is VmState.CRITICAL else "Wait until that has ended."
+            if is_lost_unnoticed(cluster, vm):
+                remedy = WAIT_FOR_ISOLATED_NODE
             yield Problem("wrong-state", text, remedy)
             return
         limit = cluster.profile.limits.snapshots_per_vm
@@ -148,11 +151,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
             text = f"Can't take a checkpoint of {vm.name} because {shared} is a shared disk."
             yield Problem("shared-disk", text, "Back the disk up inside the guest, or remove it first.")
         if not vm.disks:
-            yield Problem(
-                "no-disks",
-                f"Can't take a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} because it has no disks.",
-                "Add a disk first.",
-            )
+            yield _without_disks(cluster, vm)
         yield from _in_reach(cluster, vm, vm.disks)
         kind = checkpoint_type(cluster, vm)
         if kind is CheckpointType.DISABLED:
@@ -269,7 +268,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         elif vm.state not in _GOES_BACK:
             yield Problem(
                 "wrong-state",
-                f"Can't do this while {vm.name} is {label(vm.state)}.",
+                f"Can't do this while {vm.name} is {vm_state_words(cluster, vm)}.",
                 "Wait until the operation has finished.",
             )
             return
@@ -498,7 +497,7 @@ def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     live = cluster.profile.features.live_merge
     if vm.state is not VmState.OFF and not (live and vm.state is VmState.RUNNING):
         when = "off or running" if live else "off"
-        text = f"The files can only be merged while {vm.name} is {when}, and it is {label(vm.state)}."
+        text = f"The files can only be merged while {vm.name} is {when}, and it is {vm_state_words(cluster, vm)}."
         return Problem("not-off", text, "Shut down the virtual machine.")
     node = cluster.nodes[vm.owner]
     if not node.is_up:
@@ -580,3 +579,11 @@ class CancelSnapshot(CancelRequest, frozen=True, tag="cancel-snapshot"):
         merges = task.kind is TaskKind.MERGE
         text = "Cancel merging the snapshots of {vm}" if merges else "Cancel the snapshot of {vm}"
         return in_terms_of(cluster.profile, text).format(vm=vm_name(cluster, task.vm))
+
+
+def _without_disks(cluster: Cluster, vm: VirtualMachine) -> Problem:
+    subject = f"a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name}"
+    if has_unread_disks(cluster, vm):
+        text = f"Can't simulate {subject} because no disks of it were read."
+        return Problem("no-disks", text, "If it has any, read the cluster again.")
+    return Problem("no-disks", f"Can't take {subject} because it has no disks.", "Add a disk first.")

@@ -30,6 +30,7 @@ def test_relative_time_as_text(seconds: float, words: str) -> None:
 
 def test_lab_has_a_readable_display_name() -> None:
     assert name_of("/labs/small-business 2026-12-24 020411 585417.hvlab") == "Small business"
+    assert name_of("/labs/HV-CLUSTER1 2026-12-24 020411 585417.hvlab") == "HV-CLUSTER1"
     assert name_of("/labs/Patch night 2026-12.hvlab") == "Patch night 2026-12"
 
 

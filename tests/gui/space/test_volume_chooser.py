@@ -35,7 +35,7 @@ def test_offline_volume_comes_last_however_empty():
     cluster = cluster_with(guest_of(0, 1000))
     cluster.put(replace(cluster.volumes[VOLUME2], state=VolumeState.OFFLINE))
     options = volume_options(cluster, GIB)
-    assert [(option.place, option.rating) for option in options] == [(HOME, Rating.WARNING), (EMPTY, Rating.BAD)]
+    assert [(option.place, option.rating) for option in options] == [(HOME, Rating.BAD), (EMPTY, Rating.BAD)]
     assert better_option(options, HOME) is None
 
 

@@ -66,7 +66,7 @@ def test_a_draft_is_rated_with_the_load_it_brings() -> None:
     rated = by_node(rate_places(cluster, draft, Purpose.CREATE, {NODES[0]: 0.65, NODES[1]: 0.0}))
     assert (rated[NODES[0]].resource, rated[NODES[0]].stars) == ("processors", 1.0)
     assert rated[NODES[1]].stars == 5.0
-    assert rated[NODES[0]].explanation == "87% of its memory available, 10% of its processors idle"
+    assert rated[NODES[0]].explanation == "87 % of its memory available, 10 % of its processors idle"
 
 
 def test_virtual_processors_can_decide_the_rating() -> None:
@@ -208,7 +208,7 @@ def test_network_and_disk_decide_where_they_are_scarce() -> None:
     rated = by_node(rate_targets(cluster, VmId(0)))
     assert rated[NODES[1]].resource == Resource.DISK.value
     assert rated[NODES[1]].lefts[0].amounts == ("13 MB/s", "125 MB/s")
-    assert "10% of its disk" in rated[NODES[1]].explanation
+    assert "10 % of its disk" in rated[NODES[1]].explanation
     assert rated[NODES[2]].stars > rated[NODES[1]].stars
 
 

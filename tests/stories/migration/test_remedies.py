@@ -95,6 +95,7 @@ def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furn
     changed = format_bytes(progress.remaining_memory_bytes - progress.pass_left_memory_bytes)
     band = task_status(app.window.panes.cluster_view, dialog.job.shown_task)
     assert band.text.startswith(f"Pass 1: {left} of 64 GB left, and {changed} changed again.")
+    assert dialog.graphs.steps[1].explanation == f"{left} left + {changed} changed again"
 
 
 def test_imported_vm_with_a_local_iso_from_the_right_click_to_the_stand_ins(qtbot, furnished, tmp_path, real):
@@ -106,7 +107,7 @@ def test_imported_vm_with_a_local_iso_from_the_right_click_to_the_stand_ins(qtbo
     dialog = visible_widget(app, MigrateDialog)
     eject = _remedy_button(qtbot, dialog)
     assert "setup.iso" in dialog.answer.brief.sentence
-    assert dialog.answer.brief.details[0].lines[0].startswith("Not met: ")
+    assert dialog.answer.brief.details[0].lines[0] == "Not met"
     assert not dialog.buttons.main.isEnabled()
     eject.click()
     qtbot.waitUntil(lambda: dialog.answer.brief.rating is Rating.GOOD)

@@ -284,7 +284,7 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     form["disk place"].value = form.volumes.options[1].place
     until_verdict(qtbot, dialog, "other VMs wait longer for their disks.")
     assert label_text(dialog, "verdict").startswith("Volume1 would be 99")
-    assert dialog.verdict.property("tone") == "warning"
+    assert dialog.verdict.property("tone") == "bad"
     assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "2  New disk")]
     assert new_space(dialog) == [pytest.approx(1000 * GIB)]
     assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, 48)
@@ -312,7 +312,7 @@ def test_best_volume_follows_the_size_and_a_filled_volume_does_not_end_in_green(
     form = dialog.form
     until_verdict(qtbot, dialog, "will be ready")
     assert (dialog.answer.brief.rating, dialog.answer.brief.remarks) == (Rating.GOOD, ())
-    assert "Unknown: The guest puts the disk to use." in " ".join(dialog.answer.brief.details[0].lines)
+    assert "Whether the guest puts the disk to use." in " ".join(dialog.answer.brief.details[0].lines)
     own_volume = form.volumes.chosen
     form["disk kind"].value = DiskKind.FIXED
     form["disk size"].value = 9 * TIB

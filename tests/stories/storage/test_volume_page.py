@@ -6,6 +6,7 @@ import math
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QMenu
@@ -13,14 +14,18 @@ from PySide6.QtWidgets import QApplication, QMenu
 from collected_inventories import cluster_of
 from cut_text import cut_texts
 from full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off
-from hvgui.cluster.records.storage import DetachedDisk
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VolumeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.volume.traffic import steady_order
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.tree_text import cell_icon, in_place_of_state
 from hvgui.gui.space.move_page import MoveFilesPage
-from hvgui.gui.tables.tree_model import vms_as_mime
+from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
+from hvgui.requests.checks.volume_choice import volume_options
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailPath, FailSan
 from newcomer import Newcomer
@@ -91,7 +96,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of)
     page["vms to move"].value = (0, 2)
     assert page["vms to move"].value == (2,)
     user.reads(lambda: page.answer.brief.sentence, "That isn't enough", "99 % full")
-    assert page.answer.brief.rating is Rating.WARNING
+    assert page.answer.brief.rating is Rating.BAD
     page["vms to move"].value = (1,)
     user.clicks("apply", page.window())
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
@@ -217,3 +222,54 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
 def test_busy_vms_only_change_places_for_a_clear_lead():
     assert steady_order([0, 1], [1, 0], np.array([100.0, 110.0])) == [0, 1]
     assert steady_order([0, 1], [1, 0], np.array([100.0, 150.0])) == [1, 0]
+
+
+@pytest.mark.parametrize(("gigabytes", "rating"), [(900, Rating.WARNING), (1014, Rating.BAD)])
+def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, gigabytes, rating):
+    user = user_of(cluster_with(guest_of(0, gigabytes), guest_of(1, gigabytes - 100, VOLUME2)).record())
+    for ref in (Ref(Kind.VOLUME, VOLUME1), Ref(Kind.VOLUMES)):
+        assert cell_icon(user.app.window.panes.cluster_view, ref)[1] == rating.value
+    select_object(user.app, vm_ref(1))
+    run_command(user.app, "vm.add-disk")
+    dialog = user.sees(JobDialog)
+    dialog.form["disk kind"].value = DiskKind.FIXED
+    user.reads(lambda: dialog.answer.brief.sentence, f"Volume2 would be {round(gigabytes / 10.24)} % full")
+    assert dialog.answer.brief.rating is rating
+    user.until(dialog.buttons.main.isEnabled)
+
+
+def test_tree_repaints_a_volume_whose_disks_grow(user_of):
+    user = user_of(cluster_with(guest_of(0, 100, growth=5e7)).record())
+    model = user.app.window.findChild(TreeModel)
+    repainted = []
+    model.dataChanged.connect(lambda first, _last: repainted.append(model.ref_at(first)))
+    user.skips_to(120 * NANOSECONDS)
+    user.until(lambda: Ref(Kind.VOLUME, VOLUME1) in repainted)
+
+
+@pytest.mark.thorough
+def test_unread_volume_has_no_made_up_figures(user_of, tmp_path):
+    inventory = realistic_inventory()
+    info = {"FriendlyVolumeName": "C:\\ClusterStorage\\Unread", "Partition": {}}
+    inventory["sharedVolumes"].append({"Name": "Unread", "State": "Online", "SharedVolumeInfo": [info]})
+    user = user_of(cluster_of(inventory, tmp_path).record())
+    volume = next(volume.id for volume in user.cluster.volumes.values() if volume.name == "Unread")
+    assert in_place_of_state(user.app.window.panes.cluster_view, Ref(Kind.VOLUME, volume))[0] == "Not read"
+    assert _graphs(looks_at_volume(user, volume)) == []
+    select_object(user.app, Ref(Kind.VOLUMES))
+    assert ("Unread", "", "–") in _cells(user, "volumes", "name", "size", "iops")
+
+
+def test_redirected_volume_is_not_the_best_even_for_its_coordinator():
+    cluster = cluster_with(guest_of(0, 300))
+    cluster.put(replace(cluster.volumes[VOLUME2], state=VolumeState.REDIRECTED))
+    options = volume_options(cluster, GIB, cluster.volumes[VOLUME2].coordinator)
+    assert [option.name for option in options] == ["Volume1", "Volume2"]
+
+
+def test_refused_move_says_why_it_needs_more_than_what_arrives():
+    vm = guest_of(0, 900)
+    data = replace(disk(9), volume=VOLUME2, file_bytes=100 * GIB, size_bytes=100 * GIB)
+    cluster = cluster_with(replace(vm, disks=(*vm.disks, data)))
+    (refusal,) = MoveStorage(vm.id, VOLUME2).refusals(cluster)
+    assert "The 100 GB that are already there are copied too." in refusal.message

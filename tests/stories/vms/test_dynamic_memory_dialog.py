@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import takewhile
+
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
@@ -355,7 +357,9 @@ def test_answer_leads_with_the_broken_condition(qtbot, furnished, realistic, cas
     dialog.fill_form(request)
     says(qtbot, dialog, case.words)
     assert main_button(dialog).isEnabled() is not case.is_refused
-    assert any(line.startswith("Not met") and case.words in line for line in dialog.answer.brief.details[0].lines)
+    checked = dialog.answer.brief.details[0]
+    assert checked.lines[0] == "Not met"
+    assert case.words in " ".join(takewhile(lambda line: line not in checked.headings, checked.lines[1:]))
     if case.fix:
         click_remedy(qtbot, dialog, case.fix)
         until(qtbot, lambda: case.words not in dialog.answer.text)
@@ -377,7 +381,10 @@ def test_linux_vm_of_a_real_cluster_is_narrowed_and_its_runbook_does_the_same(qt
     until(qtbot, lambda: dialog.job.forecast.is_current)
     dialog.redraw()
     assert not dialog.answer.brief.rating.is_trouble
-    assert dialog.answer.brief.details[0].lines[0].startswith("Unknown: The guest's applications")
+    dialog.answer.details.links[0].click()
+    listed = dialog.answer.details.lines.text()
+    assert listed.startswith("Unknown:\n•  Whether the guest's applications")
+    assert listed.count("Passed") == 1
     enter(qtbot, dialog.form.startup.control, "6001")
     for words in ("multiples of 2 MB", "multiple of 128 MB"):
         says(qtbot, dialog, words)

@@ -72,7 +72,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     move(app.window.context)
     page = visible_widget(app, RequestPage)
     forecast = page.answer
-    qtbot.waitUntil(lambda: forecast.text.startswith("All 2 together will take about"))
+    qtbot.waitUntil(lambda: forecast.text.startswith("Both together will take about"))
     page.window().close()
 
     run_command(app, "cluster.settings#migration")

@@ -3,16 +3,25 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel
 
 from disk_cases import Grove
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.commands.availability import AvailabilityChecker
+from hvgui.gui.features.migration.migrate.vm_list import VmList
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.tree_text import cell_text
+from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import StartVm
-from hvgui.requests.vms.settings import SetNotes
+from hvgui.requests.vms.settings import RenameVm, SetNotes
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from migrate_dialog import open_migrate_dialog
 from realistic_inventory import vm_entry
 from user_actions import press, run_command, select_object, visible_widget
 
@@ -95,3 +104,38 @@ def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished
     qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text())
     assert '-File "Runbook GROVE.ps1" -WhatIf' in page.file.value.read_text("utf-8-sig")
     page.window().reject()
+
+
+def test_vm_whose_disks_were_not_read_is_not_said_to_have_none(grove):
+    vm = grove.vm("NESTED").id
+    for request in (TakeSnapshot(vm), MoveStorage(vm, min(grove.cluster.volumes))):
+        assert "were read" in request.refusals(grove.cluster)[0].message
+
+
+def test_no_command_calls_an_unmonitored_vm_critical(qtbot, furnished, grove):
+    app = furnished(grove.cluster.record())
+    vm = grove.vm("WEB")
+    app.bridge.submit_all((CrashNode(vm.owner),), starts_clock=True)
+    app.session.set_speed(60.0)
+    qtbot.waitUntil(lambda: cell_text(app.window.panes.cluster_view, vm_ref(vm.id), 1) == "Unmonitored")
+    checker = AvailabilityChecker(app.window.context.about((vm_ref(vm.id),)), app.window)
+    reasons = {name: checker.verdict(command).reason for name, command in BY_ID.items() if name.startswith("vm.")}
+    assert "is unmonitored. Wait until" in reasons["vm.shut-down"]
+    assert not [reason for reason in reasons.values() if "critical" in reason]
+
+
+def test_vms_of_one_name_are_told_apart_until_one_is_renamed(qtbot, furnished, grove):
+    twins = (grove.vm("WEB").id, grove.vm("ERP").id)
+    grove.cluster.put(replace(grove.vm("ERP"), name="WEB"))
+    app = furnished(grove.cluster.record())
+
+    def in_tree():
+        return {cell_text(app.window.panes.cluster_view, vm_ref(vm), 0) for vm in twins}
+
+    assert [text[:8] for text in in_tree()] == ["WEB (ID "] * 2
+    dialog = open_migrate_dialog(app.window, app.bridge, twins, TaskKind.LIVE_MIGRATION, None)
+    listed = dialog.findChild(VmList).model()
+    assert {listed.index(row, 0).data() for row in range(2)} == in_tree()
+    dialog.close()
+    app.bridge.submit(RenameVm(twins[1], "SHOP"))
+    qtbot.waitUntil(lambda: in_tree() == {"WEB", "SHOP"})

@@ -7,9 +7,8 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Remark, forecast_remarks
 from hvgui.cluster.results.rating import Rating
-from hvgui.requests.core.problems import Problem, Severity
+from hvgui.requests.core.problems import FILLS_VOLUME, Problem, Severity
 
-_RATINGS = {Severity.WARNING: Rating.WARNING, Severity.BLOCKER: Rating.BAD}
 _OF_CLASSES = ("anti-affinity", "kept-apart")
 """The request's check and the rating of its node both warn about an anti-affinity class, and say what to do."""
 
@@ -19,7 +18,13 @@ def remarks_of(problems: Sequence[Problem], worse: Assessment) -> Iterator[Remar
     codes = {problem.code for problem in problems}
     for problem in problems:
         if not (problem.code == "kept-apart" and "anti-affinity" in codes):
-            yield Remark(_RATINGS[problem.severity], str(problem), problem.code)
+            yield Remark(_rating_of(problem), str(problem), problem.code)
     is_told = not codes.isdisjoint(_OF_CLASSES)
     untold = tuple(found for found in worse.statements if not (is_told and found.subject.startswith("class ")))
     yield from forecast_remarks(Assessment(untold))
+
+
+def _rating_of(problem: Problem) -> Rating:
+    if problem.severity is Severity.BLOCKER or problem.cause == FILLS_VOLUME:
+        return Rating.BAD
+    return Rating.WARNING

@@ -13,6 +13,7 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
@@ -90,7 +91,7 @@ def shows_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
     if cluster.nodes[vm.owner].isolated_since_ns is None or not vm.highly_available or vm.is_failed:
         return False
     if vm.state is VmState.CRITICAL:
-        return vm.task is None and not vm.pending
+        return is_lost_unnoticed(cluster, vm)
     return vm.state is VmState.RUNNING or vm.state is VmState.PAUSED_CRITICAL
 
 

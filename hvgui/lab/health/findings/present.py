@@ -241,6 +241,8 @@ def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFindin
         using = count_of(len(cluster.vms_on_volume(volume.id)), "VM")
         is_slower = volume_state(cluster, volume) is VolumeState.REDIRECTED
         consequence = f"The disk traffic of {using} goes through one node." if is_slower else f"{using} can't use it."
+        if not cluster.vms_on_volume(volume.id):
+            consequence = "No VM is known to be stored there."
         if volume.state is VolumeState.REDIRECTED:
             consequence, fix = f"{consequence} Check the storage paths first.", _end_of_redirection(cluster, volume)
         elif is_slower and not volume.share:

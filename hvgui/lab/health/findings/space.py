@@ -22,7 +22,7 @@ from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.past_use import volume_trend
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
-from hvgui.cluster.rules.volume_space import CRITICAL_DAYS, NEARLY_FULL, WARNING_DAYS
+from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS, rating_of_space
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.names import plural
@@ -153,7 +153,8 @@ def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> Heal
     if olds:
         size, whose = format_bytes(sum(old.size_bytes for old in olds)), some_vms(cluster, [old.vm.id for old in olds])
         details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {whose} take {size}.")
-    is_critical = bool(paused or growing) and (rating is Rating.BAD or (days is not None and days <= CRITICAL_DAYS))
+    used_share = volume.used_bytes / max(1, volume.size_bytes)
+    is_critical = bool(paused or growing) and rating_of_space(used_share, days) is Rating.BAD
     return HealthFinding(
         key_of("volume-full", volume.name),
         CRITICAL if is_critical else WARNING,

@@ -9,6 +9,7 @@ from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.rules.vm_lookup import namesake_labels
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
@@ -61,7 +62,8 @@ class MigratePage(Page):
         self.list: VmList | None = None
         if job.is_for_several:
             cluster = job.cluster
-            names = tuple((vm, vm_name(cluster, vm)) for vm in job.vms)
+            labels = namesake_labels(cluster.vms.values())
+            names = tuple((vm, labels.get(vm) or vm_name(cluster, vm)) for vm in job.vms)
             self.list = VmList(names, partial(row_text_of, job), self)
             self.list.vm_chosen.connect(job.focus_on)
             self.column.addWidget(self.list, _ALL_THE_ROOM)

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.vm_wording import no_disks_text, vm_state_words
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vm
@@ -29,7 +29,9 @@ def _not_to_add(context: CommandContext) -> str:
     if task is not None and not is_adding and not is_followed:
         return str(busy_problem(context.cluster, vm, task))
     if vm.state not in (VmState.RUNNING, VmState.OFF):
-        return tr("Can't add disks to {vm} because it is {state}.", vm=vm.name, state=label(vm.state))
+        return tr(
+            "Can't add disks to {vm} because it is {state}.", vm=vm.name, state=vm_state_words(context.cluster, vm)
+        )
     return ""
 
 
@@ -43,14 +45,16 @@ def _not_to_expand(context: CommandContext) -> str:
     if ref is None:
         return tr("Select one virtual machine or one of its disks.")
     vm = context.cluster.vms[ref.disk[0] if ref.kind is Kind.DISK else ref.vm]
-    return "" if vm.disks else tr("{vm} has no disks.", vm=vm.name)
+    if vm.disks:
+        return ""
+    return no_disks_text(context.cluster, vm)
 
 
 def _not_to_manage(context: CommandContext) -> str:
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
-    found = guest_problems(context.cluster.vms[vm])
+    found = guest_problems(context.cluster.vms[vm], context.cluster)
     return str(found[0]) if found else ""
 
 

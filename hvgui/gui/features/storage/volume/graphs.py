@@ -94,6 +94,8 @@ class VolumeGraphs(QWidget):
             sources = [_OPERATIONS, _LATENCY, _REDIRECTED]
         if not is_speed_known(cluster, lun):
             sources = [source for source in sources if source.quantity is not Quantity.LATENCY]
+        if cluster.collected and not is_followed and not traffic.rows:
+            return []  # Something other than the known VMs may keep it busy.
         if is_followed or not traffic.unmeasured_count:
             return sources
         if not traffic.rows:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.rules.vm_lookup import namesake_labels
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -91,16 +92,17 @@ def _why_nothing_moves(volume: Volume, rows: dict[VmId, ListedRow]) -> str:
 def _vm_rows(cluster: Cluster, volume: VolumeId, proposed: tuple[VmId, ...]) -> dict[VmId, ListedRow]:
     """The proposed VMs come first, and then the others by size."""
     sizes = sizes_on(cluster, volume)
+    labels = namesake_labels(cluster.vms.values())
     rows = {}
     for vm_id in dict.fromkeys((*proposed, *list(sizes)[:_MAX_LISTED])):
         vm = cluster.vms[vm_id]
-        reason = note = why_files_stay(vm)
+        reason = note = why_files_stay(cluster, vm)
         if not reason and any(disk.volume != volume for disk in vm.disks):
-            note = tr("Its other disks move too")
+            note = tr("Moves all disks")
         size = tr("Not read")
         if sizes[vm_id]:
             size = format_bytes(sizes[vm_id])
-        rows[vm_id] = ListedRow((vm.name, size, note), reason, "device-desktop")
+        rows[vm_id] = ListedRow((labels.get(vm_id, vm.name), size, note), reason, "device-desktop")
     return rows
 
 

@@ -275,7 +275,7 @@ class NewVmPage(RequestPage):
             remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
         volume = self.volumes.chosen_option
         if request.size_bytes and volume.concern:
-            remarks.append(Remark(Rating.WARNING, volume.concern))
+            remarks.append(Remark(volume.rating, volume.concern))
         elif request.size_bytes and volume.rating is Rating.UNKNOWN:
             remarks.append(Remark(Rating.UNKNOWN, tr("The free space of {volume} isn't known.", volume=volume.name)))
         return extended(brief, remarks)

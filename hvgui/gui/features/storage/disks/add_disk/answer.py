@@ -152,7 +152,7 @@ def _lasting_trouble(job: AddDiskJob) -> Iterator[Remark]:
     if job.added.created and volume.concern:
         share = format_percent(volume.share_after)
         words = "{volume} is {share} full now, with {size} left."
-        yield Remark(Rating.WARNING, tr(words, volume=volume.name, share=share, size=format_bytes(volume.left_bytes)))
+        yield Remark(volume.rating, tr(words, volume=volume.name, share=share, size=format_bytes(volume.left_bytes)))
     unreplicated = [disk.name for disk in unreplicated_disks(job.vm) if disk.slot in job.new_slots]
     if unreplicated:
         disks = list_names(unreplicated, 2)

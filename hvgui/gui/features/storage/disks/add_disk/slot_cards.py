@@ -16,6 +16,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import bus_order, guest_disks
+from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, text_width, write
@@ -154,6 +155,7 @@ class SlotCards(SpotPicture):
         self.cards: list[SlotCard] = []
         self._is_attached = False
         self._slots_per_controller = 0
+        self._has_unread_disks = False
 
     def show_vm(self, cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot], *, is_attached: bool) -> None:
         """Show a VM with its new disks, which are dashed until they are attached."""
@@ -163,6 +165,7 @@ class SlotCards(SpotPicture):
         self.cards = cards
         self._is_attached = is_attached
         self._slots_per_controller = cluster.profile.limits.disks_per_scsi_controller
+        self._has_unread_disks = has_unread_disks(cluster, vm)
         self.show_change()
 
     def sizeHint(self) -> QSize:
@@ -202,6 +205,8 @@ class SlotCards(SpotPicture):
             return
         drives = [card for card in self.cards if card.controller == controller and card.kind is not CardKind.EMPTY]
         free = tr("{count} free", count=self._slots_per_controller - len(drives))
+        if self._has_unread_disks:
+            free = tr("not read")
         rest = line.adjusted(text_width(inks.bold, controller) + _GAP, 0, 0, 0)
         if text_width(inks.small, free) <= rest.width():
             write(painter, rest, free, inks.small, inks.muted, LEFT)

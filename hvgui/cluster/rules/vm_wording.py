@@ -1,0 +1,32 @@
+"""What may be said of a VM whose record says more than the cluster knows."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.sources import has_unread_disks
+
+WAIT_FOR_ISOLATED_NODE = "Wait until its node is back, or until it has failed over."
+
+
+def is_lost_unnoticed(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM has gone down with a node that is only isolated so far. The cluster calls it unmonitored."""
+    if vm.state is not VmState.CRITICAL or not vm.highly_available or vm.is_failed:
+        return False
+    is_isolated = cluster.nodes[vm.owner].isolated_since_ns is not None
+    return is_isolated and vm.task is None and not vm.pending
+
+
+def vm_state_words(cluster: Cluster | None, vm: VirtualMachine) -> str:
+    """Return the words after `it is`, which agree with the tree. Without a cluster, the record alone counts."""
+    if cluster is not None and is_lost_unnoticed(cluster, vm):
+        return "unmonitored"
+    return label(vm.state)
+
+
+def no_disks_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the sentence for a VM whose record has no disks."""
+    if has_unread_disks(cluster, vm):
+        return f"No disks of {vm.name} were read."
+    return f"{vm.name} has no disks."
