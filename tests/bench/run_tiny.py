@@ -32,6 +32,7 @@ RUNS = {
     "health_speed.py --vms 8": "troubled",
     "imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
     "incident_nights.py --nights 3": ", 0 went wrong",
+    "incident_speed.py": "times as long",
     "inventory_speed.py": "to open 8 VMs",
     "lab_size.py --days 0.042 --sample article-lab --an-hour 1": "undo",
     "maintenance_pool_speed.py": "times as long",

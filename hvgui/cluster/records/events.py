@@ -75,6 +75,8 @@ class EventReason(enum.Enum):
     """`drain-began`: the node will be turned off to save power."""
     NO_QUORUM_ANYWHERE = "no quorum anywhere"
     """`quorum-lost`: the whole cluster has lost quorum, not only the part that this node is in."""
+    NODE_LOST = "node lost"
+    """`vm-lost`: it has failed with its node or its Cluster service, which can't log that anymore."""
     STORAGE_FULL = "storage full"
     """`paused-critical`: its disks can be accessed, but can't grow."""
     VM_FAILED = "VM failed"
@@ -133,6 +135,8 @@ class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return the event's number in Windows' own log. 0: unknown. 5136 only stands for redirected access that was
         turned on."""
         if self.details is not None and self.details.is_observed:
+            return 0
+        if self.details is not None and self.details.reason is EventReason.NODE_LOST:
             return 0
         if self.code == "redirected-access" and self.level is Level.INFORMATION:
             return 0

@@ -11,13 +11,15 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import EventDetails, EventReason, Level
 from hvgui.cluster.rules.own_shares import shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state import register
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
+
+_WITH_NODE = EventDetails(reason=EventReason.NODE_LOST)
 
 
 def abort_tasks(world: World, node: NodeId, *, clustered_only: bool = False) -> None:
@@ -54,7 +56,8 @@ def lose_vms(
             world.pending.vm_changed(vm_id)  # It keeps running, unless its disks are on the cluster's storage.
         else:
             register.lose_vm(world, vm_id)
-            world.log_event("vm-lost", f"{vm.name} has failed because {why}", Level.ERROR, vm=vm_id, node=node)
+            text = f"{vm.name} has failed because {why}"
+            world.log_event("vm-lost", text, Level.ERROR, vm=vm_id, node=node, details=_WITH_NODE)
 
 
 def awaited_vms(world: World) -> dict[VmId, None]:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Iterator
+from datetime import datetime, timedelta
 from random import Random
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPart, IncidentPartKind, WhatHappened
 from hvgui.lab.incidents.from_logs.account import what_logs_tell
 from seeded_nights import SeededNight
@@ -45,14 +47,22 @@ def told_by_logs(night: SeededNight, handicap: str) -> WhatHappened:
 
 
 def with_clock_ahead(excerpt: LogExcerpt, ahead_ms: int) -> LogExcerpt:
-    """The moment inside event 6008 stays, which makes it even less reliable than it is."""
     return replace(
         excerpt,
         from_ms=excerpt.from_ms + ahead_ms,
         until_ms=excerpt.until_ms + ahead_ms,
-        events=tuple(replace(event, time_ms=event.time_ms + ahead_ms) for event in excerpt.events),
+        events=tuple(_later(event, ahead_ms) for event in excerpt.events),
         clock_ahead_ms=ahead_ms,
     )
+
+
+def _later(event: WindowsEvent, ahead_ms: int) -> WindowsEvent:
+    if event.number == 6008:
+        year, month, _, *rest = struct.unpack_from("<7H", bytes.fromhex(event.fields[-1]), 16)
+        alive = datetime(year, month, *rest) + timedelta(milliseconds=ahead_ms)
+        data = struct.pack("<8H", alive.year, alive.month, 0, *alive.timetuple()[2:6], 0)
+        event = replace(event, fields=(*event.fields[:-1], (2 * data).hex()))
+    return replace(event, time_ms=event.time_ms + ahead_ms)
 
 
 def has_known_cause(told: WhatHappened) -> bool:
@@ -91,6 +101,8 @@ def _faults_in_vms(night: SeededNight, told: WhatHappened) -> Iterator[str]:
         if not told_seconds and all(incident.has_all_vms for incident in told.incidents):
             yield f"{name} is missing"
         if len(outages) == 1 and outages[0].start_count <= 1 and told_seconds and None not in told_seconds:
-            true_seconds = ((outages[0].started_ms or 0) - outages[0].stopped_ms) / 1000
+            # Windows logs only the end of a save.
+            stopped_ms = outages[0].saved_ms or outages[0].stopped_ms
+            true_seconds = ((outages[0].started_ms or 0) - stopped_ms) / 1000
             if abs(sum(told_seconds) - true_seconds) > _ABOUT_SECONDS:
                 yield f"{name} was down for {true_seconds} s, not {told_seconds}"

@@ -43,6 +43,7 @@ class TrueOutage:
     """When its guest was up."""
     came_back_on: str = ""
     start_count: int = 0
+    saved_ms: int | None = None
 
 
 class SeededNight(SimulatedCluster):
@@ -156,6 +157,8 @@ class SeededNight(SimulatedCluster):
             if vm.state is VmState.STARTING or (vm.is_running and before.state is not VmState.STARTING):
                 outage.started_ms = self.now_ms
                 outage.start_count += 1
+            if vm.state is VmState.SAVED:
+                outage.saved_ms = outage.saved_ms or self.now_ms
             if vm.is_running:
                 outage.running_ms = self.now_ms
                 outage.came_back_on = cluster.nodes[vm.owner].name

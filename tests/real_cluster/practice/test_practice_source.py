@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.source import SourceMessage
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.real_cluster.practice.practice import PracticeSource, SimulatedCluster, practice_record
@@ -103,14 +103,14 @@ def test_readings_follow_the_clock_when_it_jumps(seconds: int, monkeypatch: pyte
     monkeypatch.setattr("hvgui.real_cluster.practice.practice._CAUGHT_UP_SECONDS", 30.0)
     practice = SteppedPractice()
     assert [practice.read(each).time_ms - practice.now_ms for each in (seconds, 2)] == [0, 0]
-    assert [type(each) for each in practice.messages[2:]] == [FullReading, LightReading, LightReading]
+    assert [type(each) for each in practice.messages[3:]] == [FullReading, *2 * [LogReading, LightReading]]
 
 
 def test_thread_reads_applies_requests_and_ends() -> None:
     source, messages = PracticeSource(), queue.SimpleQueue[SourceMessage]()
     outcome = source.apply(lambda _: TurnOffVm(VmId(0)))
     source.start(messages.put)
-    _, light = messages.get(timeout=60), messages.get(timeout=60)
+    _, _, light = (messages.get(timeout=60) for _ in range(3))
     source.close()
     assert outcome.result(0).accepted
     assert isinstance(light, LightReading)

@@ -54,6 +54,7 @@ class Sign(enum.IntEnum):
     VM_TIMED_OUT = enum.auto()
     GUEST_RESTARTED = enum.auto()
     GUEST_CRASHED = enum.auto()
+    MIGRATION_FAILED = enum.auto()
 
 
 class EventForm(NamedTuple):
@@ -124,7 +125,7 @@ _WORKER = {
 _BY_PROVIDER = {
     EventProvider.CLUSTER: _CLUSTER,
     EventProvider.WORKER: _WORKER,
-    EventProvider.VMMS: {21024: EventForm(Sign.CONTEXT, 1, _ANY, "The migration of {names} failed.")},
+    EventProvider.VMMS: {21024: EventForm(Sign.MIGRATION_FAILED, 1, _ANY, "The migration of {names} failed.")},
     EventProvider.KERNEL_GENERAL: {
         12: EventForm(Sign.WINDOWS_STARTED, 0, _ANY, "Windows started on {node}."),
         13: EventForm(Sign.WINDOWS_STOPPED, 0, _ANY, "Windows shut down on {node}."),

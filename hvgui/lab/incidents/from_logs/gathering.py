@@ -11,6 +11,8 @@ from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
 
 _TOGETHER_MS = MINUTE_MS
 _NEXT_TURN_MS = 90 * MINUTE_MS
+_STARTS_APART_MS = 5 * MINUTE_MS
+"""Nodes that have ended together, so that none logged it, take different times to start."""
 _UNNOTICED_MS = 20 * SECOND_MS
 """A node's effects on volumes and VMs can be logged before the cluster misses it."""
 
@@ -48,8 +50,10 @@ def _overlapping(failures: list[LoggedFailure], pause_ms: int) -> list[list[Logg
         groups[-1].append(failure)
         recovered_ms = max((hit.ended_ms or hit.began_ms for hit in failure.interruptions), default=0)
         # A VM that is started days later doesn't make one incident of all that happened meanwhile.
-        own_end_ms = min(max(failure.noticed_ms, recovered_ms), failure.began_ms + RECOVERY_MS)
-        busy_until_ms = max(busy_until_ms, own_end_ms)
+        recovered_ms = min(recovered_ms, failure.noticed_ms + RECOVERY_MS)
+        busy_until_ms = max(busy_until_ms, failure.noticed_ms, recovered_ms)
+        if not failure.has_known_beginning:
+            busy_until_ms = max(busy_until_ms, failure.noticed_ms + _STARTS_APART_MS)
     return groups
 
 

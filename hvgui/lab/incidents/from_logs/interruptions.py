@@ -41,7 +41,8 @@ class OpenInterruptions:
             interruption.ran_on = entry.node
             interruption.is_presumed = False
             interruption.has_known_beginning = True
-            interruption.is_exact = True
+            # A save or a shutdown is only logged when it's done.
+            interruption.is_exact = state is SpanState.PAUSED
         elif interruption.states[-1][1] is not state:
             interruption.states.append((entry.time_ms, state))
 
@@ -62,17 +63,18 @@ class OpenInterruptions:
         if not continues:
             self.end_unknown(vm)
 
-    def end_if_stale(self, vm: LoggedVm, time_ms: int) -> None:
+    def end_if_stale(self, vm: LoggedVm, time_ms: int, *, is_retry: bool = False) -> None:
         """End an old doubt about a VM, so that it doesn't swallow a new failure."""
         interruption = self.of_vm.get(vm)
         if interruption is None or interruption.states[-1][1] is not SpanState.UNKNOWN:
             return
         failure = self._failure_of[vm]
-        if failure.evidence and failure.evidence[-1].sign is Sign.RESOURCE_FAILED:
+        if is_retry and failure.evidence and failure.evidence[-1].sign is Sign.RESOURCE_FAILED:
             # The cluster retries a failed resource every hour.
             is_over = time_ms - failure.evidence[-1].time_ms > 3 * RECOVERY_MS
         else:
             is_over = time_ms - interruption.began_ms > RECOVERY_MS
+            is_over |= failure.kind is IncidentPartKind.VM and not is_retry
         if is_over or (failure.kind is IncidentPartKind.NODE and not failure.lasts_until(time_ms)):
             self.end_unknown(vm)
 
@@ -113,7 +115,9 @@ class OpenInterruptions:
             return self._logs.coverage.covers(entry.node, WindowsLog.WORKER, since_ms, entry.time_ms)
         if entry.sign is Sign.VM_CONTINUED and interruption.vm.stop is None:
             return not is_late and entry.event.number != 18518
-        return not is_late or self._has_all_starts(since_ms, entry.time_ms, failure)
+        if not is_late:
+            return True
+        return _was_meant_to_run(interruption, failure) and self._has_all_starts(since_ms, entry.time_ms, failure)
 
     def end_all(self) -> None:
         """Decide about the VMs that have no recovery when the logs end."""
@@ -123,13 +127,12 @@ class OpenInterruptions:
             runs_now = vm.record is not None and vm.record.is_running
             has_stopped = state is not SpanState.UNKNOWN or interruption.recovery is VmRecovery.LEFT_OFF
             has_all_starts = self._has_all_starts(since_ms, self._logs.coverage.until_ms, failure)
-            # A role also moves while its VM is off.
-            has_run = vm.started_ms > 0 or not interruption.is_presumed
+            has_run = _was_meant_to_run(interruption, failure)
             if has_run and has_stopped and has_all_starts and not runs_now:
                 if state is SpanState.DOWN and self._logs.coverage.until_ms - since_ms > RECOVERY_MS:
                     interruption.recovery = VmRecovery.LEFT_OFF
                 continue
-            may_have_ended = not failure.is_orderly and failure.cause is not IncidentCause.CUT_OFF
+            may_have_ended = failure.cause is not IncidentCause.CUT_OFF
             if may_have_ended and has_run and not (runs_now and has_all_starts):
                 interruption.is_presumed = False
             self.end_unknown(vm)
@@ -139,3 +142,10 @@ class OpenInterruptions:
         if failure.kind is IncidentPartKind.NODE and failure.windows_ended and failure.lasts_until(until_ms):
             nodes.discard(failure.name)
         return all(self._logs.coverage.covers(node, WindowsLog.WORKER, from_ms, until_ms) for node in nodes)
+
+
+def _was_meant_to_run(interruption: LoggedInterruption, failure: LoggedFailure) -> bool:
+    if not interruption.is_presumed:
+        return True
+    # A role also moves while its VM is off, so only a start shows that it ran.
+    return interruption.vm.started_ms > 0 and not failure.is_orderly

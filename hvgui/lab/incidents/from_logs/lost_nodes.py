@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, NEVER_MS, SECOND_MS, LogEntry
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -37,7 +37,7 @@ def _continues(regroup: list[LogEntry], entry: LogEntry) -> bool:
 
 def fitting_restarts(restarts: Sequence[LoggedRestart], noticed_ms: int, slack_ms: int) -> list[LoggedRestart]:
     """Return the restarts of a node during which the others can have missed it."""
-    first = bisect_left(restarts, noticed_ms - slack_ms, key=lambda restart: restart.started_ms or NEVER_MS)
+    first = bisect_left(restarts, noticed_ms - slack_ms, key=_latest_report_ms)
     fitting = []
     for index in range(first, len(restarts)):
         restart = restarts[index]
@@ -47,6 +47,10 @@ def fitting_restarts(restarts: Sequence[LoggedRestart], noticed_ms: int, slack_m
         if restart.stop is None or abs(noticed_ms - restart.stop.time_ms) <= MINUTE_MS:
             fitting.append(restart)
     return fitting
+
+
+def _latest_report_ms(restart: LoggedRestart) -> int:
+    return restart.started_ms or restart.entries[-1].time_ms + MINUTE_MS
 
 
 class _Regroup:

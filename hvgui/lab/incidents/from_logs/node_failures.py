@@ -100,6 +100,9 @@ class _NodeHistory:
             from_ms = min(started_ms, loss.noticed_ms + MINUTE_MS)
             # Otherwise, the start that followed this loss may have been overwritten.
             is_next = self._logs.coverage.covers(self._node, WindowsLog.SYSTEM, from_ms, started_ms)
+            if started_ms - from_ms > _JOINING_MS and alive_stamp_ms(restart) is None:
+                # The node may have rejoined, and ended much later for another reason.
+                is_next &= self._logs.coverage.covers(self._node, WindowsLog.CLUSTER, from_ms, started_ms)
             was_back = first_between(self.about[Sign.ROLE_MOVED], from_ms, started_ms - loss.slack_ms)
             if is_next and not was_back:
                 candidates.append(restart)

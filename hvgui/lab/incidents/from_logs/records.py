@@ -36,7 +36,7 @@ _NS_PER_MS = 1_000_000
 _PARTITIONED = 1129
 _SURROUNDINGS = (
     *(Sign.CONTEXT, Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED, Sign.RESOURCE_FAILED),
-    *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED),
+    *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED, Sign.MIGRATION_FAILED),
 )
 
 
@@ -66,7 +66,7 @@ class LogAccountWriter:
     def account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
         """Return the account of failures that belong together."""
         hits = sorted((hit for failure in failures for hit in failure.interruptions), key=BY_BEGINNING)
-        began_ms = min(map(BY_BEGINNING, (*failures, *hits)))
+        began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in hits])
         last_ms = _last_known_ms(kind, failures, hits)
         unread = self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)
         entries = self._evidence(failures, began_ms, last_ms)

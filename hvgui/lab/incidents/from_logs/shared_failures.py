@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -22,11 +22,13 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
     """Return the pauses and losses of volumes. These logs don't have their ends, so each ends with its last event."""
     failures = []
     latest: dict[str, LoggedFailure] = {}
+    joins = logs.of(Sign.JOINED)
     for entry in logs.of(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
         name, status = entry.event.fields[0], entry.event.fields[2].lower()
         if entry.sign is Sign.VOLUME_PAUSED and _AUTOMATIC_PAUSE in status:
             continue
-        if is_logged_outside(entry, nodes):
+        recent_joins = entries_between(joins, entry.time_ms - MINUTE_MS, entry.time_ms)
+        if is_logged_outside(entry, nodes) or any(join.node == entry.node for join in recent_joins):
             continue
         failure = latest.get(name)
         if failure is None or not failure.lasts_until(entry.time_ms - _SAME_STALL_MS):

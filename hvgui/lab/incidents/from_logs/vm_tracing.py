@@ -12,7 +12,7 @@ from collections.abc import Callable
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
 from hvgui.lab.incidents.from_logs.forms import Sign, leading_number
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, OpenInterruptions
@@ -23,7 +23,7 @@ from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 
 _EFFECT_MS = 2 * MINUTE_MS
 _PREPARATION_MS = 5 * MINUTE_MS
-"""A VM that is saved this shortly before its node is stopped is taken to be saved for that."""
+"""A VM that is stopped this shortly before its node, and soon runs again, is taken to be stopped for that."""
 _ADOPTION_MS = 5 * SECOND_MS
 _SAVED, _TURNED_OFF = 18510, 18502
 _Handlers = dict[Sign, Callable[[LogEntry], None]]
@@ -42,6 +42,7 @@ class VmTracer:
         self._open = OpenInterruptions(logs)
         self._on_node: dict[str, dict[LoggedVm, None]] = defaultdict(dict)
         self._own_failures: list[LoggedFailure] = []
+        self._failed_migrations = logs.of(Sign.MIGRATION_FAILED)
         of_worker = self._worker_handlers()
         self._vms = LoggedVms((entry for entry in logs.entries if entry.sign in of_worker), cluster)
 
@@ -157,16 +158,22 @@ class VmTracer:
         vm = self._vms.of_failed_resource(entry)
         if vm is None:
             return
-        self._open.end_if_stale(vm, entry.time_ms)
+        self._open.end_if_stale(vm, entry.time_ms, is_retry=True)
         if vm not in self._open.of_vm:
             if vm.stop is not None and entry.time_ms - vm.stop.time_ms > _EFFECT_MS:
                 return  # A VM that was off has failed to start.
+            if vm.stop is None and self._has_failed_to_migrate(vm, entry.time_ms):
+                return  # It keeps running where it was.
             self._place(vm, entry.node)
             self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
             if vm.stop is not None:
                 self._open.enter(vm, vm.stop, SpanState.DOWN)
         self._open.of_vm[vm].is_presumed = False
         self._open.cite(vm, entry)
+
+    def _has_failed_to_migrate(self, vm: LoggedVm, time_ms: int) -> bool:
+        around = entries_between(self._failed_migrations, time_ms - MINUTE_MS, time_ms + MINUTE_MS)
+        return any(self._vms.of_role(entry.event.fields[0]) is vm for entry in around)
 
     def _take_giving_up(self, entry: LogEntry) -> None:
         vm = self._vms.of_role(entry.event.fields[0])
@@ -203,6 +210,7 @@ class VmTracer:
         if vm not in self._open.of_vm:
             failure = self._failure_behind_stop(vm, entry)
             if failure is None:
+                self._take_stop_before_node(vm, entry)
                 return
             self._begin(vm, failure, entry)
         interruption = self._open.of_vm[vm]
@@ -210,6 +218,13 @@ class VmTracer:
         self._open.enter(vm, entry, SpanState.DOWN)
         if lacks_its_pause:
             interruption.has_known_beginning = False
+
+    def _take_stop_before_node(self, vm: LoggedVm, entry: LogEntry) -> None:
+        coming = self._nodes.latest(entry.node, entry.time_ms + _PREPARATION_MS)
+        if coming is not None and coming.is_orderly and coming.began_ms >= entry.time_ms:
+            interruption = self._open.begin(vm, coming, entry.time_ms, SpanState.DOWN)
+            interruption.is_presumed = entry.event.number != _SAVED
+            self._open.cite(vm, entry)
 
     def _is_of_abandoned_copy(self, entry: LogEntry) -> bool:
         """Return whether a node that was cut off ends its copy of a VM that already runs elsewhere."""
@@ -261,9 +276,6 @@ class VmTracer:
             failure = self._failure_behind(entry)
             if failure is not None and entry.time_ms >= failure.began_ms - MINUTE_MS:
                 return failure
-        coming = self._nodes.latest(entry.node, entry.time_ms + _PREPARATION_MS)
-        if entry.event.number == _SAVED and coming and coming.is_orderly and coming.began_ms >= entry.time_ms:
-            return coming
         return None
 
     def _own_failure(self, vm: LoggedVm, entry: LogEntry) -> LoggedFailure:

@@ -1,0 +1,86 @@
+"""Measures how long Windows' events of 500 VMs take to be told: `python tests/bench/incident_speed.py`.
+
+The goals are 2 s for a week with 100,000 events, and twelve times as long for ten times as many.
+"""
+
+from __future__ import annotations
+
+import gc
+import site
+import sys
+import time
+from pathlib import Path
+from random import Random
+
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
+
+from measuring import IS_TINY, say, sized
+
+from written_logs import WrittenLogs
+
+WEEK_SECONDS = 7 * 86_400
+NODES = [f"HOST{number}" for number in range(16)]
+EVENTS_PER_CRASH = 2_000
+
+
+def busy_week(event_count: int) -> WrittenLogs:
+    """Return moves, stops, pauses and crashes. More events have more of each."""
+    chance, logs = Random(1), WrittenLogs(" ".join(NODES), WEEK_SECONDS)
+    owners = {f"VM{number}": NODES[number % len(NODES)] for number in range(500)}
+    names = list(owners)
+    turns = event_count // EVENTS_PER_CRASH
+    turn_seconds = WEEK_SECONDS / turns
+    for turn in range(turns):
+        _crash(logs, turn * turn_seconds + 30, owners, chance)
+        pairs = ((turn + 1) * EVENTS_PER_CRASH - logs.count) // 2
+        for pair in range(pairs):
+            seconds = turn * turn_seconds + 600 + (turn_seconds - 700) * pair / pairs
+            vm, target = chance.choice(names), chance.choice(NODES)
+            if pair % 2:
+                logs.add(seconds, f"{owners[vm]} {target}", 1641, vm, owners[vm], target)
+                owners[vm] = target
+                continue
+            stop, start = chance.choices(((18504, 18500), (18524, 18526), (18590, 18514)), (98, 1, 1))[0]
+            logs.vm(seconds, owners[vm], stop, vm)
+            logs.vm(seconds + 0.1, owners[vm], start, vm)
+    return logs
+
+
+def _crash(logs: WrittenLogs, seconds: float, owners: dict[str, str], chance: Random) -> None:
+    lost, *survivors = chance.sample(NODES, len(NODES))
+    vms = [vm for vm, owner in owners.items() if owner == lost]
+    logs.add(seconds, " ".join(survivors), 1135, lost)
+    logs.add(seconds, " ".join(survivors), 1673, lost)
+    logs.add(seconds, " ".join(survivors), 1681, lost, ", ".join(vms))
+    for vm in vms:
+        owners[vm] = chance.choice(survivors)
+        logs.add(seconds + 240, owners[vm], 1674, vm, "Online", "Orphaned")
+        logs.vm(seconds + 250, owners[vm], 18500, vm)
+    logs.unclean_start(seconds + 400, lost, "307")
+
+
+def processor_seconds(event_count: int) -> float:
+    """Return the best of three runs."""
+    logs = busy_week(event_count)
+    times = []
+    for _ in range(3):
+        gc.collect()
+        began = time.process_time()
+        incidents = logs.told().incidents
+        times.append(time.process_time() - began)
+    assert sum(len(incident.nodes) for incident in incidents) == event_count // EVENTS_PER_CRASH
+    say(f"{logs.count:,} events, {len(incidents):,} incidents: {min(times):.2f} s")
+    return min(times)
+
+
+def main() -> int:
+    """Return 1 if a goal is missed."""
+    event_count = sized(100_000, EVENTS_PER_CRASH)
+    seconds = processor_seconds(event_count)
+    ratio = processor_seconds(10 * event_count) / seconds
+    say(f"ten times the events take {ratio:.1f} times as long")
+    return int(not IS_TINY and (seconds > 2 or ratio > 12))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
