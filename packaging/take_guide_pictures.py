@@ -16,7 +16,7 @@ from pathlib import Path
 
 from pictures.context_menu import ContextMenuScene
 from pictures.create_lab import CreateLabScene
-from pictures.failures import FailureScene, PoolScene
+from pictures.failures import FailureScene, IncidentScene, PoolScene
 from pictures.following import FollowingScene
 from pictures.four_dialogs import FourDialogsScene
 from pictures.overview import OverviewScene
@@ -240,6 +240,7 @@ SCENES: tuple[type[Scene], ...] = (
     GuideScene,
     FailureScene,
     PoolScene,
+    IncidentScene,
     VolumeScene,
     CreateLabScene,
     OverviewScene,

@@ -8,6 +8,7 @@ from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.pool import FailDrive
 from pictures.scene import Scene
 
@@ -92,3 +93,33 @@ class PoolScene(Scene):
         panes.reveal(san_ref(bridge.cluster, min(bridge.cluster.sans)))
         self._settle(1500)
         self._take("pool", panes.page)
+
+
+class IncidentScene(Scene):
+    """A node of Medium business is drained, and later another one fails."""
+
+    PICTURES = ("what-happened",)
+
+    def play(self) -> None:
+        """Take the picture."""
+        panes, bridge = self.open_sample("medium-business")
+        nodes = {node.name: node.id for node in bridge.cluster.nodes.values()}
+        panes.activity.note_task()
+        panes.activity.toggle()
+        for seconds, request in (
+            (60, DrainNode(nodes["HOST1"])),
+            (1_500, ResumeNode(nodes["HOST1"])),
+            (1_920, CrashNode(nodes["HOST3"])),
+        ):
+            self._skip_to(seconds)
+            bridge.session.submit(request).result()
+        self._skip_to(2_520)
+        window = self._app.window
+        usual_size = window.size()
+        window.resize(1280, 830)
+        panes.reveal(Ref(Kind.EVENTS))
+        replay = panes.details.happened.contents.detail.replay
+        self._wait(lambda: replay.work.advice is not None)
+        self._settle(600)
+        self._take("what-happened", panes.page)
+        window.resize(usual_size)

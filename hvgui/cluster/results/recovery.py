@@ -17,7 +17,7 @@ class ComingCourse(msgspec.Struct, frozen=True):
 
 
 class RecoveryForecast(msgspec.Struct, frozen=True):
-    """Objects whose state doesn't change within the forecast are omitted."""
+    """It omits the VMs that don't come back within the forecast, and the nodes that stay up."""
 
     vms: dict[VmId, ComingCourse] = {}
     nodes: dict[NodeId, ComingCourse] = {}

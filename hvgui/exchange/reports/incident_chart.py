@@ -147,6 +147,7 @@ class _IncidentDrawing(MarkDrawing):
         self._is_growing = is_growing(account)
         self._bar_height = round(1.55 * room.line_height)
         self._legend: dict[str, _Bar] = {}
+        self._captioned: set[str] = set()
         self._y = 0.0
         self._scale = self._time_scale()
 
@@ -263,7 +264,7 @@ class _IncidentDrawing(MarkDrawing):
                 yield bar._replace(is_forecast=True)
 
     def _caption(self, bar: _Bar, width: float) -> str:
-        """Return the longest caption that fits. The legend explains a bar that has none."""
+        """Return the longest caption that fits. The legend explains a state that has none anywhere."""
         if bar.span is None:
             return ""
         word = span_label(bar.span)
@@ -271,9 +272,11 @@ class _IncidentDrawing(MarkDrawing):
         if bar.is_forecast:
             self._legend["Forecast"] = bar._replace(span=None)
         elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
-            texts.insert(0, f"{word}: the cluster waited {duration_text(in_seconds(bar.span.ended_ns - bar.began_ns))}")
+            wait = duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))
+            texts = [f"{word}: the cluster waited {wait}", f"{word} for {wait}", word]
         for text in texts:
             if self._measure(text, False) + 2 * _PADDING <= width:
+                self._captioned.add(word)
                 return text
         self._legend[word] = bar._replace(is_forecast=False)
         return ""
@@ -325,6 +328,8 @@ class _IncidentDrawing(MarkDrawing):
         return f"{word} from {began} to {ended} ({duration_text(in_seconds(span.ended_ns - span.began_ns))})"
 
     def _add_legend(self) -> None:
+        for word in self._captioned:
+            self._legend.pop(word, None)
         if not self._legend and not self._is_growing:  # What is below a growing chart must not jump.
             return
         size = round(0.85 * self._line)

@@ -64,6 +64,7 @@ if TYPE_CHECKING:
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.failover.quorum.tab import QuorumTab
+    from hvgui.gui.features.history.incidents.page import WhatHappenedPage
     from hvgui.gui.features.network.map_tab import NetworkMapTab
     from hvgui.gui.features.overview.tab import OverviewTab
     from hvgui.gui.features.storage.pool.tab import PoolTab
@@ -93,6 +94,8 @@ class DetailsPane(QWidget):
     """Emitted with the ID of a command for the object that is shown."""
     source_chosen = Signal(object)
     """See SummaryTab.source_chosen."""
+    time_wanted = Signal(object)
+    """Emitted with a moment to show, in ns."""
     event_area_built = Signal(object)
     """Emitted with the EventArea when the page of the events is first shown."""
 
@@ -140,10 +143,12 @@ class DetailsPane(QWidget):
         # It has to hear the events from the beginning.
         self._event_model = EventModel(cluster_view.bridge, self)
         self._events = LazyTab("events", self._new_event_area, home)
-        for widget in (self._summary, self._quorum, self._tips, self._events):
+        self.happened = LazyTab("what happened", self._new_happened_page, home)
+        for widget in (self._summary, self._quorum, self._tips, self._events, self.happened):
             widget.hide()
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)
+        cluster_view.incident_wanted.connect(self.show_incident)
 
     @property
     def ref(self) -> Ref:
@@ -167,6 +172,8 @@ class DetailsPane(QWidget):
         is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
         if is_other_kind:
             self._remove_tabs()
+        if is_other_kind and PAGES[ref.kind].events:
+            self._cluster_view.last_look.begin_visit()
         if PAGES[ref.kind].overview:
             self.overview.show_ref(ref)
         if PAGES[ref.kind].volume:
@@ -202,6 +209,11 @@ class DetailsPane(QWidget):
         self.tab_wanted.emit(Ref(Kind.CLUSTER), self.health.objectName())
         self.health.page.select(key)
 
+    def show_incident(self, key: str) -> None:
+        """Open What happened at an incident."""
+        self.tab_wanted.emit(Ref(Kind.EVENTS), self.happened.objectName())
+        self.happened.contents.select(key)
+
     def follow(self, refresh: Refresh) -> None:
         """Update the properties. Tables update themselves."""
         if not exists(self._cluster_view.cluster, self._ref):
@@ -228,6 +240,8 @@ class DetailsPane(QWidget):
         self.overview.redraw()
         self.health.redraw()
         self.capacity.redraw()
+        if self.happened.is_built:
+            self.happened.contents.detail.redraw()
         if self._events.is_built:
             self._events.contents.dress()
         for tab in (self._snapshots, self._tips.contents if self._tips.is_built else None, self.pool):
@@ -275,6 +289,8 @@ class DetailsPane(QWidget):
         for tab, title in self._tabs_of(PAGES[self._ref.kind]):
             self.tabs.addTab(tab, title)
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")
+        if PAGES[self._ref.kind].events:
+            wanted_tab = self.happened.objectName()
         widgets = [self.tabs.widget(number) for number in range(self.tabs.count())]
         names = [widget.objectName() for widget in widgets if widget is not None]
         self.tabs.setCurrentIndex(names.index(wanted_tab) if wanted_tab in names else 0)
@@ -318,7 +334,8 @@ class DetailsPane(QWidget):
         if page.tips:
             yield self._tips, tr("Balance")
         if page.events:
-            yield self._events, tr("Events")
+            yield self.happened, tr("What happened")
+            yield self._events, tr("All events")
 
     def _show_node_verdict(self) -> None:
         """Say above a node's card what its failure would do."""
@@ -396,6 +413,14 @@ class DetailsPane(QWidget):
         tab.finding_wanted.connect(self.show_finding)
         tab.source_chosen.connect(self.source_chosen)
         return tab
+
+    def _new_happened_page(self, parent: QWidget) -> WhatHappenedPage:
+        from hvgui.gui.features.history.incidents.page import WhatHappenedPage  # noqa: PLC0415  not before it is wanted
+
+        page = WhatHappenedPage(self._context, self._cluster_view, parent)
+        page.detail.chart.opened.connect(self.opened)
+        page.detail.time_wanted.connect(self.time_wanted)
+        return page
 
     def _new_event_area(self, parent: QWidget) -> EventArea:
         area = EventArea(self._cluster_view.bridge, parent, self._event_model)

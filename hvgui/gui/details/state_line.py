@@ -68,6 +68,12 @@ def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
             return _pool(cluster_view) if ref.kind is Kind.POOL else _thing(cluster_view, ref)
 
 
+def _news(cluster_view: ClusterView) -> StateLine:
+    from hvgui.gui.features.history.incidents.entries import news_line  # noqa: PLC0415  a lab opens without it
+
+    return StateLine(news_line(cluster_view))
+
+
 def _pool(cluster_view: ClusterView) -> StateLine:
     pool = cluster_view.cluster.pool
     rest = tr(
@@ -108,8 +114,11 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
     return StateLine("", upgrade, "warning") if upgrade else StateLine(rest)
 
 
-def _group(cluster: Cluster, ref: Ref) -> StateLine:
-    """Describe what a site, rack or chassis contains, and how much of it has failed."""
+def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    """Describe what a heading of the tree, a site, a rack or a chassis contains, and how much of it has failed."""
+    if ref.kind is Kind.EVENTS:
+        return _news(cluster_view)
+    cluster = cluster_view.cluster
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     if place is None:
         return StateLine(tr("In cluster {name}.", name=cluster.name))
@@ -236,7 +245,7 @@ def _thing(cluster_view: ClusterView, ref: Ref) -> StateLine:
             speed = format_link_speed(link.bytes_per_second)
             return _toned(link_state(link), "good" if link.up else "bad", tr("{speed}.", speed=speed))
         case _:
-            return _group(cluster, ref)
+            return _group(cluster_view, ref)
 
 
 def _toned(state: str, tone: str, rest: str) -> StateLine:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QIcon, QPainter, QPaintEvent, QPixmap, QResizeEvent
+from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QPainter, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QBoxLayout, QFrame, QLabel, QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Task
@@ -15,7 +15,7 @@ from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
-from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.icons import ICON_WITH_GAP, icon, icon_with_gap, pixmap
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
@@ -30,7 +30,6 @@ _GAP_AFTER_TEXT = 8
 _SHARE_OF_BUTTONS = 0.45
 """Buttons that need more than this share of the band's width go below the text."""
 _ICONS = {SKIP: "player-track-next", "edit.undo": "undo", "node.power-on": "power"}
-_ICON_WITH_GAP = QSize(20, 16)
 
 
 class StepMeter(QWidget):
@@ -106,18 +105,6 @@ def _title(step: ProgressStep) -> str:
     return f"{step.number}  {step.title}" if step.number else step.title
 
 
-def _with_gap(name: str) -> QIcon:
-    """Return an icon with room at its right, because a push button puts its text directly beside it."""
-    drawn = pixmap(name, "text", _ICON_WITH_GAP.height())
-    wider = QPixmap(_ICON_WITH_GAP * drawn.devicePixelRatio())
-    wider.setDevicePixelRatio(drawn.devicePixelRatio())
-    wider.fill(Qt.GlobalColor.transparent)
-    painter = QPainter(wider)
-    painter.drawPixmap(0, 0, drawn)
-    painter.end()
-    return QIcon(wider)
-
-
 class StatusBand(QFrame):
     """Hidden while nothing is happening. A result stays until it's closed or the user asks for something else, and that
     of a task only while its VM is selected."""
@@ -131,6 +118,7 @@ class StatusBand(QFrame):
         self.setProperty("role", "object band")
         self._cluster_view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
+        self.shows_results = True
         self._shown: Status | None = None
         self._ended: Task | None = None
         self._sign = QLabel(self)
@@ -243,6 +231,8 @@ class StatusBand(QFrame):
     def _refresh(self) -> None:
         is_there = exists(self._cluster_view.cluster, self._ref)
         present = status_of(self._cluster_view, self._ref, self._ended) if is_there else None
+        if present is not None and present.result_of is not None and not self.shows_results:
+            present = None
         if present != self._shown:
             self._show(present)
 
@@ -302,8 +292,8 @@ class StatusBand(QFrame):
             button.setProperty("role", "main" if way.is_main else "")
             button.setProperty("number", number)
             if way.command in _ICONS and not way.is_main:
-                button.setIcon(_with_gap(_ICONS[way.command]))
-                button.setIconSize(_ICON_WITH_GAP)
+                button.setIcon(icon_with_gap(_ICONS[way.command]))
+                button.setIconSize(ICON_WITH_GAP)
             button.clicked.connect(self._choose)
             keep_space(button)
             made.append(button)

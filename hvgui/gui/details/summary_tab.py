@@ -14,6 +14,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.vm_findings import VmFindings
+from hvgui.gui.details.vm_outages import VmOutagesCard
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.protection import TonedText
 from hvgui.gui.model.labels.sources import SourcedText, marks_of
@@ -67,6 +68,7 @@ class SummaryTab(QScrollArea):
         self.setWidget(self._content)
         self.failure_forecast: FailureForecast | None = None
         self.vm_findings: VmFindings | None = None
+        self.vm_outages: VmOutagesCard | None = None
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
@@ -93,6 +95,8 @@ class SummaryTab(QScrollArea):
             self.failure_forecast.show_ref(ref if ref.kind is Kind.VM else None)
         if self.vm_findings is not None:
             self.vm_findings.show_ref(ref)
+        if self.vm_outages is not None:
+            self.vm_outages.show_ref(ref)
         if self._graphs is not None:
             self._graphs.setFixedHeight(round(_GRAPHS_HEIGHT * text_scale(self)))
             self._graphs.show_ref(ref)
@@ -121,10 +125,12 @@ class SummaryTab(QScrollArea):
             self.vm_findings = VmFindings(cluster_view, self._content)
             self.vm_findings.finding_wanted.connect(self.finding_wanted)
             self._column.insertWidget(1, self.vm_findings)
-            self._column.insertWidget(2, self._tiles)
+            self.vm_outages = VmOutagesCard(cluster_view, self._content)
+            self._column.insertWidget(2, self.vm_outages)
+            self._column.insertWidget(3, self._tiles)
         if has_graphs and self._graphs is None:
             self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE, self._content)
-            self._column.insertWidget(3, self._graphs)
+            self._column.insertWidget(4, self._graphs)
         elif not has_graphs and self._graphs is not None:
             shiboken6.delete(self._graphs)
             self._graphs = None

@@ -37,6 +37,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
+from hvgui.gui.model.last_look import LastLook
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -111,6 +112,7 @@ class ClusterView(QObject):
         """The folders and saved searches of the lab."""
         self.folders.changed.connect(self._take_arrangement)
         self.incidents = Incidents(bridge, self)
+        self.last_look = LastLook(bridge.session.path)
         self._gathered = GatheredVms(self)
         self._haystacks: dict[VmId, tuple[VirtualMachine, str]] = {}
         self._indexing = Slices("index VMs", self)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import cache, lru_cache
 
-from PySide6.QtCore import QByteArray, QRectF, Qt
+from PySide6.QtCore import QByteArray, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QGuiApplication, QIcon, QImage, QPainter, QPixmap
 from PySide6.QtSvg import QSvgRenderer
 
@@ -14,6 +14,7 @@ from hvgui.shipped import shipped_file
 _SIZES = (16, 32)
 """Rows, menus and buttons ask for the first. Qt reduces the second for whatever asks for more."""
 
+ICON_WITH_GAP = QSize(20, 16)
 _FORMAT = QImage.Format.Format_ARGB32_Premultiplied
 _PROGRAM_ICON_SIZES = (16, 24, 32, 48, 64, 128)
 
@@ -30,6 +31,18 @@ def icon(name: str, tint: str = "text") -> QIcon:
 def pixmap(name: str, tint: str, size: int) -> QPixmap:
     """Return an icon as a pixmap of this logical size, for labels."""
     return _pixmap(name, str(getattr(colors(), tint)), size)
+
+
+def icon_with_gap(name: str) -> QIcon:
+    """Return an icon with room at its right, because a push button puts its text directly beside it."""
+    drawn = pixmap(name, "text", ICON_WITH_GAP.height())
+    wider = QPixmap(ICON_WITH_GAP * drawn.devicePixelRatio())
+    wider.setDevicePixelRatio(drawn.devicePixelRatio())
+    wider.fill(Qt.GlobalColor.transparent)
+    painter = QPainter(wider)
+    painter.drawPixmap(0, 0, drawn)
+    painter.end()
+    return QIcon(wider)
 
 
 def forget_icons(_screen: object = None) -> None:

@@ -349,9 +349,9 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
     """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
     fork, notes, began = world.fork(), _Notes(), time.process_time()
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
-    restarts, recovered_ns = _restarts(fork), None
+    restarts, recovered_ns = has_restarts(fork), None
     end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
-    while (draining or restarts or fork.returns or _nodes_wait(fork)) and fork.now_ns < end_ns:
+    while (draining or restarts or fork.returns or nodes_wait(fork)) and fork.now_ns < end_ns:
         used = time.process_time() - began
         if used > MAX_MILESTONE_SECONDS:
             break
@@ -360,16 +360,17 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
         for node in [one for one in draining if one not in fork.drains]:
             draining.remove(node)
             notes.found.drained_ns[node] = fork.now_ns
-        if restarts and not _restarts(fork):
+        if restarts and not has_restarts(fork):
             restarts, recovered_ns = False, notes.last_failover_ns
     return Milestones(notes.found.nodes, notes.found.drained_ns, recovered_ns)
 
 
-def _restarts(world: World) -> bool:
+def has_restarts(world: World) -> bool:
+    """Return whether a failover is in progress."""
     return any(task.kind is TaskKind.FAILOVER for task in world.cluster.tasks.values())
 
 
-def _nodes_wait(world: World) -> bool:
+def nodes_wait(world: World) -> bool:
     """Return whether a node is about to be removed, to restart or to join."""
     plan, nodes = world.cluster.maintenance, world.cluster.nodes
     is_patched = not all(nodes[node].is_up for node in plan.batch)

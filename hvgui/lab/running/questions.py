@@ -43,6 +43,7 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 if TYPE_CHECKING:
+    from hvgui.cluster.results.recovery import RecoveryForecast
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
@@ -71,6 +72,7 @@ class QuestionsOnCopies(ABC):
         self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(pool, reader)
         self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
         self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
+        self._recoveries: LongQuestions[RecoveryForecast] = LongQuestions(pool, reader)
         self._first_looks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._healths: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._health_pages: LongQuestions[str] = LongQuestions(pool, reader)
@@ -184,6 +186,10 @@ class QuestionsOnCopies(ABC):
         """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
         one."""
         return self._long(self._milestones, worker_calls.milestones)
+
+    def recovery(self, vms: Sequence[VmId]) -> Future[RecoveryForecast]:
+        """Return when these VMs will start and run again. A newer call cancels an older one."""
+        return self._long(self._recoveries, partial(worker_calls.recovery, vms=tuple(vms)))
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""

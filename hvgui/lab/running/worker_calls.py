@@ -17,6 +17,7 @@ from hvgui.engine.saving import saved_world
 if TYPE_CHECKING:
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
     from hvgui.cluster.results.night_comparison import NightComparison
+    from hvgui.cluster.results.recovery import RecoveryForecast
     from hvgui.cluster.results.what_if import (
         MishapQuestion,
         ReleaseCourse,
@@ -164,3 +165,10 @@ def replay_lab(
     from hvgui.lab.replay.answers import write_replay_lab
 
     return write_replay_lab(source, on_progress, question, order, path)
+
+
+def recovery(data: bytes, on_progress: ProgressCallback, vms: Sequence[VmId]) -> RecoveryForecast:
+    """Return how an incident in progress continues."""
+    from hvgui.lab.forecasts.recovery import forecast_recovery
+
+    return forecast_recovery(saved_world.restore(data), vms, on_progress)

@@ -75,6 +75,10 @@ class StandInSession:
         """Never answered."""
         return Future()
 
+    def recovery(self, vms: object) -> Future[object]:
+        """Never answered."""
+        return Future()
+
     def landings(self) -> Future[object]:
         """Never answered."""
         return Future()

@@ -13,7 +13,7 @@ from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.gui.features.history.replay_work import ReplayWork
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
+from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, link_button, push_button, vbox, with_name
@@ -55,7 +55,8 @@ class ReplayPanel(QWidget):
         self._window = context.window
         self.work = ReplayWork(bridge, self)
         self.replay_button = push_button(tr("Replay in a lab"), "replay in a lab", self.work.create_lab, parent)
-        self.replay_button.setIcon(icon("arrows-split-2"))
+        self.replay_button.setIcon(icon_with_gap("arrows-split-2"))
+        self.replay_button.setIconSize(ICON_WITH_GAP)
         keep_space(self.replay_button)
         self.basis = ElidedLabel(self)
         self.basis.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
@@ -98,7 +99,7 @@ class ReplayPanel(QWidget):
         """Follow the theme."""
         super().changeEvent(event)
         if event.type() is QEvent.Type.PaletteChange:
-            self.replay_button.setIcon(icon("arrows-split-2"))
+            self.replay_button.setIcon(icon_with_gap("arrows-split-2"))
 
     def _refresh(self) -> None:
         advice = self.work.advice

@@ -30,6 +30,7 @@ TOPIC_OF_CODE = {
     "features.health.what_if": "what-if",
     "features.history": "timeline",
     "features.history.event_log": _WINDOW,
+    "features.history.incidents": "what-happened",
     "features.history.task_details": _WINDOW,
     "features.history.task_list": _WINDOW,
     "features.migration": _MIGRATION,

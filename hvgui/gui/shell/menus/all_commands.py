@@ -12,6 +12,7 @@ from hvgui.gui.features.failover.quorum import commands as quorum_commands
 from hvgui.gui.features.health import commands as health_commands
 from hvgui.gui.features.health.what_if import commands as what_if_commands
 from hvgui.gui.features.history import task_commands, undo_commands
+from hvgui.gui.features.history.incidents import commands as incident_commands
 from hvgui.gui.features.migration import commands as migrate_commands
 from hvgui.gui.features.network import commands as network_commands
 from hvgui.gui.features.network import switch_commands
@@ -57,6 +58,7 @@ COMMANDS: tuple[Command, ...] = (
     *health_commands.COMMANDS,
     *capacity_commands.COMMANDS,
     *runbook_commands.VALIDATION_COMMANDS,
+    *incident_commands.COMMANDS,
     *paged_commands.COMMANDS,
     *failover_commands.CLUSTER_COMMANDS,
     *add_node_commands.ADD_NODE_COMMANDS,

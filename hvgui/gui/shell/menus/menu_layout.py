@@ -105,6 +105,7 @@ _CLUSTER: Layout = (
         "Reports",
         "file-plus",
         *("cluster.status-report", "cluster.capacity", "cluster.report", "cluster.maintenance-result"),
+        "cluster.incident-report",
     ),
     _manage(
         *("new-vm.from-template", *_NEW_STORAGE, "switch.new", LINE, *_RULES, LINE),
@@ -153,7 +154,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.LINK: ("link.cut", "network.lose-heartbeats", LINE, "network.settings"),
     Kind.SWITCHES: ("switch.new",),
     Kind.SWITCH: _SWITCH,
-    Kind.EVENTS: ("view.export-list",),
+    Kind.EVENTS: ("cluster.incident-report", "view.export-list"),
     Kind.TASK: ("task.cancel", "task.show-vm"),
 }
 """The context menus, which the More button in the header also opens."""

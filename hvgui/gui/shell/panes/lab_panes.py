@@ -171,6 +171,7 @@ class LabPanes(QObject):
         self.details.chosen.connect(self._chosen_in_table)
         self.details.opened.connect(self._open)
         self.details.tab_wanted.connect(self.show_tab)
+        self.details.time_wanted.connect(self.time_wanted)
         self.details.what_if_wanted.connect(self._open_what_if)
         self.details.command_wanted.connect(self._give_by_id)
         self.details.health.command_wanted.connect(self._give_by_id)

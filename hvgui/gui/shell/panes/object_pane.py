@@ -58,6 +58,7 @@ class ObjectPage(QWidget):
         self.header.commands.given.connect(self.command_wanted)
         self.header.commands.more_wanted.connect(self.more_wanted)
         cluster_view.refreshed.connect(self.follow)
+        cluster_view.happened_changed.connect(self._count_news)
 
     @property
     def refs(self) -> tuple[Ref, ...]:
@@ -80,6 +81,10 @@ class ObjectPage(QWidget):
         self._checker.look_at(refresh.vms)
         self._refresh()
 
+    def _count_news(self) -> None:
+        if self.refs == (Ref(Kind.EVENTS),):
+            self._refresh()
+
     def _those_there(self) -> tuple[Ref, ...]:
         """Return the objects that still exist. The same tuple is returned if all do, so that commands aren't checked
         again."""
@@ -97,6 +102,8 @@ class ObjectPage(QWidget):
             self.header.show_ref(self._cluster_view, refs[0])
         else:
             self.header.show_many(self._cluster_view, refs)
+        # What happened tells the same result directly below.
+        self.band.shows_results = refs != (Ref(Kind.EVENTS),)
         self.band.show_ref(refs[0] if len(refs) == 1 else Ref(Kind.EVENTS))
         self._soon.start()
 
@@ -421,7 +428,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("place.what-if", "What if it fails"),
         _button("view.export-list", "Export list"),
     ),
-    Kind.EVENTS: (_button("view.export-list", "Export list"),),
+    Kind.EVENTS: (_button("cluster.incident-report", "Report...", goes_last=True),),
     Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN")),
     Kind.VOLUMES: (_button("csv.add", "Add storage"),),
     Kind.SAN: (

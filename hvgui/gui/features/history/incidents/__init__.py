@@ -1,0 +1,1 @@
+"""The tab What happened of Cluster Events."""

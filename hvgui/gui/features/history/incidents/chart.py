@@ -1,0 +1,181 @@
+"""Paints the chart of an incident, which `hvgui.exchange.reports.incident_chart` lays out."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from PySide6.QtCore import QEvent, QPointF, QRectF, Qt
+from PySide6.QtGui import QKeyEvent, QMouseEvent, QPainter, QRegion, QResizeEvent
+from PySide6.QtWidgets import QToolTip, QWidget
+
+from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, RecoveryForecast
+from hvgui.exchange.reports.chart_marks import ChartBox, ChartSpot
+from hvgui.exchange.reports.incident_chart import INCIDENT_COLORS, ChartRoom, IncidentChart, incident_chart
+from hvgui.exchange.reports.incident_clock import IncidentClock
+from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
+from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
+from hvgui.gui.graphs.painted_chart import PaintedChart
+from hvgui.gui.model.objects import Ref, node_ref, vm_ref
+from hvgui.gui.style.translate import tr
+
+_SpotIndex = tuple[int, int]
+"""The row of a spot, and its position in the row."""
+_MIN_WIDTH = 280
+
+
+class IncidentChartView(PaintedChart):
+    """Its height follows from its rows, and it's hidden without any. Opening a row emits its VM or node."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__("incident chart", tr("Course of the incident"), parent)
+        self.setMinimumWidth(_MIN_WIDTH)
+        self.rows: list[IncidentRow] = []
+        self.chart: IncidentChart | None = None
+        self._account: IncidentAccount | None = None
+        self._clock: IncidentClock | None = None
+        self._forecast = NO_RECOVERY_FORECAST
+        self._unfolded: dict[str, int] = {}
+        self._now_ns = 0
+
+    def show_incident(self, account: IncidentAccount | None, now_ns: int, clock: IncidentClock) -> None:
+        """Show an incident. While the same one grows, its unfolded rows and the selection stay."""
+        if account is None or self._account is None or account.key != self._account.key:
+            self._unfolded.clear()
+            self.current = None
+        self._account = account
+        self._now_ns = now_ns
+        self._clock = clock
+        self._select_rows()
+
+    def show_forecast(self, forecast: RecoveryForecast) -> None:
+        """Continue the bars that last with dashed ones."""
+        if forecast is not self._forecast:
+            self._forecast = forecast
+            self._select_rows()
+
+    def show_now(self, now_ns: int) -> None:
+        """Let the bars grow, if the present is on the axis."""
+        before_ns, self._now_ns = self._now_ns, now_ns
+        if self.chart is not None and now_ns != before_ns and before_ns < self.chart.scale.end_ns:
+            self._lay_out()
+
+    # Items
+
+    def items(self) -> list[_SpotIndex]:
+        return [(row, column) for row, spots in enumerate(self._spots()) for column in range(len(spots))]
+
+    def place_of(self, item: _SpotIndex) -> QRectF:
+        row, column = item
+        return QRectF(*self._spots()[row][column].box[:4])
+
+    def text_of(self, item: _SpotIndex) -> str:
+        row, column = item
+        text = self._spots()[row][column].text
+        fold = self.rows[row].fold
+        if fold is None:
+            return text
+        if fold.shown:
+            return tr("{row}\nClick or press Enter to show them.", row=text)
+        return tr("{row}\nClick or press Enter to gather them.", row=text)
+
+    def told(self, item: _SpotIndex) -> Ref | None:
+        row = self.rows[item[0]]
+        if row.vm is not None:
+            return vm_ref(row.vm)
+        if row.node is not None:
+            return node_ref(row.node)
+        return None
+
+    def summary(self) -> str:
+        if self.chart is None:
+            return ""
+        return self.chart.summary
+
+    def item_at(self, place: QPointF) -> _SpotIndex | None:
+        """Return the narrowest spot at a position, so that short spans can be pointed at."""
+        hit = [item for item in self.items() if self.place_of(item).contains(place)]
+        return min(hit, key=lambda item: self.place_of(item).width(), default=None)
+
+    def next_item(self, across: int, down: int) -> _SpotIndex | None:
+        if self.current is None:
+            return next(iter(self.items()), None)
+        spots = self._spots()
+        row = min(len(spots) - 1, max(0, self.current[0] + down))
+        return row, min(len(spots[row]) - 1, max(0, self.current[1] + across))
+
+    def _spots(self) -> Sequence[Sequence[ChartSpot]]:
+        if self.chart is None:
+            return ()
+        return self.chart.spots
+
+    # Unfolding
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        super().mousePressEvent(event)
+        if event.button() is Qt.MouseButton.LeftButton:
+            self._toggle(self.item_at(event.position()))
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        is_enter = event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+        if is_enter and self._toggle(self.current):
+            return
+        before = self.current
+        super().keyPressEvent(event)
+        if self.hasFocus() and self.current not in (None, before):
+            corner = self.place_of(self.current).bottomLeft().toPoint()
+            QToolTip.showText(self.mapToGlobal(corner), self.text_of(self.current), self)
+
+    def _toggle(self, item: _SpotIndex | None) -> bool:
+        """Unfold or gather a row. Return False if it stands for one object."""
+        if item is None or (fold := self.rows[item[0]].fold) is None:
+            return False
+        self._unfolded[fold.key] = fold.shown
+        self._select_rows()
+        return True
+
+    # Layout and painting
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        if event.size().width() != event.oldSize().width():
+            self._lay_out()
+
+    def changeEvent(self, event: QEvent) -> None:
+        if event.type() is QEvent.Type.FontChange:
+            self._lay_out()
+        super().changeEvent(event)
+
+    def _select_rows(self) -> None:
+        before = self.rows
+        self.rows = []
+        if self._account is not None:
+            self.rows = incident_rows(self._account, self._unfolded, self._forecast)
+        if self.current is not None:
+            number, column = self.current
+            keys = [row.key for row in self.rows]
+            # A row that has shown more of a list leaves the selection on the first of them.
+            if before[number].key in keys and before[number].spans:
+                self.current = (keys.index(before[number].key), column)
+        self._lay_out()
+        self.setVisible(bool(self.rows))
+
+    def _lay_out(self) -> None:
+        self.chart = None
+        if self.rows and self._account is not None and self._clock is not None:
+            room = ChartRoom(self.width(), measure_in(self.font()), self.fontMetrics().height(), can_unfold=True)
+            self.chart = incident_chart(self._account, self.rows, self._now_ns, self._clock, room)
+            self.setFixedHeight(round(self.chart.height))
+        if self.current not in self.items():
+            self.current = None
+        self.describe()
+        self.update()
+
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
+        if self.chart is None:
+            return
+        marks = MarkPainter(painter, INCIDENT_COLORS)
+        marks.paint_in_sight(self.chart.marks, sight)
+        if self.hasFocus():
+            place = self.place_of(self.current or (0, 0)).adjusted(0.5, 0.5, -0.5, -0.5)
+            frame = ChartBox(place.x(), place.y(), place.width(), place.height(), edge="accent", radius=3.0)
+            marks.paint(frame._replace(is_dashed=self.current is None))

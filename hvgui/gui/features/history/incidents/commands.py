@@ -1,0 +1,20 @@
+"""The command that saves what happened as a report."""
+
+from __future__ import annotations
+
+from hvgui.gui.commands.command import CLUSTER_MENU, Command
+from hvgui.gui.commands.opens import calls
+from hvgui.gui.commands.request_commands import no_lab
+
+COMMANDS = (
+    Command(
+        "cluster.incident-report",
+        "Incident report...",
+        CLUSTER_MENU,
+        icon="download",
+        run=calls("features.history.incidents.report:ask_report_file"),
+        reason=no_lab,
+        changes=False,
+        explanation="Saves what happened as one page for a ticket, with the downtime of every virtual machine.",
+    ),
+)

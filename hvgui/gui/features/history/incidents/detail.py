@@ -1,0 +1,168 @@
+"""The right side of What happened: the sentence, the chart, the evidence, and what would have helped."""
+
+from __future__ import annotations
+
+from concurrent.futures import Future
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import Qt, Signal
+from PySide6.QtGui import QHideEvent
+from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+
+from hvgui.cluster.results.incident import EvidenceSource, IncidentAccount, IncidentKind, VmRecovery
+from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, RecoveryForecast
+from hvgui.exchange.reports.incident_chart import is_growing
+from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
+from hvgui.gui.features.history.incidents.chart import IncidentChartView
+from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
+from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
+from hvgui.gui.features.history.incidents.moments import clock_of, known_until_ns
+from hvgui.gui.features.history.replay_panel import ReplayPanel
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+
+_MARGIN = 11
+_REST_MS = 100
+
+
+class _IncidentAnswer(QFrame):
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("incident answer")
+        self.setProperty("role", "object band")
+        self._icon = ToneIcon(self)
+        self._sentence = selectable_label(self, "incident sentence")
+        self.setLayout(hbox((self._icon, 0, TOP), (self._sentence, 1), margins=(8, 7, 8, 7), spacing=8))
+
+    def show_texts(self, texts: EntryTexts) -> None:
+        self.setProperty("unknown", texts.tone == "muted")
+        set_tone(self, texts.tone)
+        self._icon.show_tone(texts.tone, texts.icon)
+        self._sentence.setText(texts.sentence)
+
+
+class IncidentDetail(Panel):
+    """Everything scrolls, except for the buttons."""
+
+    time_wanted = Signal(object)
+    """Emitted with a moment to show, in ns."""
+
+    def __init__(self, context: CommandContext, view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._view = view
+        self._key = ""
+        self.account: IncidentAccount | None = None
+        self._area = QScrollArea(self, widgetResizable=True)
+        self._area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        content = QWidget(self._area.viewport())
+        self._answer = _IncidentAnswer(content)
+        self.chart = IncidentChartView(content)
+        self._evidence = EvidenceList(view, content)
+        self.replay = ReplayPanel(context, view.bridge, content)
+        parts = (self._answer, self.chart, self._evidence, self.replay)
+        content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=12))
+        self._area.setWidget(content)
+        content.setAutoFillBackground(False)
+        self.go_to = push_button("", "go to incident", self._go_to_beginning, self)
+        self.go_to.setIconSize(ICON_WITH_GAP)
+        keep_space(self.go_to)
+        buttons = hbox(self.go_to, self.replay.replay_button, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8)
+        self.setLayout(vbox((self._area, 1), buttons, margins=(1, _MARGIN + 1, 1, _MARGIN), spacing=8))
+        self._forecast = StandingQuestion(
+            "ask about the recovery", view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._extent
+        )
+        self._forecast.outdated.connect(self._forget_forecast)
+        self._forecast.answered.connect(self.chart.show_forecast)
+        self.redraw()
+
+    def show_entry(self, entry: HappenedEntry, texts: EntryTexts) -> None:
+        """Show another entry, or the same one after it has grown."""
+        if entry.key != self._key:
+            self._area.verticalScrollBar().setValue(0)
+        self._key = entry.key
+        self.account = entry.account
+        self._answer.show_texts(texts)
+        self._forecast.look_for_change()
+        self._forecast.watch(is_wanted=self._has_forecast())
+        self.chart.show_incident(self.account, known_until_ns(self._view), clock_of(self._view))
+        self._evidence.show_entry(entry)
+        self.replay.show_incident(self.account)
+        self._show_go_to()
+
+    def follow_clock(self) -> None:
+        """Let the chart grow."""
+        self.chart.show_now(known_until_ns(self._view))
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.go_to.setIcon(icon_with_gap("history"))
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop a forecast that wouldn't be shown."""
+        super().hideEvent(event)
+        self._forecast.watch(is_wanted=False)
+
+    # Go to
+
+    def _show_go_to(self) -> None:
+        self.go_to.setVisible(self.account is not None)
+        if self.account is None:
+            return
+        self.go_to.setText(tr("Go to {time}", time=clock_of(self._view).short(self.account.began_ns)))
+        reason = self._why_not_shown(self.account)
+        self.go_to.setEnabled(not reason)
+        self.go_to.setToolTip(reason or tr("Shows the cluster as it was at that moment."))
+
+    def _why_not_shown(self, account: IncidentAccount) -> str:
+        following = self._view.bridge.following
+        if following is None:
+            if _is_simulated(account):
+                return ""
+            return tr("Can't show that moment because it was on the real cluster, before this lab began.")
+        if following.recorded_from_ns is None:
+            return tr("Can't show that moment because the cluster isn't being recorded.")
+        if account.began_ns < following.recorded_from_ns:
+            return tr("Can't show that moment because the recording begins later.")
+        for gap in self._view.what_happened().incidents:
+            if gap.kind is IncidentKind.GAP and gap.began_ns < account.began_ns < (gap.ended_ns or gap.began_ns):
+                return tr("Can't show that moment because the cluster wasn't followed then.")
+        return ""
+
+    def _go_to_beginning(self) -> None:
+        if self.account is not None:
+            self.time_wanted.emit(self.account.began_ns)
+
+    # The forecast
+
+    def _has_forecast(self) -> bool:
+        """Only a lab has one, because a simulation doesn't know how far a real failover has got."""
+        if self.account is None or self._view.bridge.following is not None:
+            return False
+        has_course = self.account.kind in (IncidentKind.OUTAGE, IncidentKind.DRAIN)
+        return has_course and is_growing(self.account) and _is_simulated(self.account)
+
+    def _extent(self) -> object:
+        if self.account is None:
+            return None
+        return self.account.key, len(self.account.parts), len(self.account.vms), self.account.ended_ns
+
+    def _ask(self) -> Future[RecoveryForecast]:
+        vms = () if self.account is None else self.account.vms
+        waiting = [vm.vm for vm in vms if vm.vm is not None and vm.recovery is VmRecovery.WAITING]
+        return self._view.bridge.session.recovery(waiting)
+
+    def _forget_forecast(self) -> None:
+        self.chart.show_forecast(NO_RECOVERY_FORECAST)
+
+
+def _is_simulated(account: IncidentAccount) -> bool:
+    """An imported lab also has the incidents of the real cluster."""
+    return account.began_ns >= 0 and all(line.source is EvidenceSource.SIMULATION for line in account.evidence)

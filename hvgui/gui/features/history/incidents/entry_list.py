@@ -1,0 +1,130 @@
+"""The list at the left of What happened. Only the entries in sight are worded and painted."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QColor, QPainter
+from PySide6.QtWidgets import QListView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
+
+from hvgui.cluster.results.incident_text import MomentText
+from hvgui.gui.cards.card_style import box
+from hvgui.gui.cards.panels import ICON_PIXELS, RADIUS
+from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
+from hvgui.gui.graphs.painted_chart import write
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+
+_Index = QModelIndex | QPersistentModelIndex
+_ROOT = QModelIndex()
+_MARGIN, _TEXT_LEFT, _LINE_GAP = 10, 37, 5
+_SMALL_TEXT = 0.92
+
+
+class HappenedModel(QAbstractListModel):
+    """The entries, with the texts of those that have been shown."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.entries: Sequence[HappenedEntry] = ()
+        self._moment: MomentText = str
+        self._texts: dict[int, EntryTexts] = {}
+
+    def show_entries(self, entries: Sequence[HappenedEntry], moment: MomentText) -> None:
+        """Replace the entries."""
+        are_others = [entry.key for entry in entries] != [entry.key for entry in self.entries]
+        if are_others:
+            self.beginResetModel()
+        self.entries = entries
+        self._moment = moment
+        self._texts.clear()
+        if are_others:
+            self.endResetModel()
+        else:
+            self.dataChanged.emit(self.index(0), self.index(len(entries) - 1))
+
+    def texts(self, row: int) -> EntryTexts:
+        """Return how an entry is shown."""
+        if row not in self._texts:
+            self._texts[row] = self.entries[row].texts(self._moment)
+        return self._texts[row]
+
+    def rowCount(self, parent: _Index = _ROOT) -> int:
+        if parent.isValid():
+            return 0
+        return len(self.entries)
+
+    def data(self, index: _Index, role: int = Qt.ItemDataRole.DisplayRole) -> str | None:
+        if not index.isValid():
+            return None
+        if role in (Qt.ItemDataRole.DisplayRole, Qt.ItemDataRole.ToolTipRole):
+            texts = self.texts(index.row())
+            return f"{texts.title}\n{texts.line}"
+        if role == Qt.ItemDataRole.AccessibleDescriptionRole and self.entries[index.row()].is_new:
+            return tr("New since you last looked")
+        return None
+
+
+class HappenedList(QListView):
+    """One entry is always selected. New ones are bold."""
+
+    entry_chosen = Signal()
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("incident list")
+        self.setAccessibleName(tr("Incidents"))
+        self.setProperty("role", "cards")
+        self.setUniformItemSizes(True)
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
+        self.rows = HappenedModel(self)
+        self.setModel(self.rows)
+        self.setItemDelegate(_HappenedDelegate(self))
+        self.selectionModel().currentChanged.connect(self.entry_chosen)
+
+    @property
+    def entry(self) -> HappenedEntry | None:
+        """The selected entry."""
+        if not self.currentIndex().isValid():
+            return None
+        return self.rows.entries[self.currentIndex().row()]
+
+    def select(self, key: str) -> None:
+        """Select the entry with this key, or else the first."""
+        rows = (row for row, entry in enumerate(self.rows.entries) if entry.key == key)
+        self.setCurrentIndex(self.rows.index(next(rows, 0)))
+
+
+class _HappenedDelegate(QStyledItemDelegate):
+    def __init__(self, view: HappenedList) -> None:
+        super().__init__(view)
+        self._rows = view.rows
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: _Index) -> QSize:
+        return QSize(_TEXT_LEFT, 2 * option.fontMetrics.height() + 2 * _MARGIN + _LINE_GAP + 1)
+
+    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: _Index) -> None:
+        scheme = colors()
+        texts = self._rows.texts(index.row())
+        whole = QRectF(option.rect).adjusted(0, 0, 0, -1)
+        painter.save()
+        painter.fillRect(QRectF(whole.left(), whole.bottom(), whole.width(), 1), QColor(scheme.border))
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        if option.state & QStyle.StateFlag.State_Selected:
+            box(painter, whole, RADIUS - 1, QColor(scheme.selected))
+        if option.state & QStyle.StateFlag.State_HasFocus:
+            box(painter, whole, RADIUS - 1, None, QColor(scheme.accent))
+        line = whole.adjusted(_TEXT_LEFT, _MARGIN, -_LINE_GAP, 0)
+        line.setHeight(option.fontMetrics.height())
+        corner = QPointF(whole.left() + _MARGIN, round(line.center().y() - ICON_PIXELS / 2))
+        painter.drawPixmap(corner, pixmap(texts.icon, texts.tone, ICON_PIXELS))
+        painter.setFont(option.font)
+        write(painter, line, texts.title, scheme.text, bold=self._rows.entries[index.row()].is_new)
+        small = painter.font()
+        small.setPointSizeF(_SMALL_TEXT * painter.fontInfo().pointSizeF())
+        painter.setFont(small)
+        write(painter, line.translated(0, line.height() + _LINE_GAP), texts.line, scheme.muted)
+        painter.restore()

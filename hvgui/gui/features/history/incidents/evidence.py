@@ -1,0 +1,93 @@
+"""How hvgui knows: the evidence of an incident line by line, and what couldn't be read."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.results.incident import IncidentEvidence
+from hvgui.cluster.results.incident_text import blind_spot_sentence, evidence_label
+from hvgui.exchange.reports.incident_report import evidence_heading
+from hvgui.gui.cards.panels import TOP
+from hvgui.gui.features.history.incidents.entries import HappenedEntry
+from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
+
+_BELOW_A_CHART, _AT_ONCE = 3, 30
+
+
+def selectable_label(parent: QWidget, name: str, role: str = "") -> WrappedLabel:
+    """Return a label whose text can be copied into a ticket. A long path in it doesn't widen the page."""
+    label = WrappedLabel("", parent, name=name, role=role)
+    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+    label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+    return label
+
+
+class _EvidenceLine(QWidget):
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._time = Label("", self, role="muted")
+        self._sentence = selectable_label(self, "evidence")
+        self._source = Label("", self, role="small", name="evidence source")
+        self.setLayout(hbox((self._time, 0, TOP), (self._sentence, 1), (self._source, 0, TOP), margins=0, spacing=16))
+
+    def show_evidence(self, evidence: IncidentEvidence, time: str) -> None:
+        self._time.setText(time)
+        self._sentence.setText(evidence.sentence)
+        self._source.setText(evidence_label(evidence))
+        self._source.setToolTip(", ".join(evidence.logged_on))
+
+
+class EvidenceList(QWidget):
+    """Shows the first lines, and more on request."""
+
+    def __init__(self, view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._view = view
+        self._entry: HappenedEntry | None = None
+        self._limit = _AT_ONCE
+        self._lines: list[_EvidenceLine] = []
+        self._heading = Label("", self, role="section", name="evidence heading")
+        self._column = vbox(spacing=8)
+        self._unread = selectable_label(self, "blind spots", "muted")
+        self._more = link_button("", "more evidence", self._show_more)
+        top = hbox(self._heading, spring(), self._more)
+        self.setLayout(vbox(top, self._column, self._unread, margins=(2, 0, 2, 0), spacing=8))
+
+    def show_entry(self, entry: HappenedEntry) -> None:
+        """Show the evidence of an entry, or nothing if it has none."""
+        if self._entry is None or entry.key != self._entry.key:
+            has_vms = entry.account is not None and bool(entry.account.vms)
+            self._limit = _BELOW_A_CHART if has_vms else _AT_ONCE
+        self._entry = entry
+        moment = moments_of(self._view)
+        heading, time_text = "Details", moment
+        if entry.account is not None:
+            heading, time_text = evidence_heading(entry.account), clock_of(self._view).exact
+        self._heading.setText(tr(heading))
+        shown = entry.evidence[: self._limit]
+        for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
+            line.show_evidence(evidence, time_text(evidence.time_ns))
+        unread = list(dict.fromkeys(blind_spot_sentence(spot, moment) for spot in entry.blind_spots))
+        self._unread.setText("\n".join(unread[: self._limit]))
+        self._unread.setVisible(bool(unread))
+        hidden = len(entry.evidence) - len(shown) + len(unread[self._limit :])
+        self._more.setText(tr("Show more ({count})", count=f"{hidden:,}"))
+        self._more.setVisible(hidden > 0)
+        self.setVisible(bool(shown or unread))
+
+    def _visible_lines(self, count: int) -> list[_EvidenceLine]:
+        while len(self._lines) < count:
+            self._lines.append(_EvidenceLine(self))
+            self._column.addWidget(self._lines[-1])
+        for number, line in enumerate(self._lines):
+            line.setVisible(number < count)
+        return self._lines[:count]
+
+    def _show_more(self) -> None:
+        if self._entry is not None:
+            self._limit += _AT_ONCE
+            self.show_entry(self._entry)

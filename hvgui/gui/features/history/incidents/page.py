@@ -1,0 +1,131 @@
+"""The tab What happened: the list of incidents beside the selected one."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from PySide6.QtGui import QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
+from PySide6.QtWidgets import QWidget
+
+from hvgui.gui.cards.panels import Panel, page_color
+from hvgui.gui.features.history.incidents.detail import IncidentDetail
+from hvgui.gui.features.history.incidents.entries import QUIET, HappenedEntry, entries_of
+from hvgui.gui.features.history.incidents.entry_list import HappenedList
+from hvgui.gui.features.history.incidents.moments import known_until_ns, moments_of
+from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView
+from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, vbox
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.incident import IncidentAccount
+    from hvgui.gui.commands.context import CommandContext
+
+_LIST_SHARE, _MAX_LIST_WIDTH = 0.29, 400
+
+
+class WhatHappenedPage(QWidget):
+    """Does nothing while it's hidden."""
+
+    def __init__(self, context: CommandContext, view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setAccessibleName(tr("What happened"))
+        self._view = view
+        self._visit = 0
+        self._key = ""
+        """Of the entry that is selected, or will be again when the present is shown."""
+        self._seen: tuple[IncidentAccount, ...] | None = None
+        self._seen_until_ns = 0
+        self._list_panel = Panel(self)
+        self.list = HappenedList(self._list_panel)
+        self._list_panel.setLayout(vbox(self.list, margins=1))
+        self.detail = IncidentDetail(context, view, self)
+        self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 11, 16, 10), spacing=10))
+        self.setFocusProxy(self.list)
+        self._growing = DeferredCall("grow the incident", self, self._follow_clock, REFRESH_MS)
+        self.list.entry_chosen.connect(self._take_choice)
+        view.happened_changed.connect(self._refresh_if_shown)
+        view.bridge.frame_arrived.connect(self._follow_clock_soon)
+
+    def select(self, key: str) -> None:
+        """Show the incident with this key."""
+        self._refresh()
+        self.list.select(key)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        super().showEvent(event)
+        self._refresh()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        super().hideEvent(event)
+        self._growing.stop()
+        if self._seen is not None:
+            self._view.last_look.note_seen(self._seen, self._seen_until_ns)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        self._list_panel.setFixedWidth(round(min(_LIST_SHARE * self.width(), _MAX_LIST_WIDTH * text_scale(self))))
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        painter = QPainter(self)
+        painter.fillRect(event.rect(), page_color())
+        painter.end()
+
+    def _refresh_if_shown(self) -> None:
+        if self.isVisible():
+            self._refresh()
+
+    def _refresh(self) -> None:
+        entries = entries_of(self._view)
+        self._key = self._key_to_show(entries)
+        self._visit = self._view.last_look.visits
+        self.list.blockSignals(True)
+        self.list.rows.show_entries(entries, moments_of(self._view))
+        self.list.select(self._key)
+        self.list.blockSignals(False)
+        self._list_panel.setVisible([entry.key for entry in entries] != [QUIET])
+        self._show_selected()
+        self._note_seen()
+
+    def _key_to_show(self, entries: list[HappenedEntry]) -> str:
+        """A visit begins with the most important news. Later news doesn't interrupt the reading of an older entry."""
+        news = [entry for entry in entries if entry.is_new]
+        if self._visit == self._view.last_look.visits:
+            listed = {entry.key for entry in self.list.rows.entries}
+            listed.update(account.key for account in self._seen or ())
+            news = [entry for entry in news if entry.key not in listed]
+            if self._key != QUIET:
+                is_on_newest = all(entry.account is None for entry in self._entries_above())
+                news = [entry for entry in news if entry.is_new_outage and is_on_newest]
+        elif not news and entries[0].key == QUIET:
+            return QUIET
+        if not news:
+            return self._key
+        return max(news, key=lambda entry: entry.is_new_outage).key
+
+    def _entries_above(self) -> Sequence[HappenedEntry]:
+        return self.list.rows.entries[: self.list.currentIndex().row()]
+
+    def _take_choice(self) -> None:
+        if self.list.entry is not None:
+            self._key = self.list.entry.key
+            self._show_selected()
+
+    def _show_selected(self) -> None:
+        if self.list.entry is not None:
+            self.detail.show_entry(self.list.entry, self.list.rows.texts(self.list.currentIndex().row()))
+
+    def _note_seen(self) -> None:
+        if not self._view.bridge.is_in_past and not self.window().isMinimized():
+            self._seen = self._view.what_happened().incidents
+            self._seen_until_ns = known_until_ns(self._view)
+
+    def _follow_clock_soon(self) -> None:
+        if self.isVisible() and not self._growing.isActive():
+            self._growing.start()
+
+    def _follow_clock(self) -> None:
+        self.detail.follow_clock()
+        if not self._view.bridge.is_in_past and not self.window().isMinimized():
+            self._seen_until_ns = known_until_ns(self._view)

@@ -1,0 +1,43 @@
+"""Saves the report of what happened."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+
+from msgspec.structs import replace
+
+from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.reports.incident_report import incidents_html
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.history.incidents.moments import known_until_ns
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.terms import local_time
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+
+
+def ask_report_file(context: CommandContext) -> None:
+    """Ask for a file. The report is that of this moment, even if more happens while the dialog is open."""
+    view = context.cluster_view
+    if view is None:
+        return
+    happened = replace(view.what_happened(), ended_ns=known_until_ns(view))
+    chunks = incidents_html(happened, view.cluster.name, view.cluster.calendar, local_time().at)
+    save = partial(_save, context, chunks)
+    ask_new_file(context.parent, tr("Save report"), (tr("Web page (*.html)"),), save, proposed="incidents")
+
+
+def _save(context: CommandContext, chunks: Iterator[str], path: str) -> None:
+    """Write the report in slices, because hundreds of charts would hold the window."""
+    slices = Slices("write the incident report", context.parent)
+
+    def writing() -> Iterator[None]:
+        page = []
+        for chunk in chunks:
+            page.append(chunk)
+            yield
+        save_at(path, partial(write_text_atomically, page), context.window.show_message)
+        slices.deleteLater()
+
+    slices.begin(writing())

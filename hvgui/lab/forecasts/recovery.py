@@ -1,0 +1,90 @@
+"""Runs a copy of the simulation until the VMs of an outage run again, for the dashed part of its chart."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, Node
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.incident import SpanState, StateSpan
+from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.state.world import Silent, World
+from hvgui.lab.forecasts.nodes import MAX_MILESTONE_SECONDS, has_restarts, nodes_wait
+from hvgui.lab.incidents.incident_log import is_restarting
+
+_HORIZON_NS = nanoseconds(3_600.0)
+
+
+def forecast_recovery(
+    world: World, vms: Sequence[VmId], on_progress: Callable[[float], None] = lambda _: None
+) -> RecoveryForecast:
+    """Return, to the second, what becomes of these VMs and of the nodes. The simulation isn't changed."""
+    fork = world.fork()
+    cluster = fork.cluster
+    began_seconds = time.process_time()
+    waiting: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
+    of_nodes: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
+    back: dict[VmId, ComingCourse] = {}
+    while True:
+        for node, spans in of_nodes.items():
+            _note_state(spans, _node_state(cluster.nodes[node]), fork.now_ns)
+        for vm, spans in list(waiting.items()):
+            _note_state(spans, _vm_state(cluster, cluster.vms[vm]), fork.now_ns)
+            if spans and spans[-1].ended_ns is not None:
+                back[vm] = ComingCourse(tuple(waiting.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name)
+        used_share = (time.process_time() - began_seconds) / MAX_MILESTONE_SECONDS
+        if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS or not _is_in_progress(fork, waiting):
+            break
+        on_progress(used_share)
+        run.advance_to(fork, fork.now_ns + NANOSECONDS, Silent())
+    return RecoveryForecast(back, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
+
+
+def _is_in_progress(world: World, waiting: Iterable[VmId]) -> bool:
+    cluster = world.cluster
+    if world.drains or has_restarts(world) or nodes_wait(world):
+        return True
+    if any(node.isolated_since_ns is not None for node in cluster.nodes.values()):
+        return True
+    return any(cluster.vms[vm].state is VmState.STARTING for vm in waiting)
+
+
+def _note_state(spans: list[StateSpan], state: SpanState | None, now_ns: int) -> None:
+    """Continue the spans of an object. None: it's up."""
+    if spans and spans[-1].ended_ns is None:
+        if spans[-1].state is state:
+            return
+        spans[-1] = replace(spans[-1], ended_ns=now_ns)
+    if state is not None:
+        spans.append(StateSpan(state, now_ns, None))
+
+
+def _node_state(node: Node) -> SpanState | None:
+    if node.isolated_since_ns is not None:
+        return SpanState.ISOLATED
+    if node.quarantined_until_ns is not None:
+        return SpanState.QUARANTINED
+    if node.is_starting:
+        return SpanState.STARTING
+    if node.is_unnoticed or not node.is_up:
+        return SpanState.DOWN
+    if node.drain is DrainState.IN_PROGRESS:
+        return SpanState.MOVING
+    return None
+
+
+def _vm_state(cluster: Cluster, vm: VirtualMachine) -> SpanState | None:
+    if is_restarting(cluster, vm.task) or vm.state is VmState.STARTING:
+        return SpanState.STARTING
+    if vm.state is VmState.PAUSED_CRITICAL:
+        return SpanState.PAUSED
+    if vm.state is VmState.RUNNING:
+        return None
+    return SpanState.DOWN

@@ -1,0 +1,185 @@
+"""Cluster Events opens on what happened since the user last looked."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QFileDialog, QLabel
+from pytestqt.qtbot import QtBot
+
+from cut_text import cut_texts
+from followed_window import FollowedWindow
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.results.incident import WhatHappened
+from hvgui.cluster.values.calendar import DAY_NS
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.gui.features.history.incidents.page import WhatHappenedPage
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.help.context_help import topic_of_page
+from hvgui.requests.nodes.failures import CrashNode
+from made_up_incidents import crash, evening, logged, night_of
+from site_labs import NORTH, stored, two_sites
+from user_actions import label_text, press, run_command, select_object, visible_widget
+
+EVENTS = Ref(Kind.EVENTS)
+
+
+def two_vms() -> ClusterRecord:
+    return two_sites(stored(0, 0, NORTH), stored(1, 0, NORTH))
+
+
+class Morning:
+    """A user who looks at Cluster Events."""
+
+    def __init__(self, qtbot: QtBot, app: Application) -> None:
+        assert app.window.panes is not None
+        self.qtbot = qtbot
+        self.app = app
+        self.panes = app.window.panes
+        self.view = self.panes.cluster_view
+        app.window.resize(1280, 772)
+
+    def visit(self) -> WhatHappenedPage:
+        select_object(self.app, Ref(Kind.NODES))
+        select_object(self.app, EVENTS)
+        page = self.panes.details.shown_tab
+        assert isinstance(page, WhatHappenedPage)
+        return page
+
+    def hear(self, monkeypatch: pytest.MonkeyPatch, happened: WhatHappened) -> None:
+        monkeypatch.setattr(self.view, "what_happened", lambda: happened)
+        self.view.happened_changed.emit()
+
+    def run_to(self, seconds: float) -> None:
+        self.view.bridge.session.skip_to(nanoseconds(seconds))
+        self.qtbot.waitUntil(lambda: self.view.time_ns >= nanoseconds(seconds))
+
+    @property
+    def header(self) -> str:
+        return self.panes.page.header.findChild(QLabel, "header line").accessibleName()
+
+    @property
+    def sentence(self) -> str:
+        return label_text(self.panes.details, "incident sentence")
+
+    def lines(self, name: str) -> list[str]:
+        return [label.text() for label in self.panes.details.findChildren(QLabel, name) if label.isVisible()]
+
+
+@pytest.fixture
+def morning(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> Morning:
+    return Morning(qtbot, furnished(two_vms()))
+
+
+def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBot, morning: Morning) -> None:
+    page = morning.visit()
+    chart = page.detail.chart
+    assert "simulation" in morning.sentence
+    assert not page.list.isVisible()
+    assert topic_of_page(page, Kind.EVENTS) == "what-happened"
+
+    morning.run_to(10)
+    morning.view.bridge.submit(CrashNode(NodeId(0)))
+    qtbot.waitUntil(lambda: len(chart.rows) == 3 and bool(chart.rows[1].coming))
+    forecast = chart.rows[1]
+    assert "Forecast: starting until" in chart.chart.spots[1][-1].text
+    assert "1 outage" in morning.header
+    morning.run_to(60)
+    qtbot.waitUntil(lambda: chart.place_of((1, 1)).width() > 30)
+    width = chart.place_of((1, 1)).width()
+    morning.run_to(160)
+    qtbot.waitUntil(lambda: chart.place_of((1, 1)).width() > 2 * width)
+
+    morning.run_to(420)
+    qtbot.waitUntil(lambda: "all run again" in morning.sentence)
+    result = chart.rows[1]
+    assert not result.coming
+    assert result.spans[-1].ended_ns == pytest.approx(forecast.coming[-1].ended_ns, abs=NANOSECONDS)
+    assert forecast.ending.split()[-1] in result.ending
+    assert morning.panes.page.band.text == ""
+
+    for key in (Qt.Key.Key_Down, Qt.Key.Key_Down, Qt.Key.Key_Return):
+        qtbot.keyClick(chart, key)
+    qtbot.waitUntil(lambda: morning.panes.details.ref == vm_ref(0))
+    (outage,) = morning.lines("vm outage")
+    assert outage == f"NODE1 failed. {result.tip}"
+    press(qtbot, morning.panes.details, "show outage")
+    assert page.isVisible()
+    assert morning.header == "Since you last looked, at 00:07:00: nothing new found."
+
+    press(qtbot, page, "go to incident")
+    qtbot.waitUntil(lambda: morning.view.bridge.is_in_past and morning.view.time_ns == nanoseconds(10))
+
+
+def test_night_is_listed_newest_first_and_saved_as_a_report(
+    qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    night = replace(night_of(*evening(), crash()), uninterpreted=(logged(0, "<b>Odd</b>", 1673, "HOST1"),))
+    morning.hear(monkeypatch, night)
+    page = morning.visit()
+    assert morning.header.endswith("1 outage, 1 drain, 1 change, 1 gap.")
+    assert morning.lines("evidence source") == ["Event 1135 on 3 nodes", "Event 41 on HOST3"]
+    assert not page.detail.go_to.isEnabled()
+    assert "before this lab began" in page.detail.go_to.toolTip()
+    qtbot.waitUntil(lambda: cut_texts(page) == [])
+
+    chart = page.detail.chart
+    qtbot.mouseClick(chart, Qt.MouseButton.LeftButton, pos=chart.place_of((4, 0)).center().toPoint())
+    assert len(chart.rows) == 6 + 8
+    qtbot.keyClick(chart, Qt.Key.Key_Return)
+    assert len(chart.rows) == 6
+
+    for words in ("1 setting changed", "HOST1 was drained", "Not followed for 2 h", "draws no conclusion"):
+        qtbot.keyClick(page.list, Qt.Key.Key_Down)
+        assert words in morning.sentence
+    assert morning.lines("evidence") == ["<b>Odd</b>"]
+
+    run_command(morning.app, "cluster.incident-report")
+    dialog = visible_widget(morning.app, QFileDialog)
+    dialog.fileSelected.emit(str(tmp_path / "ticket.html"))
+    dialog.reject()
+    qtbot.waitUntil((tmp_path / "ticket.html").exists)
+    assert "<td>APP7</td>" in (tmp_path / "ticket.html").read_text(encoding="utf-8")
+
+
+def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
+    morning: Morning, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    night = night_of(*evening(), crash())
+    morning.hear(monkeypatch, night)
+    morning.visit()
+    morning.panes.details.open_tab("events")
+    morning.hear(monkeypatch, replace(night, ended_ns=DAY_NS))
+    page = morning.visit()
+    assert morning.sentence == "There is no failure in the readings and Windows' logs since 08:00:00."
+    assert not page.detail.chart.isVisible()
+
+    select_object(morning.app, Ref(Kind.NODES))
+    morning.view.incident_wanted.emit("drain")
+    assert page.isVisible()
+    morning.hear(monkeypatch, night_of(*night.incidents, replace(crash(), key="another")))
+    assert "HOST1 was drained" in morning.sentence
+
+
+@pytest.mark.thorough
+def test_outage_of_a_followed_cluster_leads_to_its_recorded_moment(
+    qtbot: QtBot, follow: Callable[..., FollowedWindow]
+) -> None:
+    followed = follow(two_vms())
+    morning = Morning(qtbot, followed.app)
+    page = morning.visit()
+    followed.read(30)
+    followed.simulated.apply(CrashNode(followed.node("NODE1", simulated=True)))
+    followed.read(420, every=15)
+    qtbot.waitUntil(lambda: "run again" in morning.sentence)
+    assert len(page.detail.chart.rows) == 3
+    assert "Reading" in morning.lines("evidence source")
+    press(qtbot, page, "go to incident")
+    qtbot.waitUntil(lambda: followed.bridge.is_in_past)
+    assert "NODE1" in morning.sentence
