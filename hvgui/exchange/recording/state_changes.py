@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
@@ -19,6 +20,8 @@ MIN_GAP_MS = 45_000
 """A shorter time without readings is no gap."""
 LONGEST_PAUSE_MS = 300_000
 """Between `MIN_GAP_MS` and this, the time without readings is a gap if it's three times as long as the one before."""
+_SAME_START_MS = 30_000
+"""The start of a VM is worked out from its uptime, and so varies a little."""
 _FULL_BELOW_BYTES = 200 * MIB
 
 
@@ -59,6 +62,25 @@ class StateChanges(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     migrated_vms: tuple[str, ...] = ()
     """Those of `vms` that a live migration has brought to their node."""
     follows_gap: bool = False
+
+
+def has_new_uptime(before: VmSighting | VmReading, after: VmSighting | VmReading) -> bool:
+    """Return whether a VM's uptime has begun anew between two readings."""
+    if before.started_ms is None or after.started_ms is None:
+        return False
+    return after.started_ms - before.started_ms > _SAME_START_MS
+
+
+def has_left_in_time(before: VmSighting | VmReading, after: VmSighting | VmReading, source: NodeReading | None) -> bool:
+    """Return whether a VM was live migrated before its node went down. `source` is that node in the earlier reading.
+
+    A node takes the jobs of its last migrations with it, so no reading may have shown them.
+    """
+    if before.node == after.node or not before.state is after.state is VmState.RUNNING:
+        return False
+    if source is not None and source.state is NodeState.PAUSED and source.silence is None:
+        return True
+    return None not in (before.started_ms, after.started_ms) and not has_new_uptime(before, after)
 
 
 def _is_gap(pause_ms: int, pause_before_ms: int) -> bool:

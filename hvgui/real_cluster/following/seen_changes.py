@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.happenings import Change, SeenChange
 from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading
-from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS
+from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS, has_left_in_time
 from hvgui.real_cluster.following.completing import is_up
 
 _VOLUME_CHANGES = {
@@ -73,6 +73,7 @@ class ChangeWatch:
         self, before: LightReading, after: LightReading, busy: AbstractSet[str]
     ) -> Iterator[tuple[VmReading, Change]]:
         known = {vm.id: vm for vm in before.vms}
+        nodes_before = {node.name: node for node in before.nodes}
         has_lost = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
         if after.time_ms - before.time_ms > LONGEST_PAUSE_MS or not before.cluster_answers:
             # There was time to drain such a node, so its VMs needn't have failed.
@@ -86,6 +87,7 @@ class ChangeWatch:
             has_moved = vm.node != last.node and vm.id not in busy
             # The cluster can restart a VM elsewhere before a reading sees it fail.
             has_failed_unseen = has_moved and last.node in has_lost and last.state is VmState.RUNNING
+            has_failed_unseen = has_failed_unseen and not has_left_in_time(last, vm, nodes_before.get(last.node))
             if has_failed_unseen and vm.state in (VmState.STARTING, VmState.RUNNING):
                 self._failed.add(vm.id)
                 yield last, Change.VM_FAILED

@@ -131,6 +131,9 @@ class SimulatedCluster:
         changes = self.world.cluster.drain_changes()
         self._log_writer.take(self.now_ms, changes, self._jobs.new_events)
         self._jobs.new_events.clear()
+        for changed in changes.records:
+            if isinstance(changed, VirtualMachine) and changed.state in (VmState.CRITICAL, VmState.STARTING):
+                self._started_ms[changed.id] = None  # Its uptime begins anew, even if no reading sees it stopped.
         for vm in changes.removed_vms:
             self._vm_readings.pop(vm, None)
 

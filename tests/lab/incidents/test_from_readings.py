@@ -201,6 +201,16 @@ def test_neither_events_nor_account_say_that_vms_failed_which_moved_in_a_gap(nig
     assert (night.outage.vms, night.outage.has_all_vms) == ((), False)
 
 
+def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
+    cluster = night.simulated.world.cluster
+    for request in (CrashNode, PowerOnNode):
+        for node in list(cluster.nodes):
+            night.simulated.apply(request(node))
+        night.read(300)
+    assert night.happened.incidents == (night.outage,)
+    assert [vm.is_estimate and vm.down_seconds > 300 for vm in night.outage.vms] == [True] * len(cluster.vms)
+
+
 def test_lost_connection_is_a_gap_and_no_outage(night):
     night.simulated.lose_connection()
     night.read(100)

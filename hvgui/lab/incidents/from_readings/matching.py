@@ -47,7 +47,8 @@ def matched(
     for account in logged:
         of_parts = [index.match_of(part, account) for part in account.parts]
         of_vms = [index.match_of(vm, account) for vm in account.vms]
-        main = next(filter(None, (*of_parts, *of_vms)), None) or _simultaneous(matches, account)
+        outside_drains = [match for match in of_vms if match and match.read.kind is not IncidentKind.DRAIN]
+        main = next(filter(None, (*of_parts, *outside_drains)), None) or _simultaneous(matches, account)
         if main is None:
             unseen.append(account)
             continue
@@ -77,13 +78,13 @@ class _ReadSubjects:
         for match in matches:
             subjects: list[_Subject] = [*match.read.parts, *match.read.vms]
             for subject in subjects:
-                key = (match.read.kind is IncidentKind.DRAIN, name_of(subject))
+                key = _index_key(subject, match.read)
                 self._beginnings.setdefault(key, []).append((subject.spans[0].began_ns, match))
         for beginnings in self._beginnings.values():
             beginnings.sort(key=_moment)
 
     def match_of(self, subject: _Subject, logged: IncidentAccount) -> MatchedAccount | None:
-        beginnings = self._beginnings.get((logged.kind is IncidentKind.DRAIN, name_of(subject)), [])
+        beginnings = self._beginnings.get(_index_key(subject, logged), [])
         began_ns, ended_ns = _time_of(subject.spans, logged)
         place = bisect_left(beginnings, began_ns, key=_moment)
         neighbors = beginnings[max(0, place - 1) : place + 1]
@@ -96,6 +97,12 @@ class _ReadSubjects:
             if began_ns < read_ns and (match.read.began_earlier or ended_ns is not None):
                 return match
         return None
+
+
+def _index_key(subject: _Subject, account: IncidentAccount) -> tuple[bool, _Name]:
+    """The drain of a node isn't the restart that follows it. But a VM's stop is the same in either."""
+    is_drained_node = isinstance(subject, IncidentPart) and account.kind is IncidentKind.DRAIN
+    return is_drained_node, name_of(subject)
 
 
 def _moment(beginning: tuple[int, MatchedAccount]) -> int:

@@ -44,7 +44,8 @@ def merged_account(match: MatchedAccount) -> IncidentAccount:
         evidence=tuple(sorted(dict.fromkeys(evidence), key=lambda line: line.time_ns)),
         blind_spots=tuple(dict.fromkeys(spot for logged in match.logged for spot in logged.blind_spots)),
     )
-    if read.began_earlier and match.logged:
+    is_dated = all(part.spans and part.spans[0].state is not SpanState.UNKNOWN for part in match.parts)
+    if read.began_earlier and match.logged and is_dated:
         began_ns = min(read.began_ns, *(logged.began_ns for logged in match.logged))
         has_all_vms = all(logged.has_all_vms for logged in match.logged)
         account = replace(account, began_ns=began_ns, began_earlier=False, has_all_vms=has_all_vms)
@@ -68,7 +69,8 @@ def _with_end(account: IncidentAccount) -> IncidentAccount:
 
 def _with_kind(account: IncidentAccount, logged: Sequence[IncidentAccount]) -> IncidentAccount:
     causes = {part.cause for part in account.parts if part.kind is IncidentPartKind.NODE}
-    if account.kind is IncidentKind.MAINTENANCE and not causes.isdisjoint((*_NODE_WAS_DEAD, *_NODE_KEPT_RUNNING)):
+    has_failed = not causes.isdisjoint((*_NODE_WAS_DEAD, *_NODE_KEPT_RUNNING))
+    if account.kind is IncidentKind.MAINTENANCE and (has_failed or account.vms):
         return replace(account, kind=IncidentKind.OUTAGE, ending=None)
     if account.kind is IncidentKind.OUTAGE and not account.vms and not account.lost_quorum:
         is_logged_as_work = {told.kind for told in logged} == {IncidentKind.MAINTENANCE}
@@ -129,16 +131,17 @@ def _merged_vm(
     was_unmonitored = read.spans[0].state is SpanState.UNKNOWN
     may_have_run = was_unmonitored and cause in _NODE_KEPT_RUNNING
     has_ended = read.spans[-1].ended_ns is not None
-    lacks_time = read.down_seconds is None or may_have_run
-    if logged is not None and logged.down_seconds is not None and has_ended and lacks_time:
-        return logged
     vm = read
     if was_unmonitored and cause in _NODE_WAS_DEAD:
         vm = _on_dead_node(vm)
     elif may_have_run:
         vm = replace(vm, down_seconds=None)
-    if logged is not None and account.began_earlier:
+    if logged is None or vm.down_seconds is not None:
+        return vm
+    if has_ended or account.began_earlier:
         vm = _with_logged_beginning(vm, logged)
+    if has_ended and vm.down_seconds is None and logged.down_seconds is not None:
+        return logged
     return vm
 
 

@@ -59,8 +59,7 @@ class _Together:
 
     @property
     def is_maintenance(self) -> bool:
-        is_emptied_node = len(self.parts) == 1 and self.parts[0].was_emptied
-        return is_emptied_node and not any(course.has_failed for course in self.vms)
+        return not self.vms and all(part.was_emptied for part in self.parts)
 
 
 def read_outages(watch: ReadingsWatch, vms: Mapping[str, VirtualMachine], now_ns: int) -> Iterator[IncidentAccount]:
@@ -139,7 +138,7 @@ def _key(together: _Together, zero_ms: int) -> str:
     noticed_ns = [part.noticed_ns for part in together.parts]
     noticed_ns += [course.noticed_ns for course in together.vms if course.noticed_ns is not None]
     time_ms = zero_ms + min(noticed_ns) // NS_PER_MS
-    if together.is_maintenance:
+    if together.parts and together.parts[0].was_emptied:
         return f"read-{time_ms}-{together.parts[0].name}"
     return f"read-{time_ms}"
 

@@ -72,6 +72,13 @@ class PartWatch:
         for course in (*self.absences.values(), *self._failed_resources.values()):
             course.enter(SpanState.UNKNOWN, time_ns)
 
+    def confirm_absences(self) -> None:
+        """Note that the nodes which nothing has answered for were out of the cluster."""
+        for absence in self.absences.values():
+            if absence.state is SpanState.UNKNOWN:
+                since_ns, _ = absence.states.pop()
+                absence.enter(SpanState.DOWN, since_ns)
+
     def _take_silence(self, node: NodeReading, moment: ReadMoment) -> None:
         if node.silence is not None and node.name not in self.absences:
             self.silent_members_ns.setdefault(node.name, moment.time_ns)
@@ -118,10 +125,10 @@ class PartWatch:
         return absence
 
     def _take_drain(self, node: NodeReading, moment: ReadMoment) -> None:
-        if node.state is None or not moment.cluster_answers:
+        is_absent = node.name in self.absences
+        if not is_absent and (node.state is None or not moment.cluster_answers):
             return
         drain = self.last_drains.get(node.name)
-        is_absent = node.name in self.absences
         if drain is None or drain.ended_ns is not None:
             before = self.nodes.get(node.name, node)
             was_quick = before.state is NodeState.UP and node.state is NodeState.PAUSED and node.drain in _DRAIN_ENDINGS

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, VmOutage, VmRecovery
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
+from hvgui.exchange.recording.state_changes import has_new_uptime
 from hvgui.lab.incidents.from_readings.courses import ReadVmStop
-from hvgui.lab.incidents.from_readings.watch import has_new_uptime
 
 _AUTOMATIC_START_NS = 300 * NANOSECONDS
 """A VM that is off for a shorter time may still be waiting for its turn to start."""
@@ -25,6 +25,8 @@ def is_interruption(course: ReadVmStop) -> bool:
         return True
     if not course.stopped_first:
         return absence.is_confirmed or course.is_confirmed or _has_restarted(course)
+    if not absence.is_confirmed:
+        return False
     # Somebody may have shut it down just before. It only belongs to the node's restart if it comes back with the node.
     if not course.seen_states.isdisjoint(_SAVED):
         return True

@@ -74,7 +74,7 @@ class VmWatch:
         course = self._open.get(vm.vm)
         if course is not None and course.absence is None:
             is_recent = absence.began_ns - course.began_ns <= _SHUTDOWN_NS
-            if is_recent and (course.has_failed or absence.state is SpanState.DOWN):
+            if is_recent and (course.has_failed or absence.state in (SpanState.DOWN, SpanState.UNKNOWN)):
                 course.absence, course.stopped_first = absence, not course.has_failed
         if vm.state not in (VmState.RUNNING, VmState.STARTING):
             return False

@@ -4,21 +4,19 @@ from __future__ import annotations
 
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges, VmSighting
+from hvgui.exchange.recording.state_changes import (
+    MIN_GAP_MS,
+    StateChanges,
+    VmSighting,
+    has_left_in_time,
+    has_new_uptime,
+)
 from hvgui.lab.incidents.from_readings.courses import ReadMoment, UnreadTime
 from hvgui.lab.incidents.from_readings.part_watch import PartWatch
 from hvgui.lab.incidents.from_readings.vm_watch import VmWatch
 
 NS_PER_MS = 1_000_000
-_SAME_START_MS = 60_000
-"""The start of a VM is worked out from its uptime, and so varies a little."""
-
-
-def has_new_uptime(before: VmSighting, after: VmSighting) -> bool:
-    """Return whether a VM's uptime shows that it was started between two readings."""
-    if before.started_ms is None or after.started_ms is None:
-        return False
-    return after.started_ms - before.started_ms > _SAME_START_MS
+_COMING_BACK = (VmState.STARTING, VmState.RESTORING, VmState.CRITICAL)
 
 
 class ReadingsWatch:
@@ -34,6 +32,8 @@ class ReadingsWatch:
         self._listed: dict[str, VmSighting] = {}
         """As the last reading has them, even if nothing has answered in it."""
         self._unread: UnreadTime | None = None
+        self._first_unanswered: StateChanges | None = None
+        """The beginning of the unread time, if the cluster has been asked all through it."""
 
     def in_ns(self, time_ms: int) -> int:
         """Return the moment of a reading on the clock of the account."""
@@ -49,8 +49,33 @@ class ReadingsWatch:
         has_answer = changes.cluster_answers or any(node.silence is None for node in changes.nodes)
         if self._unread is None and (changes.follows_gap or not has_answer):
             self._lose_sight(self.in_ns(changes.before_ms), was_asking=not changes.follows_gap)
+            self._first_unanswered = changes
+        if changes.follows_gap:
+            self._first_unanswered = None
         if has_answer:
             self._take_answers(changes)
+
+    def _is_starting_up(self, changes: StateChanges) -> bool:
+        """Return whether the first answers after a silence come from a cluster that is only just coming back."""
+        silent = {node.name for node in changes.nodes if node.silence is not None}
+        vms = [vm for vm in self._listed.values() if vm.node not in silent and not vm.is_last_known]
+        if not vms or any(vm.state in (VmState.RUNNING, VmState.PAUSED_CRITICAL, None) for vm in vms):
+            return False
+        return not changes.cluster_answers or any(vm.state in _COMING_BACK and not vm.is_left_failed for vm in vms)
+
+    def _take_loss_of_all_nodes(self, unanswered: StateChanges) -> None:
+        """The silence wasn't that of the connection, so it's no gap, and its beginning is that of the outage."""
+        self._unread = None
+        self.unread_times.pop()
+        self._take_parts(unanswered, self._moment(unanswered), self.vms.sightings, set())
+        self.parts.confirm_absences()
+
+    def _take_parts(
+        self, changes: StateChanges, moment: ReadMoment, vms: dict[str, VmSighting], migrated: set[str]
+    ) -> None:
+        paused = {node.name for node in self.parts.nodes.values() if node.state is NodeState.PAUSED}
+        for absence in self.parts.take(changes, moment):
+            self.vms.lose_node(absence, vms, migrated, was_paused=absence.name in paused)
 
     def _lose_sight(self, time_ns: int, *, was_asking: bool) -> None:
         self._unread = UnreadTime(time_ns, was_asking)
@@ -60,12 +85,12 @@ class ReadingsWatch:
 
     def _take_answers(self, changes: StateChanges) -> None:
         was_unread = self._unread is not None
+        if was_unread and self._first_unanswered is not None and self._is_starting_up(changes):
+            self._take_loss_of_all_nodes(self._first_unanswered)
         moment = self._moment(changes)
         nodes_before = self.parts.nodes
-        migrated = frozenset(changes.migrated_vms)
-        for absence in self.parts.take(changes, moment):
-            was_paused = absence.name in nodes_before and nodes_before[absence.name].state is NodeState.PAUSED
-            self.vms.lose_node(absence, self._listed, migrated, was_paused=was_paused)
+        migrated = {*changes.migrated_vms, *(vm.vm for vm in changes.vms if self._has_left_in_time(vm))}
+        self._take_parts(changes, moment, self._listed, migrated)
         vms, gone_vms = changes.vms, changes.gone_vms
         if was_unread or changes.previous_ms is None or self.parts.nodes != nodes_before:
             vms = tuple(self._listed.values())
@@ -88,6 +113,10 @@ class ReadingsWatch:
         if self.first_ns is None:
             self.first_ns, is_late = time_ns, True
         return ReadMoment(time_ns, before_ns, is_late, changes.cluster_answers)
+
+    def _has_left_in_time(self, vm: VmSighting) -> bool:
+        before = self.vms.sightings.get(vm.vm, vm)
+        return has_left_in_time(before, vm, self.parts.nodes.get(before.node))
 
     def _was_started(self, vm: VmSighting) -> bool:
         before = self.vms.sightings.get(vm.vm, vm)
