@@ -113,6 +113,7 @@ def test_thinned_recording_of_version_1_is_told_from_its_events(crash, tmp_path)
     assert {vm.name: vm.down_seconds for vm in outage.vms} == pytest.approx(expected, abs=READING_SECONDS)
 
 
+@pytest.mark.thorough
 def test_anonymized_recording_has_the_same_times(crash, tmp_path):
     anonymize_recording(crash.path, tmp_path / "shared.hvrec")
     (outage,) = recorded_incidents(tmp_path / "shared.hvrec").happened.outages
@@ -126,6 +127,7 @@ def test_recording_of_0_5_has_its_gap_drain_and_outage():
     assert [outage.nodes for outage in happened.outages] == [("HV03",)]
 
 
+@pytest.mark.thorough
 def test_restart_of_a_drained_node_is_no_outage(night):
     night.simulated.apply(DrainNode(VICTIM))
     night.read(200)
@@ -145,6 +147,7 @@ def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
     assert [vm.name for vm in night.outage.vms] == others
 
 
+@pytest.mark.thorough
 def test_silent_node_is_a_blind_spot_and_its_later_crash_isnt_dated_back(night):
     night.simulated.silence(night.victim)
     night.read(200)
@@ -162,6 +165,7 @@ def test_unmonitored_vm_whose_uptime_goes_on_isnt_called_down(night):
     assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.UNKNOWN, None)}
 
 
+@pytest.mark.thorough
 def test_failure_in_a_gap_has_no_time_without_logs(night):
     night.session.close()
     night.simulated.advance(3600)
@@ -178,6 +182,7 @@ def test_failure_in_a_gap_has_no_time_without_logs(night):
 
 
 @pytest.mark.parametrize("unfollowed_seconds", [100, 3600])
+@pytest.mark.thorough
 def test_logs_tell_a_failure_in_a_gap_once(logged_night, crash, unfollowed_seconds):
     night = logged_night
     night.session.close()
@@ -201,6 +206,7 @@ def test_neither_events_nor_account_say_that_vms_failed_which_moved_in_a_gap(nig
     assert (night.outage.vms, night.outage.has_all_vms) == ((), False)
 
 
+@pytest.mark.thorough
 def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
     cluster = night.simulated.world.cluster
     for request in (CrashNode, PowerOnNode):
@@ -234,6 +240,6 @@ def test_account_is_only_told_again_after_a_change(night):
     assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
 
 
-@pytest.mark.parametrize("seed", range(len(KINDS)))
+@pytest.mark.parametrize("seed", [*range(len(KINDS)), 69])
 def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
     assert recording_mistakes(seed, tmp_path) == []

@@ -47,6 +47,9 @@ class ReadingsWatch:
         for guid in changes.gone_vms:
             self._listed.pop(guid, None)
         has_answer = changes.cluster_answers or any(node.silence is None for node in changes.nodes)
+        if self._unread is not None and not changes.cluster_answers:
+            # A node without VMs doesn't tell whether the connection or the cluster is coming back.
+            has_answer = has_answer and bool(self._answered_vms(changes))
         if self._unread is None and (changes.follows_gap or not has_answer):
             self._lose_sight(self.in_ns(changes.before_ms), was_asking=not changes.follows_gap)
             self._first_unanswered = changes
@@ -55,10 +58,13 @@ class ReadingsWatch:
         if has_answer:
             self._take_answers(changes)
 
+    def _answered_vms(self, changes: StateChanges) -> list[VmSighting]:
+        silent = {node.name for node in changes.nodes if node.silence is not None}
+        return [vm for vm in self._listed.values() if vm.node not in silent and not vm.is_last_known]
+
     def _is_starting_up(self, changes: StateChanges) -> bool:
         """Return whether the first answers after a silence come from a cluster that is only just coming back."""
-        silent = {node.name for node in changes.nodes if node.silence is not None}
-        vms = [vm for vm in self._listed.values() if vm.node not in silent and not vm.is_last_known]
+        vms = self._answered_vms(changes)
         if not vms or any(vm.state in (VmState.RUNNING, VmState.PAUSED_CRITICAL, None) for vm in vms):
             return False
         return not changes.cluster_answers or any(vm.state in _COMING_BACK and not vm.is_left_failed for vm in vms)
