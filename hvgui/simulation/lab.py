@@ -52,6 +52,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.health.risks import accept, reopen
 from hvgui.simulation.arguments import (
     as_clock,
+    as_flag,
     as_instance,
     as_number,
     as_optional_string,
@@ -205,7 +206,7 @@ class Lab(Verbs, Questions):
 
         With `cut_off`, an isolated node that didn't answer is cut off in the lab. Otherwise it has failed.
         """
-        fate = NodeFate.CUT_OFF if cut_off else NodeFate.FAILED
+        fate = NodeFate.CUT_OFF if as_flag("cut_off", cut_off) else NodeFate.FAILED
         seed = as_seed(seed)
         path = as_path("path", path)
         return cls._built(import_inventory(path, fate=fate).record, seed)._read_from(path)

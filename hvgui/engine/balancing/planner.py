@@ -80,6 +80,8 @@ class Wish(msgspec.Struct, frozen=True):
     """Minimum nodes that PACK leaves in service."""
     stay: frozenset[VmId] = frozenset()
     """VMs that must not move."""
+    skips_small_gains: bool = False
+    """Whether to propose nothing that nobody would notice. Programs that compare policies need every gain."""
 
 
 def _ignore_progress(_: float) -> None:
@@ -103,7 +105,7 @@ def plan(
     of = replace(of, ceiling=ceilings(cluster, ChangingOwners(of)))
     timing = Timing(cluster, of)
     place, emptied = arranged(of, wish, timing.usual_seconds, on_progress)
-    if _is_only_for_even_load(wish) and not _is_worth_migrating(ChangingOwners(of), place):
+    if _skips_small_gains(wish) and not _is_worth_migrating(ChangingOwners(of), place):
         place = ChangingOwners(of)
     steps = [
         BalancingMove(vm, int(of.owner[vm]), int(place.owner[vm]))
@@ -116,9 +118,10 @@ def plan(
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
 
 
-def _is_only_for_even_load(wish: Wish) -> bool:
+def _skips_small_gains(wish: Wish) -> bool:
     """Whoever limits the number of moves expects a small gain."""
-    return wish.policy is Policy.SPREAD and not wish.emptied and wish.most_moves is None
+    is_only_for_even_load = wish.policy is Policy.SPREAD and not wish.emptied
+    return wish.skips_small_gains and is_only_for_even_load and wish.most_moves is None
 
 
 def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:

@@ -62,6 +62,7 @@ from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.verdicts import one_more_vm
 from hvgui.requests.verdicts.assessment import assess, worsened
+from hvgui.requests.vms.corrections import CorrectVmSize
 from hvgui.requests.vms.settings import SetNotes
 from random_clusters import random_cluster
 from small_cluster import small_record, small_vm
@@ -517,6 +518,8 @@ def test_no_verdict_promises_n_minus_1_while_the_memory_of_a_vm_is_unknown(
     assert "N-1 capacity, which is unknown" in worsened(cluster, cluster).not_checked
 
     lab.ask(SetNotes(vm.id, ""))
+    assert lab.assess().n_minus_1 == "unknown"
+    lab.ask(CorrectVmSize(vm.id, 4 * GIB))
     assert (lab.assess().n_minus_1, lab.what_if(crashes_only=True).survives) == ("yes", 1)
 
 

@@ -17,6 +17,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.balancing.optimize.plan_labels import MOVE_TABLE
 from hvgui.gui.features.balancing.optimize.plan_run import PlanRun, PlanStatus, run_of
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
@@ -353,6 +354,7 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
             small_record((small_vm(0, 0), small_vm(1, 1))),
             "The cluster is balanced. No migration would improve it noticeably.",
         ),
+        (sample("small-business"), "No migration would improve it noticeably."),
         (small_record(nodes=1), "Only NODE1 is up, so there is no other node to migrate to."),
         (small_record((_off(small_vm()),)), "There is nothing to balance because no virtual machines are running."),
         (
@@ -360,7 +362,7 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
             "Only clustered virtual machines can be balanced, and none of the running ones is clustered.",
         ),
     ],
-    ids=["balanced", "one node", "nothing runs", "not clustered"],
+    ids=["balanced", "small gain", "one node", "nothing runs", "not clustered"],
 )
 def test_empty_plan_gives_its_reason(
     story_of: Callable[[ClusterRecord], Story], record: ClusterRecord, said: str

@@ -21,6 +21,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.tab import OverviewTab
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.running.engine_loop import EngineLoop
@@ -123,13 +124,10 @@ def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None
     route = story.cards.routes[0]
     assert route.target is not None
     story.qtbot.mouseClick(story.cards, Qt.MouseButton.LeftButton, pos=route.target.center().toPoint())
-    panes = story.app.window.panes
-    assert panes is not None
-    assert (panes.details.ref, panes.details.tabs.tabText(panes.details.tabs.currentIndex())) == (
-        vm_ref(route.migration.vm),
-        "Migration",
-    )
-    reveal(panes, Ref(Kind.CLUSTER))
+    story.until(lambda: any(dialog.isVisible() for dialog in story.app.window.findChildren(JobDialog)))
+    dialog = story.app.window.findChild(JobDialog)
+    assert cluster_of(story.app).vms[route.migration.vm].name in dialog.windowTitle()
+    dialog.close()
     story.run_until(lambda: 0 not in story.owners().values() and not cluster_of(story.app).tasks)
     story.until(lambda: not outlines_of(story.cards))
     assert {vm: story.owners()[vm] for vm in foretold} == foretold

@@ -456,6 +456,7 @@ class PlanOptionsForm(FormPage):
             emptied=frozenset(self.emptied.value),
             least_nodes=self.least.value,
             stay=frozenset(self.staying()),
+            skips_small_gains=True,
         )
         return PlanOptions(wish, self.loads.value)
 
