@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
-from hvgui.cluster.results.incident import IncidentCause, IncidentPart, IncidentPartKind, SpanState
+from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, IncidentPart, IncidentPartKind, SpanState
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
@@ -46,7 +46,9 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
     until_ns = question.until_ns
     scripts = []
     for assumed, words in assumptions.items():
-        steps = [step for step in _steps(world.cluster, parts, assumed) if step[0] <= until_ns + LATE_REPAIR_NS]
+        steps = [
+            step for step in _steps(world.cluster, question.account, assumed) if step[0] <= until_ns + LATE_REPAIR_NS
+        ]
         script = ReplayScript(
             world=world,
             steps=tuple((time_ns + shift_ns, entry) for time_ns, entry in steps),
@@ -60,9 +62,9 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
     return scripts
 
 
-def _steps(cluster: Cluster, parts: Sequence[IncidentPart], assumed: IncidentCause) -> Iterator[PlannedStep]:
+def _steps(cluster: Cluster, account: IncidentAccount, assumed: IncidentCause) -> Iterator[PlannedStep]:
     cut_off: list[tuple[NodeId, _Absence]] = []
-    for part in parts:
+    for part in account.parts:
         if part.kind is not IncidentPartKind.NODE:
             yield from _steps_of_equipment(cluster, part)
             continue
@@ -72,7 +74,7 @@ def _steps(cluster: Cluster, parts: Sequence[IncidentPart], assumed: IncidentCau
             cause = assumed
         for absence in _absences(part):
             if cause in _STILL_RUNNING:
-                cut_off.append((node, absence))
+                cut_off.append((node, _from_the_cut(cluster, account, part, absence)))
             else:
                 yield from _steps_of_node(node, cause, absence)
     yield from _partitions(cut_off)
@@ -109,6 +111,14 @@ def _steps_of_node(node: NodeId, cause: IncidentCause, absence: _Absence) -> Ite
     if absence.ended_ns is not None:
         power_on_ns = max(absence.began_ns, absence.ended_ns - nanoseconds(NODE_BOOT_SECONDS))
         yield power_on_ns, RequestDue(PowerOnNode(node), in_seconds(absence.ended_ns - power_on_ns))
+
+
+def _from_the_cut(cluster: Cluster, account: IncidentAccount, part: IncidentPart, absence: _Absence) -> _Absence:
+    """Readings only show a cut once the heartbeats have been missed. That is when the node's VMs stop."""
+    detection_ns = nanoseconds(cluster.heartbeat.detection_seconds())
+    stops_ns = [span.began_ns for vm in account.vms if vm.ran_on == part.name for span in vm.spans]
+    noticed_ns = min((stop_ns for stop_ns in stops_ns if stop_ns >= absence.began_ns), default=absence.began_ns)
+    return _Absence(min(absence.began_ns, noticed_ns - detection_ns), absence.ended_ns)
 
 
 def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedStep]:

@@ -36,6 +36,9 @@ class Watcher:
             for _ in range(step // 5):
                 self.source.read(5)
                 self.session.work()
+        self.source.deliver(self.source.simulated.log_reading())
+        self.source.read(1)
+        self.session.work()
         return self
 
     def outage(self, cause=None):
@@ -68,6 +71,7 @@ def watch(tmp_path):
         watcher.session.close()
 
 
+@pytest.mark.thorough
 def test_an_unknown_cause_only_gets_what_holds_either_way(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL))).do(20, CrashNode(1), 340)
     advice = watcher.advice(watcher.outage(IncidentCause.UNKNOWN))
@@ -119,8 +123,14 @@ def test_a_witness_would_have_kept_quorum(watch):
 def test_the_crash_of_the_practice_program_replays_faithfully(watch):
     simulated = SimulatedCluster(practice_record(), PRACTICE_SEED)
     program = PracticeProgram(simulated, PRACTICE_SEED)
+    ahead = SimulatedCluster(practice_record(), PRACTICE_SEED)
+    program_ahead = PracticeProgram(ahead, PRACTICE_SEED)
+    program_ahead.advance(90)
+    while all(node.has_power for node in ahead.world.cluster.nodes.values()):
+        program_ahead.advance(30)
+        program.advance(30)
     watcher = watch(simulated)
-    for _ in range(520):
+    for _ in range(140):
         program.advance(5)
         watcher.source.read(0)
         watcher.session.work()
