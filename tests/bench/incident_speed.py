@@ -11,6 +11,7 @@ import sys
 import time
 from pathlib import Path
 from random import Random
+from statistics import mean
 
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
@@ -59,25 +60,28 @@ def _crash(logs: WrittenLogs, seconds: float, owners: dict[str, str], chance: Ra
     logs.unclean_start(seconds + 400, lost, "307")
 
 
-def processor_seconds(event_count: int) -> float:
-    """Return the best of three runs."""
-    logs = busy_week(event_count)
-    times = []
-    for _ in range(3):
-        gc.collect()
-        began = time.process_time()
-        incidents = logs.told().incidents
-        times.append(time.process_time() - began)
-    assert sum(len(incident.nodes) for incident in incidents) == event_count // EVENTS_PER_CRASH
-    say(f"{logs.count:,} events, {len(incidents):,} incidents: {min(times):.2f} s")
-    return min(times)
+def processor_seconds(logs: WrittenLogs) -> float:
+    """Return the time of one run, which must find every crash."""
+    began = time.process_time()
+    incidents = logs.told().incidents
+    seconds = time.process_time() - began
+    assert sum(len(incident.nodes) for incident in incidents) == round(logs.count / EVENTS_PER_CRASH)
+    return seconds
 
 
 def main() -> int:
     """Return 1 if a goal is missed."""
     event_count = sized(100_000, EVENTS_PER_CRASH)
-    seconds = processor_seconds(event_count)
-    ratio = processor_seconds(10 * event_count) / seconds
+    small, large = busy_week(event_count), busy_week(10 * event_count)
+    gc.collect()
+    gc.freeze()
+    # Both sizes get the same amount of work around the same time, so that other programs disturb them alike.
+    small_seconds = [processor_seconds(small) for _ in range(5)]
+    large_seconds = processor_seconds(large)
+    small_seconds += [processor_seconds(small) for _ in range(5)]
+    seconds = mean(small_seconds)
+    ratio = large_seconds / seconds
+    say(f"{small.count:,} events: {seconds:.2f} s; {large.count:,} events: {large_seconds:.2f} s")
     say(f"ten times the events take {ratio:.1f} times as long")
     return int(not IS_TINY and (seconds > 2 or ratio > 12))
 

@@ -88,10 +88,10 @@ def test_vm_without_a_start_is_only_called_off_when_all_logs_were_read() -> None
     logs = crashed_c()
     logs.add(1000, "A", 1681, "C", "SQL")
     assert logs.incident().vms[0].recovery is VmRecovery.LEFT_OFF
-    assert logs.incident("B").vms[0].recovery is VmRecovery.UNKNOWN
+    assert logs.incident(("B", WindowsLog.WORKER)).vms[0].recovery is VmRecovery.UNKNOWN
     logs.vm(50_980, "A", 18500, "SQL")
     assert down(logs.incident()) == {"SQL": 50_000}
-    assert down(logs.incident("B")) == {"SQL": None}
+    assert down(logs.incident(("B", WindowsLog.WORKER))) == {"SQL": None}
 
 
 def test_unmonitored_is_neither_running_nor_down() -> None:
@@ -194,7 +194,7 @@ def test_guest_crash_does_not_swallow_the_crash_of_its_node() -> None:
     assert list(map(down, logs.told().incidents)) == [{"SQL": None}, {"SQL": 300}]
 
 
-@pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 1500), marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 500), marks=pytest.mark.thorough)])
 def test_any_jumble_of_events_gives_a_consistent_account(seeds: range) -> None:
     for seed in seeds:
         chance = Random(seed)

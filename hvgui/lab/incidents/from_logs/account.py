@@ -49,6 +49,8 @@ def _failures(logs: JoinedLogs, cluster: Cluster | None) -> list[LoggedFailure]:
     absences = FailureIndex(nodes)
     volumes = shared_failures.volume_failures(logs, absences)
     vms = VmTracer(logs, cluster, nodes, volumes).trace()
+    for volume in volumes:
+        volume.cause = shared_failures.volume_cause(volume, absences)
     shared = [*volumes, *shared_failures.witness_failures(logs), *shared_failures.network_failures(logs)]
     independent = [
         part for part in shared if part.interruptions or not shared_failures.accompanies_node(part, absences)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry, entries_between
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -13,6 +13,8 @@ _AUTOMATIC_PAUSE = "c0130021"
 _TIMEOUT = "c00000b5"
 _TIMEOUT_DELAY_MS = 2 * MINUTE_MS
 """A timeout is logged 2 to 4 minutes after the stall began."""
+_AFTER_KNOWN_FAILURE = 5157
+_AT_ONCE_MS = 15 * SECOND_MS
 _SAME_STALL_MS = 5 * MINUTE_MS
 _WITNESS_RETRY_MS = 65 * MINUTE_MS
 _USUAL_ABSENCE_MS = 30 * MINUTE_MS
@@ -32,7 +34,7 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
             continue
         failure = latest.get(name)
         if failure is None or not failure.lasts_until(entry.time_ms - _SAME_STALL_MS):
-            failure = _new_failure(IncidentPartKind.VOLUME, name, IncidentCause.STORAGE, entry)
+            failure = _new_failure(IncidentPartKind.VOLUME, name, IncidentCause.UNKNOWN, entry)
             if _TIMEOUT in status:
                 failure.began_ms -= _TIMEOUT_DELAY_MS
             failure.states = [(failure.began_ms, SpanState.UNKNOWN)]
@@ -41,6 +43,18 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
         failure.ended_ms = entry.time_ms
         failure.evidence.append(entry)
     return failures
+
+
+def volume_cause(failure: LoggedFailure, nodes: FailureIndex) -> IncidentCause:
+    """Return whether the storage is to blame, once the VMs are known. A volume also pauses for a new coordinator."""
+    for absence in nodes.latest_of_each(failure.noticed_ms + _AT_ONCE_MS):
+        if all(abs(entry.time_ms - absence.noticed_ms) <= _AT_ONCE_MS for entry in failure.evidence):
+            return IncidentCause.UNKNOWN
+    if any(entry.event.number != _AFTER_KNOWN_FAILURE for entry in failure.evidence):
+        return IncidentCause.STORAGE
+    if any(hit.began_ms >= failure.noticed_ms - _AT_ONCE_MS for hit in failure.interruptions):
+        return IncidentCause.STORAGE
+    return IncidentCause.UNKNOWN
 
 
 def is_logged_outside(entry: LogEntry, nodes: FailureIndex) -> bool:
