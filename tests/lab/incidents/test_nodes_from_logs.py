@@ -128,6 +128,14 @@ def test_lost_quorum_is_the_effect_of_two_crashes() -> None:
     assert logs.incident().lost_quorum
 
 
+def test_node_without_quorum_is_believed_if_the_other_one_had_to_rejoin() -> None:
+    logs = WrittenLogs("A B")
+    logs.add(1000, "A", 1135, "B")
+    logs.add(1010, "A", 1177)
+    logs.add(1100, "A B", 1062, "CLUSTER")
+    assert causes(logs.incident()) == {"A": Cause.UNKNOWN, "B": Cause.UNKNOWN}
+
+
 @pytest.mark.parametrize("logs", [crashed_c(), cut_off_c()], ids=["crash", "cut off"])
 def test_account_is_completed_under_its_key_when_the_node_can_be_read(logs: WrittenLogs) -> None:
     early, complete = logs.incident("C"), logs.incident()

@@ -58,6 +58,6 @@ def _overlapping(failures: list[LoggedFailure], pause_ms: int) -> list[list[Logg
 
 
 def _order_of_causes(failure: LoggedFailure) -> tuple[bool, int]:
-    if failure.kind is IncidentPartKind.NODE:
+    if failure.kind is IncidentPartKind.NODE and failure.has_known_beginning:
         return failure.is_effect, failure.began_ms - _UNNOTICED_MS
     return False, failure.noticed_ms

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry
+from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -16,6 +16,7 @@ from hvgui.lab.incidents.from_logs.restarts import LoggedRestart
 _REGROUP_MS = 30 * SECOND_MS
 _ARBITRATION_MS = 2 * MINUTE_MS
 """A node may try to get the witness for a while before it gives up."""
+_REJOIN_MS = 10 * MINUTE_MS
 _AT_ONCE_MS = 5 * SECOND_MS
 
 
@@ -77,6 +78,8 @@ class _Regroup:
     def losses(self) -> list[LoggedFailure]:
         lost = self._outsiders | self._ended
         lost |= {node for node in self._reports_about if self._trusted_reports(node)}
+        if all(entry.node in self._outsiders for entry in self._entries):
+            lost |= {node for node in self._reports_about.keys() - lost if self._has_rejoined(node)}
         losses = [self._loss(node) for node in sorted(lost)]
         # One node's 1177 doesn't mean that the cluster stopped: the other side may have gone on.
         has_stopped = bool(self._without_quorum) and self._without_quorum | self._ended >= self._logs.node_names.keys()
@@ -95,6 +98,12 @@ class _Regroup:
         slack_ms = self._logs.slack_ms(node, report.node)
         return bool(fitting_restarts(self._restarts.get(node, ()), report.time_ms, slack_ms))
 
+    def _has_rejoined(self, node: str) -> bool:
+        """Return whether a node's own log confirms that it was out of the cluster."""
+        reported_ms = self._reports_about[node][0].time_ms
+        later = entries_between(self._logs.by_node.get(node, ()), reported_ms, reported_ms + _REJOIN_MS)
+        return any(entry.sign is Sign.JOINED for entry in later)
+
     def _is_outside(self, node: str) -> bool:
         if node in self._without_quorum:
             return True
@@ -110,7 +119,7 @@ class _Regroup:
         return max(times_ms) - min(times_ms) <= _AT_ONCE_MS
 
     def _weakness(self, node: str) -> tuple[int, bool]:
-        is_isolated = any(report.sign is not Sign.REMOVED for report in self._reports_about[node])
+        is_isolated = any(report.sign is not Sign.REMOVED for report in self._reports_about.get(node, ()))
         return len(self._named_by[node]), is_isolated
 
     def _trusted_reports(self, node: str) -> list[LogEntry]:

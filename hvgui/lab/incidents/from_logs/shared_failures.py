@@ -26,7 +26,8 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
     latest: dict[str, LoggedFailure] = {}
     joins = logs.of(Sign.JOINED)
     for entry in logs.of(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
-        name, status = entry.event.fields[0], entry.event.fields[2].lower()
+        name = entry.event.fields[0]
+        status = entry.event.fields[2].lower()
         if entry.sign is Sign.VOLUME_PAUSED and _AUTOMATIC_PAUSE in status:
             continue
         recent_joins = entries_between(joins, entry.time_ms - MINUTE_MS, entry.time_ms)
@@ -40,17 +41,18 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
             failure.states = [(failure.began_ms, SpanState.UNKNOWN)]
             latest[name] = failure
             failures.append(failure)
+        else:
+            failure.first_signs.append(entry)
         failure.ended_ms = entry.time_ms
-        failure.evidence.append(entry)
     return failures
 
 
 def volume_cause(failure: LoggedFailure, nodes: FailureIndex) -> IncidentCause:
     """Return whether the storage is to blame, once the VMs are known. A volume also pauses for a new coordinator."""
     for absence in nodes.latest_of_each(failure.noticed_ms + _AT_ONCE_MS):
-        if all(abs(entry.time_ms - absence.noticed_ms) <= _AT_ONCE_MS for entry in failure.evidence):
+        if all(abs(entry.time_ms - absence.noticed_ms) <= _AT_ONCE_MS for entry in failure.first_signs):
             return IncidentCause.UNKNOWN
-    if any(entry.event.number != _AFTER_KNOWN_FAILURE for entry in failure.evidence):
+    if any(entry.event.number != _AFTER_KNOWN_FAILURE for entry in failure.first_signs):
         return IncidentCause.STORAGE
     if any(hit.began_ms >= failure.noticed_ms - _AT_ONCE_MS for hit in failure.interruptions):
         return IncidentCause.STORAGE
