@@ -216,6 +216,11 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
         return self.parts[0].cause
 
     @property
+    def is_simulated(self) -> bool:
+        """Return whether it happened in a lab. An imported one also has the incidents of its real cluster."""
+        return any(line.source is EvidenceSource.SIMULATION for line in self.evidence)
+
+    @property
     def nodes(self) -> tuple[str, ...]:
         """Return the names of the nodes that failed or were drained."""
         return tuple(dict.fromkeys(part.name for part in self.parts if part.kind is IncidentPartKind.NODE))
@@ -232,6 +237,9 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     blind_spots: tuple[BlindSpot, ...] = ()
     uninterpreted: tuple[IncidentEvidence, ...] = ()
     """Windows' events of a form that hvgui doesn't know."""
+    logged_until_ns: int | None = None
+    simulated_until_ns: int | None = None
+    """Of an imported lab, whose clock begins before its cluster was read: where each of its two accounts ends."""
 
     def since(self, time_ns: int) -> WhatHappened:
         """Return what wasn't over before a moment."""

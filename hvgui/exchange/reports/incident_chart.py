@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hvgui.cluster.results.incident import IncidentAccount, SpanState, StateSpan, VmRecovery
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, StateSpan, VmRecovery, WhatHappened
 from hvgui.cluster.results.incident_text import duration_text, incident_title, span_label
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, one_line
@@ -102,6 +102,22 @@ def is_growing(account: IncidentAccount) -> bool:
     return any(part.spans[-1].ended_ns is None for part in account.parts if part.spans)
 
 
+def drawn_until_ns(happened: WhatHappened, account: IncidentAccount) -> int:
+    """Return where the bars of an incident end: at its present, or where the next outage or gap begins."""
+    until_ns = happened.logged_until_ns
+    if account.is_simulated:
+        until_ns = happened.simulated_until_ns
+    if until_ns is None:
+        until_ns = happened.ended_ns
+    if account.ended_ns is None:
+        return until_ns
+    for later in happened.incidents:
+        may_stop_vms = later.kind is IncidentKind.GAP or bool(later.vms) or not later.has_all_vms
+        if may_stop_vms and account.ended_ns < later.began_ns < until_ns and later.is_simulated == account.is_simulated:
+            until_ns = later.began_ns
+    return max(until_ns, account.ended_ns)
+
+
 def incident_chart(
     account: IncidentAccount, rows: Sequence[IncidentRow], now_ns: int, clock: IncidentClock, room: ChartRoom
 ) -> IncidentChart:
@@ -124,7 +140,8 @@ def _bars(spans: Sequence[StateSpan], from_ns: int, until_ns: int) -> Iterator[_
         ended_ns = until_ns
         if span.ended_ns is not None:
             ended_ns = min(span.ended_ns, until_ns)
-        if began_ns > ended_ns:
+        is_cut_away = began_ns == ended_ns and span.ended_ns not in (None, span.began_ns)
+        if began_ns > ended_ns or is_cut_away:
             continue
         if began_ns > reached_ns:
             yield _Bar(None, reached_ns, began_ns)
@@ -256,7 +273,10 @@ class _IncidentDrawing(MarkDrawing):
         if not row.spans:
             return
         until_ns = min(self._now_ns, self._scale.end_ns)
-        for bar in _bars(row.spans, self._scale.start_ns, until_ns):
+        spans = row.spans
+        if self._account.began_earlier and self._scale.start_ns < spans[0].began_ns <= self._account.began_ns:
+            spans = (StateSpan(SpanState.UNKNOWN, self._scale.start_ns, spans[0].began_ns), *spans)
+        for bar in _bars(spans, self._scale.start_ns, until_ns):
             if bar.span is not None or row.is_up_otherwise:
                 yield bar
         if row.coming and until_ns < self._scale.end_ns:
@@ -305,7 +325,7 @@ class _IncidentDrawing(MarkDrawing):
 
     def _add_ending(self, row: IncidentRow, y: float) -> None:
         back_ns = self._back_ns(row)
-        if back_ns is None or not row.ending:
+        if back_ns is None or not row.ending or (back_ns > self._now_ns and not row.coming):
             return
         x = self._scale.x(back_ns) + _PADDING
         room = self._scale.right - x
@@ -325,6 +345,8 @@ class _IncidentDrawing(MarkDrawing):
         ended = self._clock.exact(span.ended_ns)
         if is_forecast:
             return f"Forecast: {word.lower()} until {ended}"
+        if span.began_ns <= self._scale.start_ns:
+            return f"{word} before {ended}"
         return f"{word} from {began} to {ended} ({duration_text(in_seconds(span.ended_ns - span.began_ns))})"
 
     def _add_legend(self) -> None:

@@ -32,7 +32,13 @@ from hvgui.cluster.results.rating import worst_rating
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST
 from hvgui.cluster.values.calendar import Calendar, format_date
 from hvgui.exchange.reports.chart_marks import SVG_FONT_PIXELS, SVG_LINE_PIXELS, SVG_TAGS, SVG_WIDTH, text_width
-from hvgui.exchange.reports.incident_chart import INCIDENT_COLORS, ChartRoom, IncidentChart, incident_chart
+from hvgui.exchange.reports.incident_chart import (
+    INCIDENT_COLORS,
+    ChartRoom,
+    IncidentChart,
+    drawn_until_ns,
+    incident_chart,
+)
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import by_priority, incident_rows
 from hvgui.exchange.reports.rendering import render
@@ -88,7 +94,7 @@ def incidents_html(
             ("Written by", f"hvgui {__version__}"),
         ),
         contents=[(incident_title(account), incident_line(account, clock.dated)) for account in accounts],
-        sections=(_section(account, happened.ended_ns, clock) for account in accounts),
+        sections=(_section(account, drawn_until_ns(happened, account), clock) for account in accounts),
         blind_spots=_blind_spots(happened.blind_spots, clock),
         uninterpreted=_evidence_rows(happened.uninterpreted, clock),
         chart_colors=INCIDENT_COLORS,

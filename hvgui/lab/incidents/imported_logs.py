@@ -80,5 +80,7 @@ def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHap
         ended_ns=max(logged.ended_ns, simulated.ended_ns),
         incidents=(*logged.incidents, *simulated.incidents),
         sources=sources,
+        logged_until_ns=logged.ended_ns,
+        simulated_until_ns=simulated.ended_ns,
         blind_spots=(*logged.blind_spots, *simulated.blind_spots),
     )

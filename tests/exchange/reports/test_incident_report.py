@@ -11,6 +11,7 @@ from html_page import HtmlPage
 from hvgui.cluster.results.incident import (
     BlindSpot,
     BlindSpotKind,
+    EvidenceSource,
     IncidentAccount,
     SpanState,
     StateSpan,
@@ -21,10 +22,11 @@ from hvgui.cluster.results.incident import (
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, text_width
-from hvgui.exchange.reports.incident_chart import ChartRoom, IncidentChart, incident_chart
+from hvgui.exchange.reports.incident_chart import ChartRoom, IncidentChart, drawn_until_ns, incident_chart
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
+from hvgui.lab.incidents.imported_logs import with_logged
 from made_up_incidents import CALENDAR, after_crash, crash, evening, logged, night_of, restarted, span
 
 
@@ -83,6 +85,23 @@ def test_chart_has_a_hatched_row_when_vms_may_be_missing() -> None:
 def test_nothing_is_drawn_after_the_present() -> None:
     assert color_at(crash(), "DC03", 500) == "up"
     assert color_at(crash(), "DC03", 500, now_seconds=485) == ""
+
+
+def test_time_before_an_outage_is_hatched_when_its_beginning_was_missed() -> None:
+    assert color_at(replace(crash(), began_earlier=True), "DC03", -9) == "hatching"
+
+
+def test_bars_end_where_the_next_outage_begins() -> None:
+    later = replace(crash(), key="later", began_ns=after_crash(450), ended_ns=None)
+    assert drawn_until_ns(night_of(crash(), later), crash()) == later.began_ns
+
+
+def test_outages_of_an_imported_lab_end_with_their_own_clock() -> None:
+    real = replace(crash(), ended_ns=None)
+    simulated = replace(real, evidence=(replace(real.evidence[0], source=EvidenceSource.SIMULATION),))
+    both = with_logged(replace(night_of(simulated), ended_ns=after_crash(5)), night_of(real))
+    assert drawn_until_ns(both, simulated) == after_crash(5)
+    assert drawn_until_ns(both, real) == night_of().ended_ns
 
 
 def test_node_that_returns_hours_later_does_not_squeeze_the_vms() -> None:

@@ -7,14 +7,15 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QFileDialog, QLabel
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QHelpEvent
+from PySide6.QtWidgets import QApplication, QFileDialog, QLabel
 from pytestqt.qtbot import QtBot
 
 from cut_text import cut_texts
 from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.results.incident import WhatHappened
+from hvgui.cluster.results.incident import SpanState, WhatHappened
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
@@ -23,7 +24,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.requests.nodes.failures import CrashNode
-from made_up_incidents import crash, evening, logged, night_of
+from made_up_incidents import crash, evening, logged, night_of, restarted, span
 from site_labs import NORTH, stored, two_sites
 from user_actions import label_text, press, run_command, select_object, visible_widget
 
@@ -109,6 +110,7 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
     qtbot.waitUntil(lambda: morning.panes.details.ref == vm_ref(0))
     (outage,) = morning.lines("vm outage")
     assert outage == f"NODE1 failed. {result.tip}"
+    qtbot.waitUntil(lambda: cut_texts(morning.panes.details) == [])
     press(qtbot, morning.panes.details, "show outage")
     assert page.isVisible()
     assert morning.header == "Since you last looked, at 00:07:00: nothing new found."
@@ -148,6 +150,7 @@ def test_night_is_listed_newest_first_and_saved_as_a_report(
     assert "<td>APP7</td>" in (tmp_path / "ticket.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.thorough
 def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     morning: Morning, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -165,6 +168,39 @@ def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     assert page.isVisible()
     morning.hear(monkeypatch, night_of(*night.incidents, replace(crash(), key="another")))
     assert "HOST1 was drained" in morning.sentence
+
+
+@pytest.mark.thorough
+def test_night_is_not_quiet_while_a_node_stays_down(morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
+    node = replace(crash().parts[0], spans=(span(SpanState.DOWN, 0, None),))
+    night = night_of(replace(crash(), parts=(node,)))
+    morning.hear(monkeypatch, night)
+    morning.visit()
+    select_object(morning.app, Ref(Kind.NODES))
+    morning.hear(monkeypatch, replace(night, ended_ns=DAY_NS))
+    morning.visit()
+    assert "HOST3 crashed" in morning.sentence
+
+
+@pytest.mark.thorough
+def test_cause_is_among_the_first_evidence_and_names_stay_text_in_tooltips(
+    qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    removed, cause = crash().evidence
+    account = replace(crash(restarted("<b>VM</b>", 3_000)), evidence=(*[removed] * 9, cause))
+    morning.hear(monkeypatch, night_of(account))
+    page = morning.visit()
+    assert morning.lines("evidence")[3:] == [cause.sentence]
+    press(qtbot, page, "more evidence")
+    assert len(morning.lines("evidence")) == 10
+
+    chart = page.detail.chart
+    place = chart.place_of((5, 1)).center().toPoint()
+    QApplication.sendEvent(chart, QHelpEvent(QEvent.Type.ToolTip, place, chart.mapToGlobal(place)))
+    (tip,) = (window for window in QApplication.topLevelWidgets() if window.objectName() == "qtooltip_label")
+    assert tip.text().startswith("<b>VM</b>\nDown from 03:12:00 to 04:01:20")
+    assert tip.textFormat() is Qt.TextFormat.PlainText
+    tip.close()
 
 
 @pytest.mark.thorough

@@ -40,6 +40,9 @@ class IncidentChartView(PaintedChart):
 
     def show_incident(self, account: IncidentAccount | None, now_ns: int, clock: IncidentClock) -> None:
         """Show an incident. While the same one grows, its unfolded rows and the selection stay."""
+        if account is not None and account is self._account:
+            self.show_now(now_ns)
+            return
         if account is None or self._account is None or account.key != self._account.key:
             self._unfolded.clear()
             self.current = None
@@ -57,7 +60,7 @@ class IncidentChartView(PaintedChart):
     def show_now(self, now_ns: int) -> None:
         """Let the bars grow, if the present is on the axis."""
         before_ns, self._now_ns = self._now_ns, now_ns
-        if self.chart is not None and now_ns != before_ns and before_ns < self.chart.scale.end_ns:
+        if self.chart is not None and now_ns != before_ns and min(before_ns, now_ns) < self.chart.scale.end_ns:
             self._lay_out()
 
     # Items

@@ -9,14 +9,14 @@ from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QHideEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
-from hvgui.cluster.results.incident import EvidenceSource, IncidentAccount, IncidentKind, VmRecovery
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, VmRecovery
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, RecoveryForecast
-from hvgui.exchange.reports.incident_chart import is_growing
+from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
 from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
 from hvgui.gui.features.history.incidents.chart import IncidentChartView
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
-from hvgui.gui.features.history.incidents.moments import clock_of, known_until_ns
+from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -24,7 +24,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -67,7 +67,9 @@ class IncidentDetail(Panel):
         self.chart = IncidentChartView(content)
         self._evidence = EvidenceList(view, content)
         self.replay = ReplayPanel(context, view.bridge, content)
-        parts = (self._answer, self.chart, self._evidence, self.replay)
+        hint = tr("Outages and drains appear here. To see one, right-click a node and simulate its failure.")
+        self._hint = WrappedLabel(hint, content, role="muted")
+        parts = (self._answer, self._hint, self.chart, self._evidence, self.replay)
         content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=12))
         self._area.setWidget(content)
         content.setAutoFillBackground(False)
@@ -90,16 +92,17 @@ class IncidentDetail(Panel):
         self._key = entry.key
         self.account = entry.account
         self._answer.show_texts(texts)
+        self._hint.setVisible(self._view.bridge.following is None and not self._view.what_happened().incidents)
         self._forecast.look_for_change()
         self._forecast.watch(is_wanted=self._has_forecast())
-        self.chart.show_incident(self.account, known_until_ns(self._view), clock_of(self._view))
+        self.chart.show_incident(self.account, self._drawn_until_ns(), clock_of(self._view))
         self._evidence.show_entry(entry)
         self.replay.show_incident(self.account)
         self._show_go_to()
 
     def follow_clock(self) -> None:
         """Let the chart grow."""
-        self.chart.show_now(known_until_ns(self._view))
+        self.chart.show_now(self._drawn_until_ns())
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -109,6 +112,11 @@ class IncidentDetail(Panel):
         """Stop a forecast that wouldn't be shown."""
         super().hideEvent(event)
         self._forecast.watch(is_wanted=False)
+
+    def _drawn_until_ns(self) -> int:
+        if self.account is None:
+            return 0
+        return drawn_until_ns(happened_so_far(self._view), self.account)
 
     # Go to
 
@@ -124,7 +132,7 @@ class IncidentDetail(Panel):
     def _why_not_shown(self, account: IncidentAccount) -> str:
         following = self._view.bridge.following
         if following is None:
-            if _is_simulated(account):
+            if account.is_simulated:
                 return ""
             return tr("Can't show that moment because it was on the real cluster, before this lab began.")
         if following.recorded_from_ns is None:
@@ -147,7 +155,7 @@ class IncidentDetail(Panel):
         if self.account is None or self._view.bridge.following is not None:
             return False
         has_course = self.account.kind in (IncidentKind.OUTAGE, IncidentKind.DRAIN)
-        return has_course and is_growing(self.account) and _is_simulated(self.account)
+        return has_course and is_growing(self.account) and self.account.is_simulated
 
     def _extent(self) -> object:
         if self.account is None:
@@ -161,8 +169,3 @@ class IncidentDetail(Panel):
 
     def _forget_forecast(self) -> None:
         self.chart.show_forecast(NO_RECOVERY_FORECAST)
-
-
-def _is_simulated(account: IncidentAccount) -> bool:
-    """An imported lab also has the incidents of the real cluster."""
-    return account.began_ns >= 0 and all(line.source is EvidenceSource.SIMULATION for line in account.evidence)

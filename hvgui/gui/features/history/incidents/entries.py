@@ -25,7 +25,7 @@ from hvgui.cluster.results.incident_text import (
 )
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.gui.cards.panels import TONE_ICONS
-from hvgui.gui.features.history.incidents.moments import known_until_ns, moments_of
+from hvgui.gui.features.history.incidents.moments import moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import counted, tr
 
@@ -90,9 +90,11 @@ def entries_of(view: ClusterView) -> list[HappenedEntry]:
     ]
     meanwhile = happened
     looked_ns = view.last_look.time_ns
-    if looked_ns is not None and known_until_ns(view) - looked_ns >= _ABSENCE_NS:
+    read_until_ns = happened.logged_until_ns or happened.ended_ns
+    if looked_ns is not None and read_until_ns - looked_ns >= _ABSENCE_NS:
         meanwhile = happened.since(looked_ns)
-    if not meanwhile.outages and not any(entry.is_new_outage for entry in entries):
+    has_new_outage = any(entry.is_new_outage for entry in entries)
+    if not (meanwhile.outages or has_new_outage or _is_still_broken(happened)):
         entries.insert(0, _quiet_entry(meanwhile, moments_of(view)))
     return [*entries, *_remarks(happened)]
 
@@ -105,11 +107,18 @@ def news_line(view: ClusterView) -> str:
     if not happened.sources:
         return tr("It isn't known what happened.")
     # In the past, and after an undo, the last look lies ahead.
-    if looked_ns is None or looked_ns > known_until_ns(view):
+    if looked_ns is None or looked_ns > happened.ended_ns:
         tally = tally_text(happened.incidents) or tr("no incident found")
         return tr("Since {time}: {tally}.", time=moment(happened.began_ns), tally=tally)
     tally = tally_text(filter(view.last_look.is_new, happened.incidents)) or tr("nothing new found")
+    if happened.logged_until_ns is not None:  # The lab's clock and that of its logs differ.
+        return tr("Since you last looked: {tally}.", tally=tally)
     return tr("Since you last looked, at {time}: {tally}.", time=moment(looked_ns), tally=tally)
+
+
+def _is_still_broken(happened: WhatHappened) -> bool:
+    parts = (part for outage in happened.outages for part in outage.parts)
+    return any(part.spans[-1].ended_ns is None for part in parts if part.spans)
 
 
 def _quiet_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:

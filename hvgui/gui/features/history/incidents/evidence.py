@@ -16,6 +16,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
 
 _BELOW_A_CHART, _AT_ONCE = 3, 30
+_CAUSE_EVENTS = (41, 1001, 1074)
+"""A node logs why it stopped when it's back, so that line is among the last. It's shown from the beginning."""
 
 
 def selectable_label(parent: QWidget, name: str, role: str = "") -> WrappedLabel:
@@ -68,7 +70,8 @@ class EvidenceList(QWidget):
         if entry.account is not None:
             heading, time_text = evidence_heading(entry.account), clock_of(self._view).exact
         self._heading.setText(tr(heading))
-        shown = entry.evidence[: self._limit]
+        causes = [line for line in entry.evidence[self._limit :] if line.event_number in _CAUSE_EVENTS]
+        shown = [*entry.evidence[: self._limit], *causes[:1]]
         for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
             line.show_evidence(evidence, time_text(evidence.time_ns))
         unread = list(dict.fromkeys(blind_spot_sentence(spot, moment) for spot in entry.blind_spots))

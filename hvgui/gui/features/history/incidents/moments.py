@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
+from msgspec.structs import replace
+
+from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.incident_text import MomentText
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.gui.model.cluster_view import ClusterView
@@ -20,9 +23,10 @@ def moments_of(view: ClusterView) -> MomentText:
     return partial(clock_of(view).seen_from, view.time_ns)
 
 
-def known_until_ns(view: ClusterView) -> int:
-    """Return the end of what is told. An imported lab begins at midnight, but its logs reach to the reading."""
+def happened_so_far(view: ClusterView) -> WhatHappened:
+    """Return the account up to the lab's clock, or up to the last answer of a cluster that is cut off."""
+    happened = replace(view.what_happened(), simulated_until_ns=view.time_ns)
     following = view.bridge.following
     if following is not None and following.read_ns is not None and view.bridge.is_cut_off:
-        return min(view.time_ns, following.read_ns)
-    return max(view.time_ns, view.what_happened().ended_ns)
+        return replace(happened, logged_until_ns=min(view.time_ns, following.read_ns))
+    return happened

@@ -8,13 +8,15 @@ from typing import TYPE_CHECKING
 from PySide6.QtGui import QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.gui.cards.panels import Panel, page_color
 from hvgui.gui.features.history.incidents.detail import IncidentDetail
 from hvgui.gui.features.history.incidents.entries import QUIET, HappenedEntry, entries_of
 from hvgui.gui.features.history.incidents.entry_list import HappenedList
-from hvgui.gui.features.history.incidents.moments import known_until_ns, moments_of
+from hvgui.gui.features.history.incidents.moments import moments_of
 from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView
 from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.terms import local_ns
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox
@@ -38,6 +40,7 @@ class WhatHappenedPage(QWidget):
         """Of the entry that is selected, or will be again when the present is shown."""
         self._seen: tuple[IncidentAccount, ...] | None = None
         self._seen_until_ns = 0
+        self._worded_on_day = 0
         self._list_panel = Panel(self)
         self.list = HappenedList(self._list_panel)
         self._list_panel.setLayout(vbox(self.list, margins=1))
@@ -77,6 +80,7 @@ class WhatHappenedPage(QWidget):
             self._refresh()
 
     def _refresh(self) -> None:
+        self._worded_on_day = self._today()
         entries = entries_of(self._view)
         self._key = self._key_to_show(entries)
         self._visit = self._view.last_look.visits
@@ -119,13 +123,18 @@ class WhatHappenedPage(QWidget):
     def _note_seen(self) -> None:
         if not self._view.bridge.is_in_past and not self.window().isMinimized():
             self._seen = self._view.what_happened().incidents
-            self._seen_until_ns = known_until_ns(self._view)
+            self._seen_until_ns = self._view.what_happened().ended_ns
 
     def _follow_clock_soon(self) -> None:
         if self.isVisible() and not self._growing.isActive():
             self._growing.start()
 
+    def _today(self) -> int:
+        return local_ns(self._view.time_ns) // DAY_NS
+
     def _follow_clock(self) -> None:
+        if self._today() != self._worded_on_day:  # Yesterday's moments need their date now.
+            self._refresh()
         self.detail.follow_clock()
         if not self._view.bridge.is_in_past and not self.window().isMinimized():
-            self._seen_until_ns = known_until_ns(self._view)
+            self._seen_until_ns = self._view.what_happened().ended_ns

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import partial
 
-from msgspec.structs import replace
-
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.history.incidents.moments import known_until_ns
+from hvgui.gui.features.history.incidents.moments import happened_so_far
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.terms import local_time
 from hvgui.gui.style.translate import tr
@@ -22,7 +20,7 @@ def ask_report_file(context: CommandContext) -> None:
     view = context.cluster_view
     if view is None:
         return
-    happened = replace(view.what_happened(), ended_ns=known_until_ns(view))
+    happened = happened_so_far(view)
     chunks = incidents_html(happened, view.cluster.name, view.cluster.calendar, local_time().at)
     save = partial(_save, context, chunks)
     ask_new_file(context.parent, tr("Save report"), (tr("Web page (*.html)"),), save, proposed="incidents")
