@@ -103,7 +103,7 @@ def incidents_html(
     )
 
 
-def evidence_heading(account: IncidentAccount) -> str:
+def _evidence_heading(account: IncidentAccount) -> str:
     """Return the heading above the evidence. That of changes is the list of them."""
     if account.kind is IncidentKind.CHANGES:
         return "What changed"
@@ -121,7 +121,7 @@ def _section(account: IncidentAccount, now_ns: int, clock: IncidentClock) -> _In
         chart=chart,
         vms=[_vm_cells(vm, clock) for vm in by_priority(account.vms)],
         has_all_vms=account.has_all_vms,
-        evidence_heading=evidence_heading(account),
+        evidence_heading=_evidence_heading(account),
         evidence=_evidence_rows(account.evidence, clock),
         blind_spots=_blind_spots(account.blind_spots, clock),
     )

@@ -124,7 +124,7 @@ _PRELOADED_TABS = (
     "hvgui.gui.features.health.page",
     "hvgui.gui.features.capacity.chart_panel",
     "hvgui.gui.features.capacity.page",
-    "hvgui.exchange.reports.incident_report",
+    "hvgui.exchange.reports.incident_chart",
     "hvgui.gui.features.history.incidents.page",
     "hvgui.gui.features.network.map_tab",
     "hvgui.gui.features.health.what_if.panel",

@@ -117,7 +117,7 @@ def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
         "[New virtual machine...] [Import with new ID...] [Add node...] / [Check health] [What if] "
         "[Plan maintenance...] [Balance...] [Validate] / [Simulate] [Reports] [Manage] / [Settings...]"
     )
-    assert _outline(_menu(window, Ref(Kind.EVENTS))).startswith("Incident report")
+    assert _outline(_menu(window, Ref(Kind.EVENTS))) == "[Incident report...] [Export list...]"
 
 
 def test_menus_have_one_level_and_a_reason_for_each_gray_entry(window: MainWindow) -> None:

@@ -5,9 +5,8 @@ from __future__ import annotations
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.results.incident import IncidentEvidence
+from hvgui.cluster.results.incident import IncidentEvidence, IncidentKind
 from hvgui.cluster.results.incident_text import blind_spot_sentence, evidence_label
-from hvgui.exchange.reports.incident_report import evidence_heading
 from hvgui.gui.cards.panels import TOP
 from hvgui.gui.features.history.incidents.entries import HappenedEntry
 from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
@@ -26,6 +25,14 @@ def selectable_label(parent: QWidget, name: str, role: str = "") -> WrappedLabel
     label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
     label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
     return label
+
+
+def _heading_of(entry: HappenedEntry) -> str:
+    if entry.account is None:
+        return tr("Details")
+    if entry.account.kind is IncidentKind.CHANGES:
+        return tr("What changed")
+    return tr("How hvgui knows")
 
 
 class _EvidenceLine(QWidget):
@@ -66,10 +73,10 @@ class EvidenceList(QWidget):
             self._limit = _BELOW_A_CHART if has_vms else _AT_ONCE
         self._entry = entry
         moment = moments_of(self._view)
-        heading, time_text = "Details", moment
+        time_text = moment
         if entry.account is not None:
-            heading, time_text = evidence_heading(entry.account), clock_of(self._view).exact
-        self._heading.setText(tr(heading))
+            time_text = clock_of(self._view).exact
+        self._heading.setText(_heading_of(entry))
         causes = [line for line in entry.evidence[self._limit :] if line.event_number in _CAUSE_EVENTS]
         shown = [*entry.evidence[: self._limit], *causes[:1]]
         for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
