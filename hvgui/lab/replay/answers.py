@@ -153,5 +153,12 @@ def write_replay_lab(
     except OSError as error:
         raise LabError(f"Can't create the folder {path.parent} for the lab: {error.strerror}.") from error
     write_lab_of(world, path, name=order.name, history=history)
-    ends_ns = [outage.ended_ns or outage.began_ns for outage in run.outages]
+    ends_ns = [_last_news_ns(outage) for outage in run.outages]
     return ReplayLab(path, world.now_ns, max(script.began_ns, _last_change_ns(run.outages), *ends_ns))
+
+
+def _last_news_ns(outage: IncidentAccount) -> int:
+    """An outage whose VMs stay down has no end. It's watched until the cluster has done all that it can."""
+    if outage.ended_ns is not None:
+        return outage.ended_ns
+    return max((evidence.time_ns for evidence in outage.evidence), default=outage.began_ns)

@@ -9,6 +9,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.replay.advice import Precaution, PrecautionEffect
 
 _MAX_NAMED = 2
+_NEARLY_SHARE = 0.95
 
 
 def vms_text(names: Collection[str]) -> str:
@@ -66,4 +67,6 @@ def _range_text(seconds: Collection[float]) -> str:
     most = duration_text(max(seconds))
     if least == most:
         return least
+    if min(seconds) >= _NEARLY_SHARE * max(seconds):
+        return f"about {least}"
     return f"{least} to {most}"

@@ -191,6 +191,25 @@ def test_an_earlier_outage_is_replayed_without_the_next_one(lab):
     assert set(trainer.advice(trainer.outages[0]).helpful[0].effect.saved_seconds) == {"MAIL", "SAP"}
 
 
+def test_a_replay_whose_vm_stays_down_lasts_until_the_cluster_has_tried(lab):
+    trainer = lab(WINNERS[PrecautionKind.MEMORY][0]()).do(CrashNode(1), 900)
+    assert nanoseconds(240) < trainer.replay().ended_ns < nanoseconds(400)
+
+
+@pytest.mark.thorough
+def test_an_undone_repair_isnt_replayed(lab):
+    record = cluster_with(*USUAL)
+    trainer = lab(record).do(60, FailLun(record.volumes[0].lun), 200)
+    before_repair = list(trainer.seen.events)
+    undone = trainer.do(RestoreLun(record.volumes[0].lun)).session.undo()
+    while not undone.done():
+        trainer.finish()
+        trainer.session._wake.wait(0.1)
+        trainer.session._wake.clear()
+    trainer.seen.events = before_repair
+    assert down_seconds_in(trainer.replay())["SAP"] is None
+
+
 def test_progress_rises_and_canceling_ends_the_trials(lab):
     fractions = []
 

@@ -89,6 +89,21 @@ def test_nothing_is_promised_when_the_unknown_cause_matters(watch):
     assert advice.helpful[0].precaution.title == "Wait 4 min for an isolated node"
 
 
+@pytest.mark.thorough
+def test_an_opened_recording_is_replayed_and_stays_as_it_is(watch):
+    watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=90))).do(20, CrashNode(1), 190)
+    watcher.session.close()
+    recorded = watcher.session.path.read_bytes()
+    watcher.session = FollowedSession(None, watcher.session.path)
+    while watcher.session.work():
+        pass
+    best = watcher.advice().helpful[0]
+    assert best.gain == "1 min less for every VM"
+    promised = {vm.name: vm.down_seconds - 60 for vm in watcher.outage().vms}
+    assert down_seconds_in(watcher.replay(best.precaution)) == pytest.approx(promised, abs=10)
+    assert watcher.session.path.read_bytes() == recorded
+
+
 def test_the_cluster_in_a_gap_isnt_known(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=0))).do(10)
     in_gap_ns = watcher.session._present_ns() + 600 * 10**9

@@ -69,7 +69,7 @@ class ReplayPanel(QWidget):
         for number, row in enumerate(self.rows):
             row.button.clicked.connect(partial(self._try, number))
         heading = Label(tr("What would have helped"), self, role="section")
-        top = hbox(heading, (self.basis, 1), self.bar, self.retry, margins=(0, 0, 0, 6), spacing=8)
+        top = hbox(heading, (self.basis, 1), self.bar, self.retry, margins=(0, 6, 0, 6), spacing=8)
         self.setLayout(vbox(top, *self.rows, self.sentence, margins=0, spacing=0))
         self.work.changed.connect(self._refresh)
         self.work.progressed.connect(self.bar.setValue)
@@ -115,6 +115,11 @@ class ReplayPanel(QWidget):
         set_tone(self.sentence, tone)
         self.basis.show_message(self._basis_text())
         self.bar.setVisible(self.work.is_busy)
+        # The progress bar may be scrolled out of sight, unlike this button.
+        if self.work.is_creating_lab:
+            self.replay_button.setText(tr("Creating the lab..."))
+        else:
+            self.replay_button.setText(tr("Replay in a lab"))
         self.retry.setVisible(bool(self.work.failure))
         for row, precaution in zip(self.rows, helpful, strict=False):
             row.show_precaution(precaution)
