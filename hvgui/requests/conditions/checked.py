@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import enum
+from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
@@ -41,6 +42,7 @@ _HEADINGS = {
     ConditionState.IN_FORECAST: "See the forecast",
     ConditionState.PASSED: "Passed",
 }
+_MIN_SHARING_A_REASON = 3
 _PRODUCT_NAMES = ("Azure", "Hyper-V", "Windows")
 _OTHERS_NOT_REACHED = "The other conditions are listed once nothing refuses the job."
 
@@ -101,13 +103,25 @@ def checked_detail(conditions: Iterable[CheckedCondition]) -> Detail:
     worst_by_key: dict[str, CheckedCondition] = {}
     for checked in sorted(conditions, key=lambda checked: checked.state.value):
         worst_by_key.setdefault(checked.condition.key, checked)
-    lines_by_heading: dict[str, list[str]] = {}
-    for checked in worst_by_key.values():
-        lines_by_heading.setdefault(_HEADINGS[checked.state], []).append(_line(checked))
+    lines_by_heading = _grouped(list(worst_by_key.values()))
     lines = []
     for heading, group in lines_by_heading.items():
         lines += [heading, *dict.fromkeys(group)]
     return GroupedDetail(WHAT_WAS_CHECKED, tuple(lines), frozenset(lines_by_heading))
+
+
+def _grouped(conditions: Sequence[CheckedCondition]) -> dict[str, list[str]]:
+    """Return the lines by their heading. A reason that leaves many conditions unknown is told once, as a heading."""
+    reason_counts = Counter(checked.why for checked in conditions if checked.why)
+    lines_by_heading: dict[str, list[str]] = {}
+    for checked in conditions:
+        heading = _HEADINGS[checked.state]
+        line = _line(checked)
+        if checked.state is ConditionState.UNKNOWN and reason_counts[checked.why] >= _MIN_SHARING_A_REASON:
+            heading = f"{checked.why} That leaves unknown"
+            line = _line(replace(checked, why=""))
+        lines_by_heading.setdefault(heading, []).append(line)
+    return lines_by_heading
 
 
 def _line(checked: CheckedCondition) -> str:
