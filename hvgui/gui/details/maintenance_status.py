@@ -375,6 +375,8 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     has_stopped_vms = not node.is_up and bool(cluster.vms_on(node.id))
     noticed = _noticed(moves, had_downtime=has_stopped_vms) if knows_pauses else ""
     text, ways = joined(moved if moves else "", noticed), []
+    if (told := view.bridge.account.of(drain)) is not None and told.account.vms:
+        text = joined(text, told.effect)
     if node.state is NodeState.PAUSED:
         ways = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", me)]
         if drained_vms(cluster, node.id) or view.bridge.following is not None:

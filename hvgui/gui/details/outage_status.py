@@ -273,6 +273,8 @@ def _present_text(affected: AffectedVms) -> str:
 
 def _vm_text(cluster: Cluster, told: ToldIncident, vm_id: VmId) -> str:
     vm = cluster.vms[vm_id]
+    if vm_id in told.waiting and (is_pending(vm) or _has_made_room(vm)) and vm.task is None:
+        return joined(_vm_account(told, vm), tr("It is waiting to start."))
     if vm_id in told.waiting:
         return _vm_account(told, vm)
     if not vm.is_running:

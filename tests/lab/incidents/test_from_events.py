@@ -17,6 +17,7 @@ from hvgui.cluster.results.incident_text import incident_sentence, incident_titl
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS, format_clock
 from hvgui.lab.file import reading
+from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.incidents.as_of import as_of
 from hvgui.lab.incidents.from_events import account_of_log
 from hvgui.lab.incidents.incident_log import IncidentLog
@@ -93,6 +94,27 @@ def test_vm_that_makes_room_is_down_until_it_is_restored() -> None:
     lab.power_on("NODE1")
     lab.run(minutes=15)
     assert _only_outage(lab).vms[1].recovery is VmRecovery.RESUMED
+
+
+def test_failure_that_a_lab_begins_in_has_no_known_downtime(lab: Lab) -> None:
+    lab.crash("NODE1")
+    lab.run(seconds=60)
+    continued = Lab(with_running_timers(lab.world.cluster.record(), lab.world.now_ns))
+    before = _only_outage(continued)
+    continued.run(minutes=10)
+    after = _only_outage(continued)
+    assert (after.key, after.began_earlier, len(before.vms)) == (before.key, True, 3)
+    assert [(vm.recovery, vm.down_seconds) for vm in after.vms] == [(VmRecovery.RESTARTED, None)] * 3
+
+
+def test_full_volume_is_one_outage_of_its_vms(lab: Lab) -> None:
+    volume = next(iter(lab.world.cluster.volumes.values()))
+    lab.world.cluster.put(replace(volume, used_bytes=lab.world.cluster.luns[volume.lun].size_bytes))
+    lab.world.pending.storage_changed(volume.lun)
+    lab.run(minutes=2)
+    outage = _only_outage(lab)
+    assert (incident_title(outage), len(outage.parts)) == (f"{volume.name} ran out of space", 1)
+    assert {vm.name for vm in outage.vms} == {vm.name for vm in lab.vms if not vm.is_running}
 
 
 def _eventful_night(lab: Lab) -> None:

@@ -290,6 +290,7 @@ def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Sto
     story.ask(DrainNode(NodeId(0)))
     story.until(lambda: label_text(story.band, "band aside"))
     story.press("band time.skip")
+    story.says(f"{vm.name} resumed on ")
     story.offers("node.fail-back")
     story.press("band node.fail-back")
     story.until(lambda: label_text(story.band, "band aside"))

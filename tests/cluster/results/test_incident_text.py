@@ -1,0 +1,60 @@
+"""The words of an account say "about" for estimates, and never call fine what isn't known."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.results import incident_text as text
+from hvgui.cluster.results.incident import (
+    BlindSpot,
+    BlindSpotKind,
+    EvidenceSource,
+    IncidentAccount,
+    IncidentCause,
+    IncidentKind,
+    IncidentPart,
+    IncidentPartKind,
+    VmOutage,
+    VmRecovery,
+    WhatHappened,
+)
+from hvgui.cluster.results.rating import Rating
+
+FIRST = VmOutage(name="DC03", recovery=VmRecovery.RESTARTED, down_seconds=296, ran_on="{HOST3}")
+LAST = replace(FIRST, name="SQL03", down_seconds=418)
+NODE = IncidentPart(kind=IncidentPartKind.NODE, name="{HOST3}", cause=IncidentCause.CRASH)
+CRASH = IncidentAccount(key="", kind=IncidentKind.OUTAGE, began_ns=3, ended_ns=9, parts=(NODE,), vms=(FIRST, LAST))
+UNREAD = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=1, ended_ns=2, node="HOST1")
+
+
+@pytest.mark.parametrize(
+    ("changes", "effect"),
+    [
+        ({}, "Its 2 VMs were down for 5 to 7 min, and all run again."),
+        ({"vms": (replace(FIRST, is_estimate=True),)}, "DC03 restarted after about 5 min."),
+        ({"vms": (replace(FIRST, down_seconds=None),)}, "DC03 restarted after an unknown time."),
+        ({"vms": (replace(FIRST, recovery=VmRecovery.UNKNOWN),)}, "It isn't known what became of DC03."),
+        ({"has_all_vms": False}, "2 VMs were down for 5 to 7 min, and run again. More VMs may have been interrupted."),
+        ({"has_all_vms": False, "vms": ()}, "It isn't known whether VMs were interrupted."),
+    ],
+)
+def test_sentence_says_no_more_than_is_known(changes: dict[str, object], effect: str) -> None:
+    assert text.incident_sentence(replace(CRASH, **changes), str) == f"{{HOST3}} crashed at 3. {effect}"
+
+
+def test_drain_is_only_good_if_it_is_known_to_have_interrupted_nothing() -> None:
+    drain = replace(CRASH, kind=IncidentKind.DRAIN, vms=())
+    drains = (drain, replace(drain, has_all_vms=False), replace(drain, vms=(FIRST,)))
+    assert list(map(text.incident_rating, drains)) == [Rating.GOOD, Rating.UNKNOWN, Rating.WARNING]
+
+
+def test_time_is_only_quiet_as_far_as_it_was_read() -> None:
+    quiet = WhatHappened(began_ns=0, ended_ns=9, sources=(EvidenceSource.WINDOWS_EVENT,))
+    partly = replace(quiet, blind_spots=(UNREAD,))
+    assert text.quiet_sentence(quiet, str) == "There is no failure in Windows' logs since 0."
+    assert "HOST1 weren't read" in text.quiet_sentence(partly, str)
+    assert (text.quiet_rating(quiet), text.quiet_rating(partly)) == (Rating.GOOD, Rating.UNKNOWN)
+    gap = replace(CRASH, kind=IncidentKind.GAP, logs_were_read=True)
+    gaps = (gap, replace(gap, blind_spots=(UNREAD,)), replace(gap, logs_were_read=False))
+    assert ["no failure" in text.incident_line(told, str) for told in gaps] == [True, False, False]
