@@ -24,8 +24,8 @@ def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, fu
     app = furnished(sample("todays-business"))
     right_click(qtbot, app, node_ref(NodeId(0)), "Drain...")
     page, said = visible_page(app, "drain"), visible_widget(app, DrainForecast).forecast
-    qtbot.waitUntil(lambda: said.text.startswith("Will take"))
-    shown = "\n".join(row.line.text for row in said.findings.rows)
+    qtbot.waitUntil(lambda: "Will take" in said.text)
+    shown = "\n".join((said.brief.sentence, *(row.line.text for row in said.findings.rows)))
     assert "HOST2 will be low on memory: its VMs will use 752 GB of the 752 GB" in shown
     assert "DC01 and DC02 will run together on HOST2" in shown
     assert said.banner.property("tone") == "warning"
