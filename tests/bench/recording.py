@@ -26,6 +26,7 @@ site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import RowKind
+from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.past import RecordedPast
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -78,6 +79,7 @@ def read(path: Path, vm: str) -> None:
         of_nodes = seconds_of(path, lambda recording, span=span: recording.load_history(*span))
         of_vm = seconds_of(path, lambda recording, span=span: recording.vm_load_history([vm], *span))
         say(f"loads of {name}: {of_nodes:.2f} s for the nodes, {of_vm:.2f} s for a VM")
+    say(f"all incidents: {seconds_of(path, lambda _: recorded_incidents(path)):.2f} s")
     chance = random.Random(1)
     moments = [last_ms, *(chance.randrange(first_ms, last_ms) for _ in range(sized(8, 1)))]
     shown_seconds = [min(seconds_to_show(path, first_ms, at_ms) for _ in range(sized(3, 1))) for at_ms in moments]

@@ -20,6 +20,7 @@ from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
@@ -215,6 +216,30 @@ def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
         night.read(300)
     assert night.happened.incidents == (night.outage,)
     assert [vm.is_estimate and vm.down_seconds > 300 for vm in night.outage.vms] == [True] * len(cluster.vms)
+
+
+def test_outage_keeps_its_key_when_the_logs_tell_it_first(logged_night):
+    night = logged_night
+    night.simulated.apply(PartitionNetwork(((VICTIM,),)))
+    night.read(10)
+    first = night.outage
+    night.read(30)
+    assert (first.vms, night.outage.key, night.outage.nodes) == ((), first.key, (night.victim,))
+
+
+def test_logs_tell_what_happened_before_following_and_readings_that_it_is_over(night):
+    night.session.close()
+    night.path.unlink()
+    night.simulated.apply(CrashNode(VICTIM))
+    night.simulated.advance(60)
+    logs_without_the_end = night.simulated.log_reading()
+    night.simulated.apply(PowerOnNode(VICTIM))
+    night.simulated.advance(3600)
+    night.connect()
+    night.source.deliver(logs_without_the_end)
+    night.read(10)
+    assert night.outage.ended_ns == night.outage.parts[0].spans[-1].ended_ns == night.session.following.recorded_from_ns
+    assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.UNKNOWN, None)}
 
 
 def test_lost_connection_is_a_gap_and_no_outage(night):

@@ -52,7 +52,29 @@ def merged_account(match: MatchedAccount) -> IncidentAccount:
     return _with_kind(_with_end(account), match.logged)
 
 
-def seen_running(vm: VmOutage) -> VmOutage:
+def unseen_account(logged: IncidentAccount, read_again_ns: int | None) -> IncidentAccount:
+    """Return an incident that only the logs have. If they lack its end, the next reading shows that it's over."""
+    account = replace(logged, vms=tuple(map(_seen_running, logged.vms)))
+    if read_again_ns is None:
+        return account
+    parts = []
+    for part in account.parts:
+        if part.kind is IncidentPartKind.NODE:
+            parts.append(replace(part, spans=_over_by(part.spans, read_again_ns)))
+        else:
+            parts.append(part)
+    if account.ended_ns is None:
+        account = replace(account, ended_ns=read_again_ns)
+    return replace(account, parts=tuple(parts))
+
+
+def _over_by(spans: tuple[StateSpan, ...], time_ns: int) -> tuple[StateSpan, ...]:
+    if not spans or spans[-1].ended_ns is not None or spans[-1].began_ns > time_ns:
+        return spans
+    return (*spans[:-1], StateSpan(SpanState.UNKNOWN, spans[-1].began_ns, time_ns))
+
+
+def _seen_running(vm: VmOutage) -> VmOutage:
     """Return a VM of the logs that the readings don't have as down. It isn't waiting, even if no log has its start."""
     if vm.recovery is VmRecovery.WAITING:
         return replace(vm, recovery=VmRecovery.UNKNOWN)
@@ -120,7 +142,7 @@ def _merged_vms(
     by_name = {name_of(vm): vm for vm in logged_vms}
     vms = [_merged_vm(vm, by_name.pop(name_of(vm), None), causes, read) for vm in read.vms]
     # The readings can miss a short pause, or take a stop for the user's. But they refute a mere suspicion.
-    vms += [seen_running(vm) for vm in by_name.values() if not read.has_all_vms or vm.recovery in _IS_BACK]
+    vms += [_seen_running(vm) for vm in by_name.values() if not read.has_all_vms or vm.recovery in _IS_BACK]
     return tuple(sorted(vms, key=lambda vm: vm.name))
 
 

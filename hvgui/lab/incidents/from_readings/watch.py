@@ -39,6 +39,15 @@ class ReadingsWatch:
         """Return the moment of a reading on the clock of the account."""
         return (time_ms - self.zero_ms) * NS_PER_MS
 
+    def read_again_ns(self, time_ns: int) -> int | None:
+        """Return the first reading after a moment that wasn't followed. None: it was, or none has come."""
+        if self.first_ns is not None and time_ns < self.first_ns:
+            return self.first_ns
+        for unread in self.unread_times:
+            if unread.ended_ns is not None and unread.began_ns <= time_ns < unread.ended_ns:
+                return unread.ended_ns
+        return None
+
     def take(self, changes: StateChanges) -> None:
         """Note the next changes."""
         if changes.previous_ms is None:
