@@ -83,7 +83,7 @@ class FollowedIncidents:
         # That nothing was logged can close a gap.
         return rested_ms >= max(_QUIET_MS, _QUIET_LOGS_FACTOR * self._logs_rest_ms)
 
-    def wait(self) -> None:
+    def finish_telling(self) -> None:
         """Return when nothing is being told."""
         if self._coming is not None:
             wait((self._coming,))

@@ -545,7 +545,7 @@ class FollowedSession(ClusterSession):
                 lost_ms = self.now_ms()
         coming = incidents.tell_if_due(record, self.logs, lost_ms)
         if self._thread is None:
-            incidents.wait()
+            incidents.finish_telling()
         elif coming is not None:
             coming.add_done_callback(lambda _: self._inbox.put(None))
         if (happened := incidents.take_told()) is not None:

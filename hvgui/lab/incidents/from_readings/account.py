@@ -23,9 +23,9 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_history import state_history
 from hvgui.lab.incidents.from_logs.account import what_logs_tell
 from hvgui.lab.incidents.from_readings.gaps import read_gaps, silent_members, unlogged, within
-from hvgui.lab.incidents.from_readings.matching import MatchedAccount, matched
+from hvgui.lab.incidents.from_readings.matching import matched
 from hvgui.lab.incidents.from_readings.merging import merged_account, unseen_account
-from hvgui.lab.incidents.from_readings.outages import read_outages
+from hvgui.lab.incidents.from_readings.outages import TOGETHER_NS, read_outages
 from hvgui.lab.incidents.from_readings.routine import CHANGE_SENTENCES, read_changes, read_drains
 from hvgui.lab.incidents.from_readings.watch import ReadingsWatch
 
@@ -52,7 +52,8 @@ class ReadingsAccount:
         self.watch = ReadingsWatch(zero_ms)
         self.changes: list[SeenChange] = []
         self._logged = WhatHappened(began_ns=0, ended_ns=0)
-        self._unseen_keys: set[str] = set()
+        self._unseen: dict[str, int] = {}
+        """The beginning of each incident that only the logs had when the account was last told, by its key."""
         self._first_keys: dict[str, str] = {}
 
     def take_recorded(self, recording: Recording, until_ms: int) -> None:
@@ -101,22 +102,23 @@ class ReadingsAccount:
         read = [*read_outages(self.watch, vms, read_ns), *read_drains(self.watch, vms, read_ns)]
         matches, only_logged = matched(read, self._logged.incidents)
         incidents = [unseen_account(told, self.watch.read_again_ns(told.began_ns)) for told in only_logged]
+        unseen_before, self._unseen = self._unseen, {told.key: told.began_ns for told in only_logged}
+        absorbed = {key: began_ns for key, began_ns in unseen_before.items() if key not in self._unseen}
         for match in matches:
-            told = replace(merged_account(match), key=self._first_key(match))
+            told = replace(merged_account(match), key=self._first_key(match.read, absorbed))
             # What was down at the very first reading may have been so for months, and on purpose.
             is_old_state = told.began_earlier and told.began_ns == self.watch.first_ns and not told.vms
             if not is_old_state or told.kind is IncidentKind.DRAIN:
                 incidents.append(told)
-        self._unseen_keys = {told.key for told in only_logged}
         return incidents
 
-    def _first_key(self, match: MatchedAccount) -> str:
+    def _first_key(self, read: IncidentAccount, absorbed: dict[str, int]) -> str:
         """The logs can tell a failure a few seconds before a reading does. It then isn't a new one."""
-        if match.read.key not in self._first_keys:
-            known_keys = (logged.key for logged in match.logged if logged.key in self._unseen_keys)
-            self._first_keys[match.read.key] = key = next(known_keys, match.read.key)
-            self._unseen_keys.discard(key)
-        return self._first_keys[match.read.key]
+        if read.key not in self._first_keys:
+            known_keys = [key for key, began_ns in absorbed.items() if abs(began_ns - read.began_ns) <= TOGETHER_NS]
+            self._first_keys[read.key] = min(known_keys, default=read.key)
+            absorbed.pop(self._first_keys[read.key], None)
+        return self._first_keys[read.key]
 
     def _with_blind_spots(self, told: IncidentAccount, unfollowed: Sequence[BlindSpot], now_ns: int) -> IncidentAccount:
         until_ns = now_ns if told.ended_ns is None else told.ended_ns

@@ -21,7 +21,7 @@ _SPAN_STATES = {
 }
 
 
-class VmWatch:
+class VmStopWatch:
     """Collects their courses. It takes each reading after the PartWatch."""
 
     def __init__(self, parts: PartWatch) -> None:

@@ -13,7 +13,7 @@ from hvgui.exchange.recording.state_changes import (
 )
 from hvgui.lab.incidents.from_readings.courses import ReadMoment, UnreadTime
 from hvgui.lab.incidents.from_readings.part_watch import PartWatch
-from hvgui.lab.incidents.from_readings.vm_watch import VmWatch
+from hvgui.lab.incidents.from_readings.vm_watch import VmStopWatch
 
 NS_PER_MS = 1_000_000
 _COMING_BACK = (VmState.STARTING, VmState.RESTORING, VmState.CRITICAL)
@@ -26,7 +26,7 @@ class ReadingsWatch:
         """`zero_ms`: when the clock of the account begins, by the clock of the readings."""
         self.zero_ms = zero_ms
         self.parts = PartWatch()
-        self.vms = VmWatch(self.parts)
+        self.vms = VmStopWatch(self.parts)
         self.unread_times: list[UnreadTime] = []
         self.first_ns: int | None = None
         self._listed: dict[str, VmSighting] = {}
