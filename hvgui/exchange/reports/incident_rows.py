@@ -136,9 +136,10 @@ def _part_row(number: int, part: IncidentPart, forecast: RecoveryForecast) -> In
     if part.cause is not IncidentCause.UNKNOWN:
         tip = f"{title}\n{cause_text(part)}"
     row = IncidentRow(f"part {number}", title, tip, part.spans, is_part=True, node=part.node)
-    if part.spans[-1].ended_ns is not None:
+    last = part.spans[-1]
+    if last.ended_ns is not None and last.state is not SpanState.MOVING:  # A drained node may stay paused.
         return row._replace(ending="Up")
-    if part.kind is IncidentPartKind.NODE and part.node in forecast.nodes:
+    if last.ended_ns is None and part.kind is IncidentPartKind.NODE and part.node in forecast.nodes:
         return row._replace(coming=forecast.nodes[part.node].spans)
     return row
 

@@ -37,6 +37,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     ),
     "cluster.chaos": ("chaos",),
     "cluster.what-if": ("N-1",),
+    "cluster.incident-report": ("postmortem", "ticket"),
     "cluster.capacity": ("capacity", "growth", "room", "runway", "oversized", "right-size", "budget", "licenses"),
     "network.partition": ("split brain",),
     "link.cut": ("cable", "unplug"),

@@ -121,6 +121,8 @@ class WhatHappenedPage(QWidget):
             self.detail.show_entry(self.list.entry, self.list.rows.texts(self.list.currentIndex().row()))
 
     def _note_seen(self) -> None:
+        if not self._view.what_happened().sources:  # A recording that is still being read must not undo the last look.
+            return
         if not self._view.bridge.is_in_past and not self.window().isMinimized():
             self._seen = self._view.what_happened().incidents
             self._seen_until_ns = self._view.what_happened().ended_ns
