@@ -84,7 +84,7 @@ class FollowedIncidents:
         return rested_ms >= max(_QUIET_MS, _QUIET_LOGS_FACTOR * self._logs_rest_ms)
 
     def finish_telling(self) -> None:
-        """Return when nothing is being told."""
+        """Wait until nothing is being told."""
         if self._coming is not None:
             wait((self._coming,))
 
