@@ -306,6 +306,8 @@ def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow,
     first = model.entry(0)
     assert isinstance(first, Entry)
     assert first.name == "Pause"
+    model.search("Live migrate...")
+    assert model.entry(0).name == "Live migrate"
     model.search("sql01")
     found = model.entry(0)
     assert isinstance(found, ObjectEntry)

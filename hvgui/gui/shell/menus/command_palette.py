@@ -152,6 +152,7 @@ class PaletteModel(QAbstractListModel):
 
     def search(self, wanted: str) -> None:
         """Search for a text."""
+        wanted = wanted.removesuffix("...")  # A command may be typed as its menu shows it.
         if self.asks_for is not None and self._view is not None and self._finder is not None:
             view, objects = self._view, self._finder.of_kinds(self.asks_for.command.on, wanted)
             self._show(
