@@ -24,6 +24,7 @@ from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailSan, RestoreLun, RestoreSan
 
 _POSSIBLE_CAUSES = {IncidentCause.CRASH: "a node failure", IncidentCause.CUT_OFF: "a node that was cut off"}
+_LONGEST_SHUTDOWN_NS = nanoseconds(180.0)
 _STILL_RUNNING = (IncidentCause.CUT_OFF, IncidentCause.NETWORK)
 
 
@@ -75,6 +76,8 @@ def _steps(cluster: Cluster, account: IncidentAccount, assumed: IncidentCause) -
         for absence in _absences(part):
             if cause in _STILL_RUNNING:
                 cut_off.append((node, _from_the_cut(cluster, account, part, absence)))
+            elif cause is IncidentCause.REQUESTED_RESTART:
+                yield from _steps_of_node(node, cause, _from_the_request(account, part, absence))
             else:
                 yield from _steps_of_node(node, cause, absence)
     yield from _partitions(cut_off)
@@ -116,9 +119,19 @@ def _steps_of_node(node: NodeId, cause: IncidentCause, absence: _Absence) -> Ite
 def _from_the_cut(cluster: Cluster, account: IncidentAccount, part: IncidentPart, absence: _Absence) -> _Absence:
     """Readings only show a cut once the heartbeats have been missed. That is when the node's VMs stop."""
     detection_ns = nanoseconds(cluster.heartbeat.detection_seconds())
-    stops_ns = [span.began_ns for vm in account.vms if vm.ran_on == part.name for span in vm.spans]
+    stops_ns = _stops_ns(account, part)
     noticed_ns = min((stop_ns for stop_ns in stops_ns if stop_ns >= absence.began_ns), default=absence.began_ns)
     return _Absence(min(absence.began_ns, noticed_ns - detection_ns), absence.ended_ns)
+
+
+def _from_the_request(account: IncidentAccount, part: IncidentPart, absence: _Absence) -> _Absence:
+    """A node that is shut down stops its VMs before it leaves the cluster."""
+    stops_ns = [stop_ns for stop_ns in _stops_ns(account, part) if stop_ns >= absence.began_ns - _LONGEST_SHUTDOWN_NS]
+    return _Absence(min([absence.began_ns, *stops_ns]), absence.ended_ns)
+
+
+def _stops_ns(account: IncidentAccount, part: IncidentPart) -> list[int]:
+    return [span.began_ns for vm in account.vms if vm.ran_on == part.name for span in vm.spans]
 
 
 def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedStep]:

@@ -120,7 +120,8 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
     while not has_come_to_rest and world.now_ns < script.until_ns + _OVERTIME_NS:
         run.advance_to(world, world.now_ns + _STEP_NS, recorder, watch)
         has_come_to_rest = run.is_quiet(world, with_repairs=False)
-    outages = tuple(outage for outage in outages_in(world, recorder) if _belongs(outage, script))
+    happened = account_of_events(world.cluster, world.now_ns, recorder.events, recorder.tasks)
+    outages = tuple(incident for incident in happened.incidents if _belongs(incident, script))
     return ReplayRun(
         outages=outages,
         downtimes=downtimes_of(outages),
@@ -138,4 +139,7 @@ def outages_in(world: World, recorder: Recorder) -> list[IncidentAccount]:
 
 def _belongs(outage: IncidentAccount, script: ReplayScript) -> bool:
     """With a precaution, one outage can fall into several. Random failures can add others before and after it."""
+    # To a lab, the restart of a node that somebody has asked for is a drain, even if it stops VMs.
+    if outage.kind is not IncidentKind.OUTAGE and not (script.is_measured and outage.vms):
+        return False
     return script.began_ns - _SLACK_NS <= outage.began_ns <= script.until_ns + _SLACK_NS

@@ -64,5 +64,5 @@ def _is_before(record: ClusterRecord, account: IncidentAccount) -> bool:
     for node in record.nodes:
         if node.name in account.nodes[:1] and (not node.is_up or node.unanswered_since_ns is not None):
             return False
-    names = {vm.name for vm in account.vms}
-    return not names or any(vm.is_running for vm in record.vms if vm.name in names)
+    first = {vm.name for vm in account.vms if vm.spans and vm.spans[0].began_ns <= account.began_ns}
+    return not first or any(vm.is_running for vm in record.vms if vm.name in first)

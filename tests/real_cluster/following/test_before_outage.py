@@ -14,6 +14,7 @@ from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwor
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailLun, RestoreLun
 from replayed_outages import cluster_with, down_seconds_in, vm_on
+from seeded_nights import SeededNight
 from stepped_source import SteppedSource
 
 USUAL = (vm_on(1, "MAIL"), vm_on(1, "SAP"), vm_on(0, "WEB"))
@@ -155,3 +156,24 @@ def test_the_crash_of_the_practice_program_replays_faithfully(watch):
     assert best.gain == "3 min 30 s less for every VM"
     promised = {name: seconds - 210 for name, seconds in happened.items()}
     assert down_seconds_in(watcher.replay(best.precaution)) == pytest.approx(promised, abs=10)
+
+
+class NightOnSharedVolume(SeededNight):
+    """A reading only tells by the path of a disk where it's stored."""
+
+    def _record(self):
+        record = super()._record()
+        folder = record.volumes[0].path
+        vms = (replace(vm, disks=(replace(vm.disks[0], path=rf"{folder}\{vm.name}.vhdx"),)) for vm in record.vms)
+        return replace(record, vms=tuple(vms))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", [0, 1, 2, 3, 5, 11, 16])
+def test_each_kind_of_failure_replays_as_it_happened(watch, seed):
+    night = NightOnSharedVolume(seed)
+    watcher = watch(night)
+    while not night.is_over:
+        watcher.do(60)
+    advice = watcher.advice()
+    assert advice.verdict in (ReplayVerdict.HELPED, ReplayVerdict.NOTHING_HELPS), advice.sentence
