@@ -579,12 +579,6 @@ class Incidents(QObject):
 
     # Changes
 
-    def _relabel_namesakes(self, refresh: Refresh) -> None:
-        labels = namesake_labels(self.cluster.vms.values())
-        refresh.vms.update(vm for vm, _ in labels.items() ^ self.namesakes.items())
-        self.namesakes = labels
-        self._has_new_names = False
-
     def _take_world(self, opening: Opening) -> None:
         self._begin()
         timeline = self._bridge.timeline

@@ -125,7 +125,7 @@ def _named_after_vm(text: str, names: EventNames) -> str:
 def _vm_list(text: str, names: EventNames) -> str:
     """Names and separators take turns in the pieces, and a known name may have separators itself."""
     pieces = _LIST_SEPARATOR.split(text)
-    replaced = []
+    replaced: list[str] = []
     while pieces:
         runs = {length: "".join(pieces[:length]).strip(" '\"") for length in range(1, _MAX_PIECES_OF_A_NAME + 1, 2)}
         length = max((length for length, run in runs.items() if names.knows(run)), default=1)
