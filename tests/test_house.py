@@ -273,6 +273,7 @@ def resources() -> set[str]:
     return {path.relative_to(TOP / "resources").as_posix() for path in files}
 
 
+@pytest.mark.thorough
 def test_wheel_includes_resources_types_and_the_license(built: Path) -> None:
     (wheel,) = built.glob(f"hvgui-{hvgui.__version__}-*.whl")
     with zipfile.ZipFile(wheel) as archive:

@@ -31,6 +31,7 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode
 pytestmark = pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 
 
+@pytest.mark.quick_cases("hvgui.cluster.affinity")
 @pytest.mark.parametrize("path", old_modules())
 def test_old_path_leads_to_its_names(path: str) -> None:
     before = importlib.import_module(path)
@@ -66,6 +67,7 @@ print(*sorted(name for name in sys.modules if name.startswith("hvgui.compatibili
 """
 
 
+@pytest.mark.thorough
 def test_program_that_uses_nothing_old_meets_no_adapter_and_no_warning() -> None:
     loaded = run_program(NEW_PROGRAM, "-W", "error").stdout
     assert loaded.split() == ["hvgui.compatibility.hook", "hvgui.compatibility.renamed"]
@@ -92,6 +94,7 @@ folder.cleanup()
 """
 
 
+@pytest.mark.thorough
 def test_old_program_is_warned_once_at_each_line_that_uses_something_old() -> None:
     """Up to its last lines, it only has today's module paths and names, with old arguments and members."""
     warned = re.findall(r"^(.+):(\d+): DeprecationWarning: (.+)", run_program(OLD_PROGRAM).stderr, re.MULTILINE)
@@ -105,6 +108,7 @@ def test_hook_knows_the_adapters_of_modules_that_still_exist() -> None:
     assert {key for key, module in modules.items() if "__file__" in vars(module)} == set(STILL_IN_PLACE)
 
 
+@pytest.mark.thorough
 def test_names_can_be_imported_from_old_paths() -> None:
     code = (
         "from hvgui.engine.world import World\n"
@@ -245,6 +249,7 @@ def test_renamed_keyword_is_accepted(tmp_path: Path) -> None:
     assert ((tmp_path / "a.txt").read_text(encoding="utf-8"), calls) == ("text", [1])
 
 
+@pytest.mark.thorough
 def test_cluster_report_returns_the_health_report_with_what_the_caller_adds() -> None:
     lab = Lab.new(nodes=2, vms=2)
     lab.crash("NODE1")

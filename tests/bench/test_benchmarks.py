@@ -28,6 +28,7 @@ def test_no_benchmark_is_left_out() -> None:
     assert scripts == listed | RUN_ELSEWHERE | {"run_tiny.py"}
 
 
+@pytest.mark.thorough
 @pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 def test_every_workload_of_the_engine_does_work(speed: ModuleType) -> None:
     """They share this process, which saves a start for each."""

@@ -47,6 +47,7 @@ def test_invalid_file_name_is_not_reported_as_in_use(tmp_path, capsys):
     assert "doesn't allow its name" in capsys.readouterr().err
 
 
+@pytest.mark.thorough
 def test_smoke_test_names_a_missing_part():
     code = "import sys; sys.modules['sqlite3'] = None; from hvgui.cli import main; sys.exit(main(['--smoke']))"
     ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=120, check=False)

@@ -34,6 +34,7 @@ def smoke(home: Path, code: str, folder: Path | None = None) -> subprocess.Compl
     )
 
 
+@pytest.mark.thorough
 def test_smoke_test_migrates_a_vm_and_leaves_no_files(tmp_path: Path) -> None:
     ended = smoke(tmp_path, "", folder=Path("/") if os.name == "posix" else None)
     assert (ended.returncode, ended.stderr) == (0, "")
@@ -65,7 +66,7 @@ NO_PROCESS = (
 )
 
 
-@pytest.mark.quick_cases("*lacks its file")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("code", "sentence"),
     [

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -57,6 +58,7 @@ def _act(cluster: Cluster, action: tuple[str, int, int]) -> None:
         cluster.remove_vm(VmId(number))
 
 
+@pytest.mark.thorough
 @given(moves)
 def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
     cluster = Cluster(small_record(VMS, nodes=3))
@@ -72,6 +74,7 @@ def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
         assert {task.id for task in cluster.tasks_on(node)} == touching
 
 
+@pytest.mark.thorough
 @given(moves)
 def test_a_mirror_that_applies_every_change_equals_its_original(actions: list[tuple[str, int, int]]) -> None:
     original = Cluster(small_record(VMS, nodes=3))
@@ -88,6 +91,7 @@ def test_a_mirror_that_applies_every_change_equals_its_original(actions: list[tu
     assert not original.drain_changes()
 
 
+@pytest.mark.thorough
 @given(moves, moves)
 def test_fork_and_original_change_independently(
     before: list[tuple[str, int, int]], after: list[tuple[str, int, int]]

@@ -13,6 +13,7 @@ import hvgui.simulation
 MODULES = [one.name for one in pkgutil.iter_modules(hvgui.simulation.__path__, "hvgui.simulation.")]
 
 
+@pytest.mark.quick_cases("hvgui.simulation")
 @pytest.mark.parametrize("name", [hvgui.simulation.__name__, *MODULES])
 def test_examples_in_docstrings(name: str) -> None:
     assert doctest.testmod(importlib.import_module(name)).failed == 0

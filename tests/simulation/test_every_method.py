@@ -73,7 +73,7 @@ def call(lab: Lab, name: str, chance: random.Random, folder: Path) -> None:
     assert repr(found)
 
 
-@pytest.mark.quick_cases("2008 R2 SP1", "2025")
+@pytest.mark.thorough
 @pytest.mark.parametrize("platform", PROFILES)
 def test_every_method_works_or_says_why_not(platform: str, tmp_path: Path) -> None:
     chance = random.Random(f"{SEED} {platform}")

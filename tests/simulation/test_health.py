@@ -11,6 +11,7 @@ from hvgui import Lab, WrongRequestError
 from hvgui.lab.messages.errors import LabError
 
 
+@pytest.mark.thorough
 def test_fix_is_tried_on_a_copy_and_then_made() -> None:
     lab = Lab(ailing_record())
     health = lab.health()
@@ -26,6 +27,7 @@ def test_fix_is_tried_on_a_copy_and_then_made() -> None:
     assert finding.title in pickle.loads(pickle.dumps(health)).report()  # noqa: S301  our own data
 
 
+@pytest.mark.thorough
 def test_accepted_risk_stays_listed_but_does_not_count() -> None:
     lab = Lab(ailing_record())
     lab.accept_risk(ISO_KEY, "Known")

@@ -148,6 +148,7 @@ def test_replaced_week_is_kept_but_not_used(tmp_path: Path) -> None:
     assert (lab.sources()["cpu load"], lab.sources()["disk load"]) == ({"measured": 5, "entered": 1}, {"measured": 6})
 
 
+@pytest.mark.thorough
 def test_calibration_survives_an_upgrade_but_its_accuracy_is_no_longer_claimed(tmp_path: Path) -> None:
     lab = Lab.inventory(saved(measured_inventory(24), tmp_path))
     cluster, timings = lab.world.cluster, lab.world.cluster.profile.timings

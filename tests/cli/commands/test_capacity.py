@@ -24,6 +24,7 @@ def _readings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         Path(name).write_text(json.dumps(inventory(*vms, collected=f"2026-0{month}-01T08:00:00+00:00")), "utf-8")
 
 
+@pytest.mark.thorough
 def test_json_has_dates_only_with_a_history(capsys: Capture) -> None:
     assert cli.main(["capacity", "april.json", "--json"]) == 0
     alone = json.loads(capsys.readouterr().out)
@@ -37,6 +38,7 @@ def test_json_has_dates_only_with_a_history(capsys: Capture) -> None:
     assert [option["kind"] for option in found["options"]] == ["as-it-is", "memory", "nodes", "storage"]
 
 
+@pytest.mark.thorough
 def test_text_and_report_have_the_same_answer(capsys: Capture) -> None:
     assert cli.main(["capacity", "april.json", "--like", "<b>1", "--growth", "50", "--html", "out.html"]) == 0
     said, page = capsys.readouterr().out, Path("out.html").read_text("utf-8")

@@ -212,6 +212,7 @@ def test_bad_input_gets_a_sentence(
     assert words in output.err
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows can't send Ctrl+C to one process")
 def test_lines_come_at_once_and_ctrl_c_keeps_the_recording(tmp_path: Path) -> None:
     path = tmp_path / "practice.hvrec"

@@ -125,6 +125,7 @@ def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, caps
     assert names["SQL01"].disks[0].local_node == names["SQL01"].owner
 
 
+@pytest.mark.quick_cases("words0-Enter the lab to import into")
 @pytest.mark.parametrize(
     ("words", "sentence"),
     [
@@ -229,7 +230,7 @@ main(words)
 """
 
 
-@pytest.mark.quick_cases("asked")
+@pytest.mark.thorough
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 @pytest.mark.parametrize("moment", ["before", "asked", "under way", "written"])
 def test_command_is_killed_midway(lab: Path, folder: Path, moment: str) -> None:

@@ -153,6 +153,7 @@ def test_every_choice_has_an_option_and_an_argument() -> None:
     assert parsed["upgrade"]
 
 
+@pytest.mark.thorough
 def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     lab = small_lab()
     blocked = lab.plan_maintenance(start="00:10", unmovable="stop-plan", move_back=False, seeds=1)
@@ -184,6 +185,7 @@ def test_runbook_is_that_of_the_plan_without_its_simulated_failure() -> None:
     assert tried.runbook() == small_lab().plan_maintenance(seeds=1, **options).runbook()
 
 
+@pytest.mark.thorough
 def test_plan_ejects_an_iso_instead_of_leaving_out_its_node() -> None:
     held = replace(guest(0, 0), dvd=DvdImage(r"C:\ISO\setup.iso", node=NodeId(0)))
     plan = Lab(small_record((held, guest(1, 1)), 3, PROFILES["2022"])).plan_maintenance(start="00:10", seeds=1)

@@ -25,6 +25,7 @@ def file(number: str) -> Path:
     return found
 
 
+@pytest.mark.quick_cases("01---nodes 2 --memory 32GB-right0")
 @pytest.mark.parametrize(
     ("number", "options", "right"),
     [

@@ -103,6 +103,7 @@ def test_storage_is_only_enough_if_all_disks_were_read(
     assert (output["assessment"]["rating"] == "good") is (answer == "yes")
 
 
+@pytest.mark.thorough
 def test_omissions_and_assumptions_are_reported_also_by_what_if(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -15,6 +15,7 @@ def run(*words: object) -> int:
     return main(["vhd", *map(str, words)])
 
 
+@pytest.mark.thorough
 def test_create_inspect_merge_and_check(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     base, child, whole = tmp_path / "base.vhd", tmp_path / "child.avhd", tmp_path / "whole.vhd"
     assert run("create", base, "--type", "dynamic", "--size", "100GiB") == 0

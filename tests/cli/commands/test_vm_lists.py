@@ -25,6 +25,7 @@ def command(number: str, folder: Path, options: str = "") -> list[str]:
     return ["inventory", str(file), "-o", str(folder / "plan.hvlab"), "--force", *options.split()]
 
 
+@pytest.mark.quick_cases("01---nodes 2 --memory 64GB-right0")
 @pytest.mark.parametrize(
     ("number", "options", "right"),
     [

@@ -5,6 +5,8 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
+import pytest
+
 import hvgui
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level, event_help, help_for
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -28,6 +30,7 @@ def codes_of_the_engine() -> set[str]:
     return found
 
 
+@pytest.mark.thorough
 def test_every_event_is_explained() -> None:
     told = codes_of_the_engine() | {code for code, _, _ in CHANGE_EVENTS.values()} | {UNKNOWN_END}
     assert told - set(event_help()) == set()

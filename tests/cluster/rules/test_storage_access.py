@@ -155,6 +155,7 @@ STATES = st.sampled_from(list(NodeState))
 VOLUME_STATES = st.sampled_from(list(VolumeState))
 
 
+@pytest.mark.thorough
 @given(
     st.lists(STATES, min_size=3, max_size=3),
     st.lists(st.booleans(), min_size=3, max_size=3),
@@ -210,6 +211,7 @@ def disk_of(kind: str, gigabytes: int, place: int) -> VirtualDisk:
     return replace(plain, local_node=ONE)
 
 
+@pytest.mark.thorough
 @given(st.lists(st.tuples(st.integers(0, 3), DISKS, st.booleans()), max_size=30))
 def test_index_always_matches_a_recount(steps: list[tuple[int, list[tuple[str, int]], bool]]) -> None:
     made = cluster()
@@ -252,6 +254,7 @@ RECORDS = (
 )
 
 
+@pytest.mark.thorough
 @given(st.lists(st.tuples(st.sampled_from(["put", "remove", "enable", "drain"]), st.integers(0, 3)), max_size=30))
 def test_mirror_follows_single_or_merged_changes(steps: list[tuple[str, int]]) -> None:
     made = cluster()

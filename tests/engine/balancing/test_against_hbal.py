@@ -46,7 +46,7 @@ def recorded() -> list[dict[str, str]]:
         return list(csv.DictReader(file))
 
 
-@pytest.mark.quick_cases("10x*", "64x320*")
+@pytest.mark.quick_cases("10x120-1")
 @pytest.mark.parametrize("row", recorded(), ids=lambda row: f"{row['nodes']}x{row['vms']}-{row['seed']}")
 def test_large_plans_compare_with_recorded_hbal_results(row: dict[str, str]) -> None:
     verdict = HbalResult(float(row["before"]), float(row["after"]), int(row["moves"]))

@@ -381,7 +381,7 @@ def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.
     return found
 
 
-@pytest.mark.quick_cases("107")
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", short_or_long([100, 107], [100, 107, 113, 117]))
 def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> None:
     """Bursts use 70 % of all processors, so any node that receives a VM sometimes exceeds the limit, too."""

@@ -45,6 +45,7 @@ def run_plan(record: ClusterRecord, made: BalancePlan) -> Lab:
     return lab
 
 
+@pytest.mark.thorough
 @PATIENT
 @given(SEEDS)
 def test_every_plan_step_is_possible(seed: int) -> None:

@@ -137,6 +137,7 @@ def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     assert len(off(lab)) == 1
 
 
+@pytest.mark.thorough
 def test_vm_that_fits_nowhere_else_keeps_its_node_on() -> None:
     """The nodes that stay on must keep N-1 capacity."""
     lab = saving(lab_record(*(small(number, number, 20) for number in range(5)), nodes=5))
@@ -177,7 +178,7 @@ def overloaded_seconds(lab: Lab, until: float, limit: float) -> int:
     return found
 
 
-@pytest.mark.quick_cases("1.5")
+@pytest.mark.thorough
 @pytest.mark.parametrize("period_hours", [1.5, 2.0])
 def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float) -> None:
     curve = LoadCurve(CurveKind.DAILY, level=0.38, swing=0.36, period_seconds=period_hours * HOUR, noise=0.1)
@@ -245,6 +246,7 @@ def test_manual_shutdown_is_never_undone() -> None:
     assert not lab.world.cluster.nodes[NODE1].saves_power
 
 
+@pytest.mark.thorough
 def test_turning_power_saving_off_restarts_all_nodes() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -297,6 +299,7 @@ def test_rising_load_cancels_the_power_off() -> None:
     assert lab.world.cluster.nodes[node].state is NodeState.UP
 
 
+@pytest.mark.thorough
 def test_savings_are_counted() -> None:
     lab = saving(quiet(), with_power(node_watts=300.0, from_hour=0.0, until_hour=2.0))
     lab.until(2.5 * HOUR)

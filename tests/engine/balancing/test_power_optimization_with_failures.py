@@ -58,6 +58,7 @@ def phases() -> tuple[Lab, ...]:
     return tuple(reached)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("dead", [NODE1])
 def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
     for reached in phases():
@@ -109,7 +110,7 @@ def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
     return world, sink
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_unplaced_and_all_run_eventually(seed: int) -> None:
     """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""

@@ -120,6 +120,7 @@ def test_invalid_requests_are_refused(wrong: StartChaos) -> None:
     assert blockers(wrong.check(failover_lab().world.cluster))
 
 
+@pytest.mark.thorough
 def test_forks_and_checkpoints_get_the_same_faults() -> None:
     lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0))

@@ -74,6 +74,7 @@ def networks(draw: st.DrawFn) -> tuple[list[float], Flows]:
     return capacities, flows
 
 
+@pytest.mark.thorough
 @settings(deadline=None)
 @given(networks())
 def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], Flows]) -> None:
@@ -87,6 +88,7 @@ def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], F
     assert sharing.rates == pytest.approx(expected, rel=1e-6)
 
 
+@pytest.mark.thorough
 @settings(deadline=None)
 @given(networks())
 def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], Flows]) -> None:

@@ -82,6 +82,7 @@ def expected_memory_wire_bytes(guest: GuestMemory) -> float:
     return total
 
 
+@pytest.mark.thorough
 @settings(max_examples=100, deadline=None)
 @given(guests, st.sampled_from([HYPER_V, PassRule(StopRule.THRESHOLD, max_passes=20)]), st.floats(20e6, 2e9))
 def test_all_nonzero_memory_is_sent(guest: GuestMemory, rule: PassRule, rate: float) -> None:

@@ -106,6 +106,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.thorough
 def test_cyclic_writers_match_within_two_pages_per_pass() -> None:
     """Random guests.
 
@@ -189,6 +190,7 @@ def test_independent_twin_reaches_the_same_result(load: float, share: float, pat
     assert sent_by_model == pytest.approx(sent_by_twin, rel=0.03)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 def test_set_that_outruns_the_link_never_converges_in_model_or_twin(pattern: WritePattern) -> None:
     by_model, by_twin = at_sixteen_positions(2.0, 0.75, pattern)

@@ -36,7 +36,7 @@ CURVES = (
 )
 
 
-@pytest.mark.quick_cases("5-1")
+@pytest.mark.thorough
 @pytest.mark.parametrize(("gigabytes", "least_seconds_ahead"), [(12, 1400), (5, 1), (4, 0)])
 def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     gigabytes: int, least_seconds_ahead: int, monkeypatch: pytest.MonkeyPatch
@@ -59,7 +59,7 @@ def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     assert 1500 - len(alone) >= least_seconds_ahead
 
 
-@pytest.mark.quick_cases("1-12", "4-6")
+@pytest.mark.thorough
 @pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 12), (2, 9), (3, 7), (4, 6), (5, 8)])
 def test_precomputed_memory_follows_migrations(seed: int, gigabytes: int) -> None:
     def lived(*, shortcuts: bool) -> list[object]:
@@ -82,6 +82,7 @@ def _modest_guest(number: int) -> VirtualMachine:
     return replace(dynamic_guest(number, minimum_mib=1024, owner=number % 3), load=Load(memory=demand))
 
 
+@pytest.mark.quick_cases("0-1")
 @pytest.mark.parametrize(("seed", "vms"), [(0, 1), (1, 2), (2, 5), (3, 30)])
 def test_postponed_averages_of_memory_equal_immediate_ones(seed: int, vms: int) -> None:
     def lived(*, shortcuts: bool) -> tuple[list[object], int]:

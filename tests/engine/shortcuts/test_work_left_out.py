@@ -62,6 +62,7 @@ def _maintenance() -> tuple[Counter[str], Recorder]:
     return calls, sink
 
 
+@pytest.mark.thorough
 def test_restart_of_a_node_does_not_examine_the_vms_of_others() -> None:
     calls, sink = _maintenance()
     assert len(sink.tasks) <= calls["_check_access"] <= len(sink.tasks) + 3 * NODES
@@ -100,6 +101,7 @@ def test_live_migration_needs_few_calls() -> None:
     assert calls.total() / VMS <= 700, "about 580 today"
 
 
+@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     def lived() -> list[object]:

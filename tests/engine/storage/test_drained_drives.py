@@ -68,6 +68,7 @@ def test_drives_return_with_a_node_whose_night_was_canceled_while_it_restarted()
     assert (states(lab), lab.pool.in_maintenance) == ({Health.HEALTHY}, ())
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("platform", "grows"), [("2016", False), ("2022", True)])
 def test_time_to_install_counts_for_the_resync(platform: str, *, grows: bool) -> None:
     copied = []

@@ -259,6 +259,7 @@ def test_a_cluster_that_is_shut_down_comes_back_healthy() -> None:
     assert not told(lab, "pool-quorum-lost")
 
 
+@pytest.mark.thorough
 def test_a_node_is_replaced_by_a_new_server() -> None:
     lab = lab_of(3)
     lab.drain("NODE3")
@@ -368,7 +369,7 @@ def test_a_new_simulation_continues_a_repair() -> None:
     assert states(lab) == {Health.HEALTHY}
 
 
-@pytest.mark.quick_cases("2", "3")
+@pytest.mark.quick_cases("2")
 @pytest.mark.parametrize("number", range(4))
 def test_volumes_follow_the_rules_during_chaos_and_recover_afterward(number: int) -> None:
     outcome = chaos_run.run(number, chaos_run.HOUR, has_pool=True)

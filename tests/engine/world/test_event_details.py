@@ -31,6 +31,7 @@ def missing_objects(cluster: Cluster, event: Event) -> list[str]:
     ]
 
 
+@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_event_has_every_object_that_its_message_names(seed: int) -> None:
     world, sink = new_world((chaos_record if seed % 3 else pool_chaos_record)(seed), seed), Recorder()

@@ -85,7 +85,7 @@ def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: 
     return run.lines / len(record.vms)
 
 
-@pytest.mark.quick_cases("*COMPRESSION*")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("transport", "limit"), [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.25)]
 )
@@ -93,6 +93,7 @@ def test_work_per_migration_in_a_storm_is_independent_of_cluster_size(transport:
     assert storm(48, 3, transport, limit) <= 1.1 * storm(12, 3, transport, limit)
 
 
+@pytest.mark.thorough
 def test_a_storm_over_smb_without_a_limit_takes_no_more_work_than_over_tcp() -> None:
     assert storm(6, 10, Transport.SMB) <= 1.1 * storm(6, 10, Transport.TCP_IP)
 
@@ -106,6 +107,7 @@ def drains(nodes: int) -> float:
     return run.lines / (run.codes["live-migrate-succeeded"] + run.codes["quick-migrate-succeeded"])
 
 
+@pytest.mark.thorough
 def test_draining_a_vm_takes_little_more_work_in_a_large_cluster() -> None:
     """Only the choice of a target grows, because it compares all nodes."""
     assert drains(32) <= 1.5 * drains(8)
@@ -129,6 +131,7 @@ def test_site_failure_work_grows_no_faster_than_the_cluster() -> None:
     assert site_failure(24).lines <= 1.1 * 4 * site_failure(6).lines
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [6, 24])
 def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int) -> None:
     run = site_failure(nodes)

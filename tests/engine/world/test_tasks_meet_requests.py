@@ -165,7 +165,7 @@ def test_every_kind_of_task_is_tried() -> None:
     assert {kind for kind, _ in TASKS.values()} == set(TaskKind)
 
 
-@pytest.mark.quick_cases("live", "move", "merge", "create", "expansion", "storage *")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", TASKS)
 def test_no_request_breaks_a_task_in_progress(name: str) -> None:
     kind, requests = TASKS[name]

@@ -86,6 +86,7 @@ def test_unknown_sample_error_lists_available_samples() -> None:
         sample("nowhere")
 
 
+@pytest.mark.quick_cases("article-lab")
 def test_every_sample_is_valid_and_within_platform_limits(shipped: ClusterRecord) -> None:
     assert inconsistencies(shipped) == ()
     assert beyond_limits(shipped) == ()

@@ -73,6 +73,7 @@ def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == [target]
 
 
+@pytest.mark.thorough
 def test_draft_of_another_process_is_left_alone(tmp_path: Path) -> None:
     with export_in_progress(tmp_path) as process:
         target = exported(tmp_path)

@@ -29,6 +29,7 @@ def test_intact_folders_are_imported(originals: list[Path]) -> None:
     assert [check_import(folder) for folder in originals] == ["imported"] * 6
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(st.integers(0, 5), st.integers(0, 2**32))
 def test_randomly_damaged_input_is_handled_safely(
@@ -46,6 +47,7 @@ def test_randomly_damaged_input_is_handled_safely(
     shutil.rmtree(root)
 
 
+@pytest.mark.quick_cases("missing")
 @pytest.mark.parametrize("harm", HARMS, ids=lambda harm: harm.__name__.lstrip("_"))
 def test_each_kind_of_damage_on_each_format(originals: list[Path], tmp_path: Path, harm: object) -> None:
     outside = originals[0].parents[1] / "outside"

@@ -343,6 +343,7 @@ def test_export_import_export_differs_only_where_it_must(
     assert third.guest == plan.request.machine.guest
 
 
+@pytest.mark.thorough
 def test_import_through_the_engine(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     first = exported(lab.world.cluster, tmp_path / "first")

@@ -290,6 +290,7 @@ XEE = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY e SYSTEM "{secret}">]><configu
 LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a;">]><configuration>&b;'
 
 
+@pytest.mark.quick_cases("x.xml-content0-declares a document type or entities")
 @pytest.mark.parametrize(
     ("name", "content", "sentence"),
     [

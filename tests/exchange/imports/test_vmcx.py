@@ -121,6 +121,7 @@ def test_object_tables_are_followed_along_their_chain(tmp_path: Path) -> None:
     assert found_in(tmp_path / "one.vmcx").machine.name == "APP01"
 
 
+@pytest.mark.thorough
 def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
     """The file is rejected unless the bit doesn't matter, because the other header is valid or the bit is in unused
     space.

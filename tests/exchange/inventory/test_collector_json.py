@@ -7,6 +7,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -27,6 +28,7 @@ def written(folder: Path, statements: str) -> Any:
     return json.loads(output.read_text(encoding="ascii"))
 
 
+@pytest.mark.thorough
 def test_any_text_survives_as_a_field_in_a_list_and_as_a_name(tmp_path: Path) -> None:
     texts = [form.format(mark) for mark in AWKWARD for form in ("{}", "File server{}", "{}x")]
 
@@ -46,6 +48,7 @@ def test_any_text_survives_as_a_field_in_a_list_and_as_a_name(tmp_path: Path) ->
     assert written(tmp_path, statements) == [{"Notes": text, "Keys": [text], "Owner": text} for text in texts]
 
 
+@pytest.mark.thorough
 def test_every_kind_of_value_is_written_in_any_culture(tmp_path: Path) -> None:
     expected = {
         "$null": None,

@@ -46,6 +46,7 @@ def plant(collected: tuple[str, Any]) -> Any:
     return collected[1]
 
 
+@pytest.mark.thorough
 def test_every_measurement_has_a_row(plant: Any) -> None:
     assert without_a_row(plant) == set()
 

@@ -18,6 +18,7 @@ pytestmark = needs_powershell
 IN_PARTS = CollectorOptions(0, in_parts=True)
 
 
+@pytest.mark.thorough
 def test_one_vm_of_8000_takes_few_operations(tmp_path: Path) -> None:
     cluster = CountedCluster(tmp_path, 64, 8_000)
     with cluster.as_windows():

@@ -89,6 +89,7 @@ def test_collector_is_compatible_with_powershell_2(later: str) -> None:
     assert not re.search(later, CODE, re.IGNORECASE)
 
 
+@pytest.mark.quick_cases("2025")
 @pytest.mark.parametrize("profile", ["2016", "2025"])
 def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Features that older releases lack are queried only where they exist."""
@@ -117,6 +118,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
     }
 
 
+@pytest.mark.thorough
 def test_every_function_is_defined_and_used() -> None:
     of_tasks = " ".join(re.findall(r"New-Task \S+ '([\w-]+)'", SCRIPT))
     for function in re.findall(r"(?m)^ *function ([\w-]+)", CODE):
@@ -151,6 +153,7 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, Path]:
     return ended.stdout, path
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None:
     lines = collected[0].splitlines()
@@ -371,6 +374,7 @@ def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> N
     assert "DismountedDevices" not in found["hosts"][0]
 
 
+@pytest.mark.thorough
 @needs_powershell
 @pytest.mark.parametrize(
     ("cluster", "code", "sentence"),

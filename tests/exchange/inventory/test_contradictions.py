@@ -41,6 +41,7 @@ def calls_of(*methods: str) -> Iterator[tuple[tuple[str, int], ast.Call]]:
                 yield (path.name, node.lineno), node
 
 
+@pytest.mark.quick_cases("a newer format")
 @pytest.mark.parametrize("name", DOUBTS)
 def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
     topic, change = DOUBTS[name]
@@ -56,6 +57,7 @@ def test_fault_has_its_own_finding(kind: str) -> None:
     assert ("not-read" in kinds) == (kind == "pool")
 
 
+@pytest.mark.quick_cases("no format")
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_contradiction_is_no_warning(name: str) -> None:
     imported, sound = read(HARMLESS[name]), read(both())
@@ -63,12 +65,14 @@ def test_harmless_contradiction_is_no_warning(name: str) -> None:
     assert kinds_of(imported) <= kinds_of(sound)
 
 
+@pytest.mark.thorough
 def test_import_has_no_warning_without_a_decision() -> None:
     undecided = [place for place, _ in calls_of("doubt", "loss")]
     undecided += [place for place, call in calls_of("assumed") if len(call.args) + len(call.keywords) > 2]
     assert undecided == [], "Decide what it is: see hvgui/exchange/findings.py."
 
 
+@pytest.mark.thorough
 def test_every_fault_and_doubt_of_the_import_has_a_case(monkeypatch: pytest.MonkeyPatch) -> None:
     reached = set()
 

@@ -102,6 +102,7 @@ def places(value: Any) -> list[tuple[Any, Any]]:
     return found
 
 
+@pytest.mark.quick_cases("orchard")
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 @RELAXED
 @given(data=st.data())
@@ -162,6 +163,7 @@ def test_files_with_arbitrary_content(content: bytes, tmp_path: Path) -> None:
     outcome(content, tmp_path)
 
 
+@pytest.mark.quick_cases("utf-8")
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-be"])
 @RELAXED
 @given(data=st.data())

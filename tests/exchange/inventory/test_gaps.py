@@ -95,6 +95,7 @@ def test_sound_cluster_of_an_earlier_collector_has_no_doubts(release: str, tmp_p
     assert "the state of the witness" in [gap_phrase(cluster, gap) for gap in open_gaps(cluster)]
 
 
+@pytest.mark.quick_cases("Get-ClusterNode")
 @pytest.mark.parametrize("cut", CUTS)
 def test_less_knowledge_leaves_the_right_question_unanswered(cut: str, tmp_path: Path) -> None:
     cluster = cluster_of(CUTS[cut], tmp_path)
@@ -267,6 +268,7 @@ def test_lab_with_a_damaged_reading_says_so() -> None:
     assert "is damaged" in open_gaps(cluster)[0].notes[0]
 
 
+@pytest.mark.thorough
 def test_health_names_the_fact_and_only_notes_what_no_answer_depends_on(tmp_path: Path) -> None:
     cluster = cluster_of(failing("HV1: event log"), tmp_path)
     assert [(one.key, one.severity) for one in first_look(cluster).findings if one.kind == "not-read"] == [

@@ -50,6 +50,7 @@ def part_of(inventory, **sections):
     return {"format": inventory["format"], "collected": inventory["collected"], **sections}
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("make", [realistic_inventory, pytest.param(sound_inventory, marks=pytest.mark.thorough)])
 def test_no_failed_query_loses_or_changes_anything_and_what_is_kept_has_its_first_time(make):
     first = make()
@@ -64,6 +65,7 @@ def test_no_failed_query_loses_or_changes_anything_and_what_is_kept_has_its_firs
     assert not wrong, "\n".join(map(str, wrong.items()))
 
 
+@pytest.mark.quick_cases("Get-ClusterQuorum")
 @pytest.mark.parametrize("failure", [": node", ": VMs", "Get-ClusterQuorum", "Get-VMHardDiskDrive", "Get-ClusterGroup"])
 def test_kept_values_are_marked_and_give_no_yes_until_they_are_read_again(failure):
     first = realistic_inventory()

@@ -47,6 +47,7 @@ def november(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFa
     return Lab.open(folder / "november.hvlab")
 
 
+@pytest.mark.quick_cases("reopened")
 def test_full_volume_and_its_old_checkpoint_are_facts(november: Lab) -> None:
     assert titles(november, Aspect.SPACE) == ["CSV3 is 97 % full"]
     vm = november.vms["FILE01"]

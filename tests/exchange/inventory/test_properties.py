@@ -52,6 +52,7 @@ def test_row_has_a_use_or_a_reason_for_none() -> None:
     assert [path for path, row in properties().items() if row.absent and not row.topic] == []
 
 
+@pytest.mark.thorough
 def test_property_with_a_use_is_read_by_the_import() -> None:
     folder = Path(__file__).parents[3] / "hvgui" / "exchange" / "inventory"
     sources = "".join(path.read_text(encoding="utf-8") for path in folder.rglob("*.py") if path.stem != "anonymizing")

@@ -191,6 +191,7 @@ def test_drives_and_links_go_with_their_node(tmp_path: Path) -> None:
     assert all("possible owners" in sentence for sentence in vms)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("has_readings", [True, False], ids=["today's lab", "lab of an earlier version"])
 def test_command_compares_with_the_reading_and_not_with_what_was_rehearsed(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], has_readings: bool
@@ -221,6 +222,7 @@ def test_command_compares_with_the_reading_and_not_with_what_was_rehearsed(
     assert [one.name for one in Lab.open(old).readings] == ["2026-11-25 08:00"]
 
 
+@pytest.mark.thorough
 def test_files_are_added_once_and_in_order(tmp_path: Path) -> None:
     lab = Lab.inventory(variant(tmp_path))
     older = [variant(tmp_path, collected=f"2026-{month}-01T08:00:00Z") for month in ("10", "09")]

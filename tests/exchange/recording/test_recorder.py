@@ -66,6 +66,7 @@ def limit_pages(recorder, more):
     recorder._connection.execute(f"PRAGMA max_page_count = {pages + more}")
 
 
+@pytest.mark.thorough
 def test_kill_in_the_middle_of_a_commit_loses_nothing_that_was_added(path):
     environment = os.environ | {"PYTHONPATH": str(Path(recorder_module.__file__).parents[3])}
     command = [sys.executable, "-c", WRITER, str(path)]

@@ -23,7 +23,7 @@ def begin(real, grove, request, **quirks):
     return rehearsal
 
 
-@pytest.mark.quick_cases("dvd", "file")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
@@ -71,6 +71,7 @@ def test_only_a_parent_is_used_twice(own_use, other_use, real, tmp_path):
         assert f"SPARE uses {file.path} as a {other_use}." in run.said
 
 
+@pytest.mark.thorough
 def test_disks_go_around_a_dvd_drive_that_was_not_read(real, tmp_path):
     grove = Grove(tmp_path, forget_hardware)
     request = grove.adding("ERP")
@@ -81,6 +82,7 @@ def test_disks_go_around_a_dvd_drive_that_was_not_read(real, tmp_path):
     assert real.do(f"{ERP}.drives.slot") == ["SCSI 0:0", "SCSI 0:3", "SCSI 0:4"]
 
 
+@pytest.mark.thorough
 def test_file_that_cannot_be_attached_is_deleted_and_the_next_try_works(real, tmp_path):
     grove = Grove(tmp_path)
     rehearsal = begin(real, grove, grove.adding("ERP"), fails="Add-VMHardDiskDrive")

@@ -72,7 +72,7 @@ WHILE_OFF = {
 }
 
 
-@pytest.mark.quick_cases("controllers", "disk on controller", "delete parent")
+@pytest.mark.quick_cases("controllers")
 @pytest.mark.parametrize("name", WHILE_OFF)
 def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: StandInCluster) -> None:
     request, change, reason = WHILE_OFF[name]

@@ -58,6 +58,7 @@ def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCl
     assert (made["FriendlyName"], layout(made)) == (NAME, layout(found.after["pool"]["virtualDisks"][-1]))
 
 
+@pytest.mark.quick_cases("name is taken")
 @pytest.mark.parametrize(
     ("first", "commands", "sentence"),
     [
@@ -118,6 +119,7 @@ def test_failed_drive_keeps_the_first_node_in_the_cluster(night: Rehearsed, real
     assert "Preflight failed (Pool): The drive 2/6 is 'Lost Communication'." in run.said
 
 
+@pytest.mark.thorough
 def test_drive_that_fails_after_the_drain_prevents_the_restart(night: Rehearsed, real: StandInCluster) -> None:
     assert start(real, night, fails="Restart-Computer").commands == ONE_NODE[:2]
     real.do("$Real.quirks.fails = ''; $Real.pool.drives[-1].status = 'Lost Communication'")

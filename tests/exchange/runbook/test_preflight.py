@@ -76,6 +76,7 @@ def test_cluster_that_is_as_in_the_lab_passes_every_subject(night: Rehearsed, re
     assert (run.code, re.findall("Preflight .*", run.said)) == (0, [f"Preflight passed: {subjects}."])
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_preview", [True, False])
 def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real: StandInCluster) -> None:
     run = start(real, night, "; ".join(FAULTS), as_file=True, WhatIf=is_preview, Work="missing.ps1")
@@ -136,6 +137,7 @@ def test_constrained_language_is_named(night: Rehearsed, real: StandInCluster) -
     assert real.do(constrained, night.script).startswith("Nothing was run: application control restricts PowerShell")
 
 
+@pytest.mark.quick_cases("later")
 @pytest.mark.parametrize(
     ("schedule", "said"),
     [
@@ -151,6 +153,7 @@ def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Reh
     assert said in start(real, night, role, WhatIf=True).said
 
 
+@pytest.mark.quick_cases("slow drive")
 @pytest.mark.parametrize(
     ("first", "ignored", "said"),
     [
@@ -170,6 +173,7 @@ def test_drain_names_the_cause_within_minutes_if_the_preflight_is_overruled(
     assert real.state()["seconds"] - night.before["seconds"] < 600
 
 
+@pytest.mark.thorough
 def test_offline_volume_and_slow_drive_can_be_accepted_by_name(night: Rehearsed, real: StandInCluster) -> None:
     run = start(real, night, f"{OFFLINE}; {SLOW}", Ignore="Volume2,1/6")
     assert (run.code, real.state()["harm"]) == (0, []), run.said

@@ -13,7 +13,7 @@ from powershell_stand_ins import StandInCluster
 from runbook_sequences import run_sequence
 
 
-@pytest.mark.quick_cases("30-*")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("seed", "covered"), [(1, "Capacity: shrink"), (21, "Health: PowerOnNode"), (30, "Health: SetMoveType")]
 )

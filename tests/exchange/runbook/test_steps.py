@@ -86,7 +86,7 @@ def _differences(real: StandInCluster, found: Rehearsed, case: Case) -> dict[str
     return {place: values for place, values in wrong.items() if not any(one in place for one in free)}
 
 
-@pytest.mark.quick_cases("*-2025*", "*-2022*")
+@pytest.mark.quick_cases("live-migrate-2025_0")
 @pytest.mark.parametrize("case", CASES, ids=_name)
 def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case: Case, real: StandInCluster) -> None:
     found = rehearsed(case.record(), case.request, given=case.given)
@@ -109,6 +109,7 @@ def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case
             assert len(set(run.commands)) > 1 or command == "assignment", f"Nobody noticed that {command} did nothing."
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("profile", ["2025", OLD])
 def test_script_runs_exactly_as_it_is_written(profile: str, real: StandInCluster) -> None:
     """The other tests share the functions at its end."""
@@ -142,6 +143,7 @@ def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real
     assert (run.code, run.commands) == (0, ["by hand"]), run.said
 
 
+@pytest.mark.quick_cases("SetLoadWatch-str")
 @pytest.mark.parametrize(
     ("request_", "profile"),
     [

@@ -100,6 +100,7 @@ def test_too_many_rows_are_refused_with_only_the_headings_read(
     assert 0 < work["cells"] < 1_300
 
 
+@pytest.mark.thorough
 @every_kind
 def test_cluster_at_the_limit_is_chosen_from_a_table_at_the_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, headings: Sequence[str], kind: str
@@ -114,6 +115,7 @@ def test_cluster_at_the_limit_is_chosen_from_a_table_at_the_limit(
     assert listed == read(path)
 
 
+@pytest.mark.quick_cases("no dimension")
 @pytest.mark.parametrize(
     ("change", "is_early"),
     [

@@ -268,6 +268,7 @@ def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     assert told.returncode == 0, told.stdout + told.stderr
 
 
+@pytest.mark.quick_cases("9441280")
 @pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 @pytest.mark.parametrize("size", [SIZE, 127 * GIB, 2040 * GIB])
 def test_qemu_reads_the_start_of_large_disks(tmp_path: Path, size: int) -> None:
@@ -409,6 +410,7 @@ def child(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return written(folder / "child.avhd", VhdType.DIFFERENCING, 5 * MIB, [(0, b"\2" * 4096)], base)
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(100, 300), deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 3200), st.integers(0, 255)), min_size=1, max_size=4), st.booleans())
 def test_mutated_file_is_readable_or_gives_a_clear_error(

@@ -119,6 +119,7 @@ def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, ki
     assert "identical" in qemu("compare", "-f", "vhdx", "-F", "vhdx", again, theirs)
 
 
+@pytest.mark.quick_cases("3145728")
 @needs_qemu
 @pytest.mark.parametrize("size", [3 * MIB, 127 * GIB, 64 * TIB])
 def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) -> None:
@@ -273,6 +274,7 @@ def test_damage_gives_a_clear_error(tmp_path: Path, harm: Callable[[Path], None]
     assert sentence in damage.what
 
 
+@pytest.mark.thorough
 def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None:
     """Bits are flipped in the structures and the checksums are fixed up. Wrong values must not cost time or memory."""
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])

@@ -351,6 +351,7 @@ def test_palette_ranks_substring_matches_before_scattered_letters(window: MainWi
     assert model.entry(0).reason == ""  # type: ignore[union-attr]  # it is there
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("has_vm", [True, False], ids=["a VM is selected", "the cluster is selected"])
 def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_bridge: Bridge, has_vm: bool) -> None:
     assert set(KEYWORDS) <= set(BY_ID)
@@ -380,6 +381,7 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         assert model.rowCount() == 0, typed
 
 
+@pytest.mark.thorough
 def test_palette_forgives_typos_and_finds_the_cluster_and_the_guide(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge
 ) -> None:
@@ -415,6 +417,7 @@ def test_palette_forgives_typos_and_finds_the_cluster_and_the_guide(
     guide.close()
 
 
+@pytest.mark.thorough
 def test_palette_asks_for_the_object_and_says_what_is_not_possible(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:

@@ -137,6 +137,7 @@ def choose_all(window: MainWindow) -> None:
     assert len(window.context.vms()) == 1000
 
 
+@pytest.mark.thorough
 def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     settle(qtbot, window)
     turns.most = 0
@@ -157,6 +158,7 @@ def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: 
     assert turns.most <= MAX_CHECKS
 
 
+@pytest.mark.thorough
 def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
@@ -170,6 +172,7 @@ def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWi
     assert 0 < turns.most <= MAX_CHECKS
 
 
+@pytest.mark.thorough
 def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
@@ -186,6 +189,7 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     dialog.close()
 
 
+@pytest.mark.thorough
 def test_command_on_all_vms_is_sent_to_each_eligible_one(
     qtbot: QtBot, window: MainWindow, turns: Turns, session: StandInSession
 ) -> None:
@@ -203,6 +207,7 @@ def test_command_on_all_vms_is_sent_to_each_eligible_one(
     assert turns.most <= MAX_CHECKS
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(3))
 def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow, seed: int) -> None:
     """Checking a few VMs at once, many in slices, or again after a change gives the same verdicts as
@@ -292,6 +297,7 @@ def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) ->
     return counts
 
 
+@pytest.mark.thorough
 def test_clicks_make_few_calls_for_each_further_vm(qtbot: QtBot, qapp: QApplication) -> None:
     record = on_release(sample("r2-maximum"), PROFILES["2025"])
     # The first round also imports the dialogs and fills caches.
@@ -300,6 +306,7 @@ def test_clicks_make_few_calls_for_each_further_vm(qtbot: QtBot, qapp: QApplicat
     assert {name: calls for name, calls in per_vm.items() if calls > _MAX_CALLS_PER_VM[name]} == {}
 
 
+@pytest.mark.thorough
 def test_palette_of_a_large_cluster_gets_its_choices_in_steps(qtbot: QtBot, window: MainWindow) -> None:
     window.services.show_palette()
     palette = window.findChild(CommandPalette)
@@ -310,6 +317,7 @@ def test_palette_of_a_large_cluster_gets_its_choices_in_steps(qtbot: QtBot, wind
     palette.close()
 
 
+@pytest.mark.thorough
 def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window: MainWindow) -> None:
     choose_all(window)
     window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)

@@ -68,6 +68,7 @@ def _close_dialogs(window: MainWindow) -> None:
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
+@pytest.mark.thorough
 def test_no_turn_builds_the_whole_dialog_and_it_is_shown_only_when_complete(paced: MainWindow) -> None:
     for command in DIALOGS:
         widgets = [len(QApplication.allWidgets())]
@@ -82,6 +83,7 @@ def test_no_turn_builds_the_whole_dialog_and_it_is_shown_only_when_complete(pace
         _close_dialogs(paced)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("by_mouse", [True, False])
 def test_input_completes_the_dialog_first(paced: MainWindow, by_mouse: bool) -> None:
     paced.registry.give(BY_ID["vm.settings"], "failover")
@@ -93,6 +95,7 @@ def test_input_completes_the_dialog_first(paced: MainWindow, by_mouse: bool) -> 
     assert len(_shown(paced)) == 1
 
 
+@pytest.mark.thorough
 def test_escape_discards_a_dialog_after_any_step(paced: MainWindow) -> None:
     for command in DIALOGS:
         for steps in count():
@@ -109,6 +112,7 @@ def test_escape_discards_a_dialog_after_any_step(paced: MainWindow) -> None:
         _close_dialogs(paced)
 
 
+@pytest.mark.thorough
 def test_second_command_completes_the_first_dialog_for_its_own_vm(paced: MainWindow) -> None:
     paced.registry.give(BY_ID["vm.memory"])
     paced.panes.reveal(vm_ref(1))
@@ -128,6 +132,7 @@ def test_command_given_twice_opens_one_window(qtbot: QtBot, paced: MainWindow) -
     assert len(_shown(paced)) == 1
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("steps", [0, 1])
 def test_dialog_is_discarded_when_its_vm_is_deleted_meanwhile(
     paced: MainWindow, office_bridge: Bridge, stand_in: StandInSession, steps: int
@@ -148,6 +153,7 @@ def test_dialog_is_discarded_when_its_vm_is_deleted_meanwhile(
         assert "no longer" in paced.notice.text, command
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("command", DIALOGS)
 def test_lab_is_closed_while_a_dialog_is_built(paced: MainWindow, command: str) -> None:
     paced.registry.give(BY_ID[command.partition("#")[0]], command.partition("#")[2])
@@ -173,6 +179,7 @@ def test_settings_keep_the_old_page_until_the_new_one_is_complete(qtbot: QtBot, 
     assert not is_assembling()
 
 
+@pytest.mark.thorough
 def test_large_cluster_rates_the_same_targets_in_steps(
     qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -220,6 +227,7 @@ def test_graph_waits_for_preloading(qtbot: QtBot, paced: MainWindow, monkeypatch
     qtbot.waitUntil(lambda: any(one.is_open for one in tab.findChildren(Chart)))
 
 
+@pytest.mark.thorough
 def test_cards_of_a_new_summary_come_later_and_have_the_latest_values(qtbot: QtBot, paced: MainWindow) -> None:
     paced.resize(1240, 900)
     QApplication.processEvents()
@@ -253,6 +261,7 @@ def test_first_frame_draws_only_some_small_cards(
     qtbot.waitUntil(lambda: len(set(drawn)) == 64 and not cards.is_animating)
 
 
+@pytest.mark.thorough
 def test_large_overview_is_laid_out_in_a_later_turn(
     qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -60,6 +60,7 @@ def seconds(count: int, begin: int = 0) -> Iterator[Frame]:
         yield Frame(moment, Pace(playing=True), samples=(sample(moment),))
 
 
+@pytest.mark.thorough
 def test_the_first_window_does_not_wait_for_the_plotter() -> None:
     code = "import hvgui.gui.graphs.metric_panels, hvgui.gui.features.migration.migrate.dialog, sys\n"
     code += "print('pyqtgraph' in sys.modules)"
@@ -101,6 +102,7 @@ def test_panel_explains_why_it_is_empty_before_the_clock_starts(qtbot: QtBot, br
     assert panel.status.whole_text() == "No data yet. Press Play to start the simulation."
 
 
+@pytest.mark.thorough
 def test_the_span_is_chosen_once_for_all_panels(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     play(bridge, session, seconds(100))

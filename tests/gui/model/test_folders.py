@@ -214,6 +214,7 @@ def test_foreign_or_newer_arrangement_is_tolerated(stand_in: StandInSession, tex
     assert len(folders.below(0)) == min(1, len(folders.folders))
 
 
+@pytest.mark.thorough
 def test_vms_in_a_folder_stay_below_their_nodes(window: MainWindow, folders: Folders) -> None:
     cluster, folder = window.context.cluster, folders.add_folder("First ten")
     folders.put(list(cluster.vms.values())[:10], folder.number)

@@ -128,6 +128,7 @@ def _read_aloud(view: QTreeView) -> None:
             cell.text(QAccessible.Text.Name)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_selection_expansion_and_old_indexes_survive_random_changes(
     window: MainWindow, stand_in: StandInSession, seed: int, monkeypatch: pytest.MonkeyPatch
@@ -172,6 +173,7 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
             QApplication.processEvents()
 
 
+@pytest.mark.quick_cases("False")
 @pytest.mark.parametrize("in_tree", [True, False])
 def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, stand_in: StandInSession, in_tree: bool) -> None:
     changes, first = Changes(window, stand_in, 0), stand_in.cluster.vms[VmId(0)]

@@ -91,6 +91,7 @@ def test_line_has_a_gap_only_where_readings_are_missing() -> None:
     assert not len(gap_moments(np.empty(0)))
 
 
+@pytest.mark.thorough
 def test_every_replaced_text_exists_and_needs_no_other_values() -> None:
     files = (path for path in Path(hvgui.gui.__file__).parent.rglob("*.py") if path.name != "followed_texts.py")
     sources = [path.read_text(encoding="utf-8") for path in files]

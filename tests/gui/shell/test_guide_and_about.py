@@ -138,6 +138,7 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
             assert keys in titles[name].split(", "), f"{path.name}: {name} has {titles[name]}"
 
 
+@pytest.mark.thorough
 def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     """Bold text must be the label of a command, a tab, a page, a field or a sample."""
     texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
@@ -176,6 +177,7 @@ def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -
     assert pages.currentItem().text(0) == "Migrate virtual machines"
 
 
+@pytest.mark.thorough
 def test_only_the_current_part_is_expanded_until_another_is_clicked(qtbot: QtBot, guide: GuideWindow) -> None:
     text, tree = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     parts = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]

@@ -26,6 +26,7 @@ def guide(qtbot: QtBot) -> Iterator[GuideWindow]:
     made.close()
 
 
+@pytest.mark.thorough
 def test_back_returns_from_links_and_searches_by_button_key_and_mouse(qtbot: QtBot, guide: GuideWindow) -> None:
     text, back = guide.findChild(GuidePage), guide.findChild(QPushButton, "guide back")
     qtbot.waitUntil(guide.isActiveWindow)

@@ -120,6 +120,7 @@ def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, Ref(Kind.EVENTS))) == "[Incident report...] [Export list...]"
 
 
+@pytest.mark.thorough
 def test_menus_have_one_level_and_a_reason_for_each_gray_entry(window: MainWindow) -> None:
     things = (Ref(kind, 0) for kind in (Kind.LUN, Kind.SAN, Kind.NETWORK, Kind.NODES, Kind.SERVICES, Kind.STORAGE))
     refs = (_vm(window), _vm(window, VmState.OFF), node_ref(0), _CLUSTER, _VOLUME, link_ref(0, 0), *things)
@@ -181,7 +182,7 @@ def test_unsupported_commands_are_hidden_and_found_with_their_required_release(w
         assert model.entry(0).reason == f"Needs Windows Server {first} or later. This cluster runs 2008 R2."
 
 
-@pytest.mark.quick_cases("2025")
+@pytest.mark.thorough
 @pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
 def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)
@@ -196,6 +197,7 @@ def test_shortcuts_work_before_any_menu_was_opened(window: MainWindow) -> None:
     assert {one.id for one in COMMANDS if one.shortcut} <= {action.objectName() for action in window.actions()}
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
 def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_parts(
     window: MainWindow, request: pytest.FixtureRequest

@@ -65,6 +65,7 @@ def test_header_names_what_is_selected_in_the_tree(window: MainWindow, page: Obj
     assert _text(page, "header name") == "HV01"
 
 
+@pytest.mark.thorough
 def test_every_kind_of_object_has_a_header(window: MainWindow, page: ObjectPage) -> None:
     for kind in Kind:
         ref = Ref(kind, 0)
@@ -76,6 +77,7 @@ def test_every_kind_of_object_has_a_header(window: MainWindow, page: ObjectPage)
         assert len(page.header.commands.buttons) == len(BUTTONS.get(kind, ()))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("state", "title"), [(VmState.RUNNING, "Shut down"), (VmState.OFF, "Start")])
 def test_button_shows_the_one_of_two_opposites_that_applies(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, state: VmState, title: str
@@ -236,6 +238,7 @@ def test_task_that_has_ended_has_the_menu_of_its_vm(
     assert window.context.refs == (vm_ref(vm.id),)
 
 
+@pytest.mark.thorough
 def test_filter_of_the_tree_leaves_the_page_of_a_vm_alone(window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes, vm = window.panes, _of_state(office_bridge, VmState.RUNNING)
@@ -261,6 +264,7 @@ def test_filter_of_the_tree_leaves_the_tables_alone(window: MainWindow, office_b
     assert panes.details.tables["vms"].model().rowCount() == len(office_bridge.cluster.vms)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("width", "height"), [(1280, 772), (1024, 640)])
 def test_no_text_is_cut_off_whatever_is_selected(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge, width: int, height: int

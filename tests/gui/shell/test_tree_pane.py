@@ -55,6 +55,7 @@ def _put(window: MainWindow, *records: object) -> None:
     panes.cluster_view.flush()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("text", "passes"),
     [

@@ -112,6 +112,7 @@ def _unescaped_captions(tree: ast.Module) -> Iterator[str]:
                         yield f"line {inner.lineno}: {value.arg}"
 
 
+@pytest.mark.thorough
 def test_names_in_captions_are_escaped() -> None:
     found = {
         f"{path.relative_to(GUI).as_posix()}, {careless}"

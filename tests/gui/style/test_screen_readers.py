@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QLabel, QWidget
 from pytestqt.qtbot import QtBot
@@ -25,6 +26,7 @@ def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     assert "You are in the present" in words
 
 
+@pytest.mark.thorough
 def test_graphs_say_what_they_show(qtbot: QtBot, window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None
@@ -39,6 +41,7 @@ def test_graphs_say_what_they_show(qtbot: QtBot, window: MainWindow) -> None:
         assert words
 
 
+@pytest.mark.thorough
 def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None

@@ -74,6 +74,7 @@ def _texts(table: RecordTable, name: str) -> list[str]:
     return [str(table.index(row, column).data()) for row in range(table.rowCount())]
 
 
+@pytest.mark.quick_cases("SERVICES-vms")
 @pytest.mark.parametrize(("kind", "table", "rows"), TABLES, ids=[f"{k.name}-{t.id}" for k, t, _ in TABLES])
 def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, rows) -> None:  # type: ignore[no-untyped-def]
     for number in range(3):

@@ -87,6 +87,7 @@ def test_load_is_set_for_several_guests(context: CommandContext, stand_in: Stand
     assert kept.load == replace(other, cpu=replace(other.cpu, kind=CurveKind.BURSTY, level=0.75, swing=0.2))
 
 
+@pytest.mark.thorough
 def test_an_untouched_load_stays_as_it_is(context: CommandContext, stand_in: StandInSession) -> None:
     for vm in context.cluster.vms.values():
         page = built(vm_load((vm.id,), context))
@@ -191,6 +192,7 @@ def test_every_shortcut_is_listed(context: CommandContext) -> None:
     about.deleteLater()
 
 
+@pytest.mark.thorough
 def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInSession) -> None:
     """Each of these values is more precise than its field shows."""
     vm, cluster = context.cluster.vms[VmId(0)], context.cluster

@@ -124,6 +124,7 @@ def test_all_zero_guest_migrates_almost_instantly(tmp_path: Path) -> None:
     assert fresh.sent_bytes == pytest.approx(full.sent_bytes / 10, rel=0.05)
 
 
+@pytest.mark.thorough
 def test_nonconverging_run_is_abandoned_or_forced_to_stop(tmp_path: Path) -> None:
     path = written(
         tmp_path, f"{HEADS},policy,cap_s", "endless,256,50,100,128,200,none,20", "forced,256,50,100,128,200,force3,60"
@@ -186,6 +187,7 @@ def test_invalid_files(tmp_path: Path) -> None:
             read_measured(path)
 
 
+@pytest.mark.thorough
 @settings(max_examples=150, deadline=None)
 @given(position=st.integers(0, 3000), garbage=st.binary(max_size=8), length=st.integers(0, 8))
 def test_corrupted_bytes_never_cause_a_traceback(
@@ -200,6 +202,7 @@ def test_corrupted_bytes_never_cause_a_traceback(
         assert "\n" not in str(error)
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(5, 10), deadline=None)
 @given(
     memory=st.integers(1, 4096),

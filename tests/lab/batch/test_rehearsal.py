@@ -147,6 +147,7 @@ def test_cluster_grows_under_load() -> None:
     assert not ended.incidents
 
 
+@pytest.mark.thorough
 def test_after_a_night_of_chaos_everything_runs() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "chaos-night.toml"))
     assert sum(event.code == "node-removed" for event in ended.incidents) > 5
@@ -286,6 +287,7 @@ ALONE = [
 ]
 
 
+@pytest.mark.thorough
 @settings(max_examples=30, deadline=None)
 @example(requests=ALONE, seed=0)
 @given(requests=st.lists(REQUESTS, min_size=1, max_size=6), seed=st.integers(0, 2**63 - 1))
@@ -356,6 +358,7 @@ def test_new_lun_can_be_named_by_later_requests(tmp_path: Path) -> None:
     assert "Fast" in [cluster.luns[volume.lun].name for volume in cluster.volumes.values()]
 
 
+@pytest.mark.thorough
 def test_rehearsal_counts_the_same_downtime_when_it_skips_seconds(monkeypatch: pytest.MonkeyPatch) -> None:
     """In this scenario a VM is paused in the first second after a jump, when its volume is full."""
     scenario, looks = read_scenario(Path(__file__).parents[2] / "data" / "outcomes" / "volume-that-fills.toml"), []

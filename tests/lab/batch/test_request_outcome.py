@@ -119,6 +119,7 @@ def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     assert all(vm.state is VmState.RUNNING for vm in cluster.vms.values()), "there was room again in the end"
 
 
+@pytest.mark.thorough
 def test_merge_without_space_warns_and_finishes_once_space_is_freed() -> None:
     rehearsal = played("merge-without-room")
     delete = asked(rehearsal, "delete-snapshot")

@@ -211,7 +211,7 @@ def test_transcript_keeps_its_own_steps_when_the_lab_has_moved_on(found: Runbook
     assert (step.title, step.forecast_seconds) == ("Drain NODE7", 9.0)
 
 
-@pytest.mark.quick_cases("hyperconverged-values1", "todays-*")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "values"),
     [

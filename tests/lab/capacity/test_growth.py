@@ -61,7 +61,7 @@ def _rise(days: int, gib_per_day: float, today_gib: float = 8000) -> _Use:
     return lambda day: today_gib + gib_per_day * max(day, -days) + 5 * (day % 3)
 
 
-@pytest.mark.quick_cases("linear-*", "*steps-daily")
+@pytest.mark.quick_cases("linear-daily")
 @pytest.mark.parametrize("is_monthly", [False, True], ids=["daily", "monthly"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_true_date_is_rarely_before_the_range(kind: str, is_monthly: bool) -> None:
@@ -71,6 +71,7 @@ def test_true_date_is_rarely_before_the_range(kind: str, is_monthly: bool) -> No
     assert median(runway.earliest_days / days for runway, days in cases) > least, "a range says something"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("use", "days_left"),
     [
@@ -89,6 +90,7 @@ def test_rise_that_has_not_ended_is_a_finding(use: _Use, days_left: int, tmp_pat
     assert ("has grown by" in finding.title, report.answer.rating) == (True, Rating.BAD)
 
 
+@pytest.mark.thorough
 def test_health_and_capacity_give_the_same_advice_on_a_volume_that_fills_fast(tmp_path: Path) -> None:
     record = _cluster(tmp_path, _rise(10, 280)).record()
     world = new_world(replace(record, volumes=record.volumes[:1]), 1)
@@ -102,6 +104,7 @@ def test_health_and_capacity_give_the_same_advice_on_a_volume_that_fills_fast(tm
     assert (trial.caused, trial.after.rating) == ((), Rating.WARNING), "it only buys time"
 
 
+@pytest.mark.thorough
 def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_path: Path) -> None:
     cluster = _cluster(tmp_path, _rise(10, 280))
     report, as_it_is = capacity_report(cluster), capacity_options(new_world(cluster.record(), 1))[0]
@@ -116,6 +119,7 @@ def test_rise_is_a_finding_long_before_the_volume_is_full(tmp_path: Path) -> Non
     assert (finding.severity, finding.days_left) == (HealthSeverity.WARNING, pytest.approx(117, rel=0.05))
 
 
+@pytest.mark.quick_cases("a rise that has ended")
 @pytest.mark.parametrize(
     "use",
     [
@@ -174,6 +178,7 @@ def test_date_of_all_storage_leads_once(priority: Priority, sentence: str, tmp_p
     assert (told.startswith(f"At 300 % growth a year, {sentence.lower()}"), told.count("2028")) == (True, 1)
 
 
+@pytest.mark.quick_cases("sound")
 @pytest.mark.parametrize("state", ["sound", "obstacle", "no memory", "not read", "too few nodes"])
 def test_nearest_date_is_in_headline_card_and_report(state: str, tmp_path: Path) -> None:
     unread = {"quorum": {}} if state == "not read" else {}

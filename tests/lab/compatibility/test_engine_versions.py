@@ -98,6 +98,7 @@ def test_old_and_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecor
     assert (found.agrees, found.other_engine) == (True, True), found.difference
 
 
+@pytest.mark.thorough
 def test_command_that_is_refused_today_is_left_out_and_named(tmp_path: Path, record: ClusterRecord) -> None:
     """The other engine accepted a command that this one refuses, and was killed before it saved another state."""
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)), (50, ResumeVm(WEB)))

@@ -176,6 +176,7 @@ def test_rehearsal_and_ask_store_their_moments(tmp_path: Path, monkeypatch: pyte
         assert all(mark.undone for mark in lab.timeline.commands)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "name", ["1-r2-article.hvlab", *sorted(f"{one.parent.name}/{one.name}" for one in LABS.glob("0.*/*.hvlab"))]
 )

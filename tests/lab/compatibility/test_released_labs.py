@@ -76,6 +76,7 @@ def of_states(record: ClusterRecord) -> dict[str, Any]:
     }
 
 
+@pytest.mark.quick_cases("1-r2-article.hvlab")
 def test_released_lab_opens_completely_and_leaves_a_backup(name: str, tmp_path: Path) -> None:
     facts, path = FACTS[name], copy_of(name, tmp_path)
     kept = read_lab(path)
@@ -103,6 +104,7 @@ def rows_of(path: Path) -> dict[str, list[Any]]:
         return {table: connection.execute(query).fetchall() for table, query in queries.items()}
 
 
+@pytest.mark.quick_cases("2-2025-isolated.hvlab")
 @pytest.mark.parametrize("name", sorted(one.name for one in (LABS / "0.2").glob("*.hvlab")))
 def test_converted_0_2_lab_keeps_every_row_and_continues(name: str, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / name, tmp_path / name))
@@ -132,6 +134,7 @@ def test_recovery_keeps_vm_metrics_of_a_released_lab(tmp_path: Path) -> None:
     assert rows_of(report.to)["vm_sample"] == rows_of(path)["vm_sample"] != []
 
 
+@pytest.mark.quick_cases("1-r2-article.hvlab")
 def test_every_branch_command_event_and_state_can_be_read(name: str) -> None:
     facts = FACTS[name]
     with open_for_reading(LABS / name) as connection:
@@ -156,6 +159,7 @@ def test_verify_does_not_confirm_what_it_could_not_replay(capsys: pytest.Capture
     assert not any("agree" in line for line in said)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", [SMALLEST, "3-2008r2sp1.hvlab"])
 def test_released_lab_shows_its_past_and_continues(name: str, tmp_path: Path) -> None:
     path = copy_of(name, tmp_path)
@@ -180,6 +184,7 @@ def test_released_lab_shows_its_past_and_continues(name: str, tmp_path: Path) ->
     assert sum(branch.commands for branch in found.branches) >= 1
 
 
+@pytest.mark.thorough
 def test_old_undone_command_is_replayed_from_an_old_state(tmp_path: Path) -> None:
     """Undoing the last command moves it to a branch that starts at a state saved by this version."""
     name = "3-2008r2sp1.hvlab"
@@ -284,6 +289,7 @@ def test_newer_and_corrupt_checkpoints_give_clear_errors(monkeypatch: pytest.Mon
         saved_world.restore(msgspec.msgpack.encode(plain | {"cluster": 7}))
 
 
+@pytest.mark.quick_cases("1-r2-article.hvlab-3")
 @pytest.mark.parametrize(("name", "other"), [(SMALLEST, 3), ("2-2008r2.hvlab", 1), ("0.2/4-2022-upgrade.hvlab", 2)])
 def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: int, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / name, tmp_path / "old.hvlab"))

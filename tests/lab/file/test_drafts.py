@@ -62,6 +62,7 @@ REHEARSED = ("rehearse", "chaos-night", "--force", "--lab")
 BALANCED = ("balance", "--apply")
 
 
+@pytest.mark.quick_cases("12-words0")
 @pytest.mark.parametrize(
     ("pages", "words"),
     [
@@ -154,6 +155,7 @@ main(["rehearse", "chaos-night", "--lab", sys.argv[1]])
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 def test_next_writer_cleans_up_after_a_killed_rehearsal(tmp_path: Path, record: ClusterRecord) -> None:
     others = [".notes.txt.0123abcd.part", ".x.hvlab.part", "mine.part"]

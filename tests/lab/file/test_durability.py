@@ -53,6 +53,7 @@ while True:
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 @pytest.mark.parametrize("receipts", [1, 31])
 def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> None:
@@ -83,6 +84,7 @@ def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> 
     assert saved_world.snapshot(restore_world(kept, path)) == closed.world
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 def test_forecast_process_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
     """The forecast process exits with its parent, because the pipe between them closes."""
@@ -153,6 +155,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="folders are not made read-only like this on Windows")
 def test_folder_turning_read_only_loses_no_data() -> None:
     """The folder belongs to `nobody`, because root can write anywhere. Open files stay writable."""

@@ -171,6 +171,7 @@ def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: byte
     assert "is damaged: it contains names that can't be read" in refusal(path)
 
 
+@pytest.mark.quick_cases("DELETE FROM branch-branch 1 is missing")
 @pytest.mark.parametrize(
     ("statement", "reason"),
     [
@@ -284,6 +285,7 @@ def _overwrite(data: bytearray, dice: random.Random) -> None:
     data[start : start + length] = dice.randbytes(length)
 
 
+@pytest.mark.quick_cases("_cut")
 @pytest.mark.parametrize("harm", [_flip, _cut, _swap_pages, _overwrite])
 def test_randomly_damaged_file(path: Path, harm: Callable[[bytearray, random.Random], None]) -> None:
     """The lab is read or refused with a message, and the file isn't modified."""

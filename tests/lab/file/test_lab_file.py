@@ -286,6 +286,7 @@ def test_graph_history_is_restored(bench: Callable[..., Bench], tmp_path: Path) 
     assert set(due * NANOSECONDS) <= set(figures.time_ns), "whatever the speed, a row every thirty seconds"
 
 
+@pytest.mark.thorough
 @given(st.integers(1, metric_chunks.CHUNK_ROWS), st.integers(1, 64))
 def test_chunk_round_trips(rows: int, nodes: int) -> None:
     chunk = metric_chunks.NodeChunk()

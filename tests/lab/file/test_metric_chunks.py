@@ -94,6 +94,7 @@ def test_garbage_raises_value_error(data: bytes, rows: int) -> None:
         metric_chunks.check_vm_chunk(data, rows)
 
 
+@pytest.mark.thorough
 @given(st.data())
 def test_corrupt_chunk_decodes_or_raises_value_error(data: st.DataObject) -> None:
     dice = np.random.default_rng(3)
@@ -111,6 +112,7 @@ def test_a_chunk_that_claims_to_be_huge_is_refused_before_it_is_unpacked() -> No
         metric_chunks.check_vm_chunk(bytes(packed), 1)
 
 
+@pytest.mark.thorough
 def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path) -> None:
     """A branch from minute 5 of 10 turns the VM off. Each branch has its own performance data."""
     path = tmp_path / "lab.hvlab"

@@ -7,6 +7,7 @@ import time
 from concurrent.futures import Future
 from functools import partial
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -76,6 +77,7 @@ def turn(loop: EngineLoop, clock: Hand) -> bool:
     return rest is not None
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(15, 30))
 @given(MOVES, st.sampled_from([2e-5, 7e-4, 3e-3]))
 def test_replaying_the_journal_gives_the_same_world(
@@ -111,6 +113,7 @@ def test_replaying_the_journal_gives_the_same_world(
     assert saved_world.snapshot(again) == saved_world.snapshot(loop.world)
 
 
+@pytest.mark.thorough
 @settings(max_examples=40)
 @given(MOVES, st.integers(0, 7))
 def test_intermediate_checkpoint_changes_nothing(

@@ -83,6 +83,7 @@ def test_lost_command_after_the_last_state_ends_the_branch(path: Path, tmp_path:
     session.close()
 
 
+@pytest.mark.thorough
 def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> None:
     """Each table is overwritten in turn. The rest is recovered, or there is an error message."""
     whole = path.read_bytes()
@@ -122,6 +123,7 @@ def test_tampered_table_is_skipped(path: Path, tmp_path: Path) -> None:
     assert report.commands_read == 3
 
 
+@pytest.mark.thorough
 def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, tmp_path: Path) -> None:
     heard: list[float] = []
     Session.salvage(path, tmp_path / "whole.hvlab", heard.append)

@@ -113,6 +113,7 @@ def _snapshot() -> int:
     return company(TakeSnapshot(SQL)).cluster.vms[SQL].snapshots[0].id
 
 
+@pytest.mark.quick_cases("import")
 @pytest.mark.parametrize("kind", KINDS)
 def test_duration_matches_the_forecast(kind: str) -> None:
     before, asked = KINDS[kind]

@@ -17,6 +17,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
 
+@pytest.mark.quick_cases("LiveMigrate")
 @pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
 @settings(max_examples=12, deadline=None, derandomize=True)
 @given(

@@ -96,6 +96,7 @@ def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
     return small_record(tuple(small_vm(vm, node, gigabytes=size) for vm, (node, size) in enumerate(sizes)), nodes)
 
 
+@pytest.mark.quick_cases("small-business-HV01-HV03")
 @pytest.mark.parametrize(("name", "node", "full"), [(MEDIUM, "HOST1", "HOST2"), (SMALL, "HV01", "HV03")])
 def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, full: str) -> None:
     lab = Lab.sample(name)
@@ -194,6 +195,7 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     assert "will have no N-1 capacity" in brief.text
 
 
+@pytest.mark.quick_cases("small-business")
 @pytest.mark.parametrize("name", [SMALL, MEDIUM])
 def test_best_node_has_the_most_stars(name: str) -> None:
     cluster = Cluster(sample(name))
@@ -268,6 +270,7 @@ def _with_obstacles(seed: int) -> ClusterRecord:
     )
 
 
+@pytest.mark.thorough
 def test_answers_without_simulation_match_what_if() -> None:
     answers = []
     for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(3)), sample(MEDIUM)):
@@ -285,6 +288,7 @@ def _not_sustained(cluster: Cluster) -> set[NodeId]:
     return {node.id for node in cluster.nodes.values() if node.is_up and spare.without((node.id,)).answer == "no"}
 
 
+@pytest.mark.thorough
 def test_host_rating_agrees_with_the_later_assessment_on_n_minus_1() -> None:
     costs = []
     for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(12))):
@@ -432,6 +436,7 @@ def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
     ]
 
 
+@pytest.mark.thorough
 def test_node_without_the_vm_network_does_not_count_as_spare_capacity(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -70,6 +70,7 @@ def test_every_state_in_the_table_has_bad_values() -> None:
     assert {path for path in states if not properties()[path].bad} == others
 
 
+@pytest.mark.quick_cases("cluster.DrainOnShutdown-False-0")
 @pytest.mark.parametrize(("path", "name", "number"), BAD_VALUES)
 def test_bad_value_gives_a_finding_by_its_name_and_its_number(
     path: str, name: str, number: int | None, folder: Path

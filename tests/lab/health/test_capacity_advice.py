@@ -63,6 +63,7 @@ def test_accepted_finding_on_the_same_vm_leaves_another_obstacle_open(tmp_path: 
     assert _report(lab).room.vms == 0
 
 
+@pytest.mark.thorough
 def test_advised_memory_leaves_no_finding_on_memory(tmp_path: Path) -> None:
     world = Lab(imported(inventory(*(vm(row, f"N{row % 2 + 1}", gib=68) for row in range(8))), tmp_path).record).world
     fix = check_health(world).finding("no-reserve").fix

@@ -52,6 +52,7 @@ def _serious(report: HealthReport) -> tuple[str, ...]:
     return tuple(finding.key for finding in report.findings if finding.severity is not HealthSeverity.INFO)
 
 
+@pytest.mark.thorough
 def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() -> None:
     report = _november()
     assert _serious(report) == NINE
@@ -99,6 +100,7 @@ def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:
     assert "already empty" in try_fix(world, iso).refused
 
 
+@pytest.mark.quick_cases("small-business")
 @pytest.mark.parametrize("name", ["small-business", "todays-business"])
 def test_sound_cluster_has_no_critical_finding(name: str) -> None:
     assert check_health(new_world(sample(name))).count(HealthSeverity.CRITICAL) == 0
@@ -164,6 +166,7 @@ def test_progress_rises_and_its_exception_cancels() -> None:
         check_health(world, cancel)
 
 
+@pytest.mark.quick_cases("21")
 @pytest.mark.parametrize("seed", [1, 3, 13, 15, 21])
 def test_imperfect_cluster_is_checked_and_its_fixes_are_accepted(seed: int, tmp_path: Path) -> None:
     world = new_world(import_inventory(write_readings(seed, tmp_path)[1]).record)
@@ -176,6 +179,7 @@ def test_imperfect_cluster_is_checked_and_its_fixes_are_accepted(seed: int, tmp_
         assert all(run.apply(fork, request, Silent()).accepted for request in finding.fix.requests), finding.key
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("resiliency", [Resiliency.TWO_WAY, Resiliency.THREE_WAY])
 def test_replacing_a_weak_drive_asks_first_if_only_one_copy_is_left(resiliency: Resiliency) -> None:
     world = new_world(_record("november"))

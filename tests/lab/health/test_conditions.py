@@ -86,6 +86,7 @@ def test_every_condition_is_tested() -> None:
     }
 
 
+@pytest.mark.quick_cases("switch-not-external-HV2-change")
 @pytest.mark.parametrize(("kind", "words", "change"), [*CRITICAL, *WARNINGS, *NOTES])
 def test_condition_is_one_finding(kind: str, words: str, change: Change, folder: Path) -> None:
     severity = "info" if (kind, words, change) in NOTES else "warning"
@@ -96,6 +97,7 @@ def test_condition_is_one_finding(kind: str, words: str, change: Change, folder:
     assert words in new[0].title
 
 
+@pytest.mark.quick_cases("a few seconds")
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_condition_is_no_finding(name: str, folder: Path) -> None:
     assert new_findings(HARMLESS[name], folder) == []
@@ -116,6 +118,7 @@ def test_lost_paths_name_the_lun_and_show_on_the_storage_card(folder: Path) -> N
     assert "redundant paths" in first_look(cluster_of(sound(), folder)).cards[1].detail
 
 
+@pytest.mark.quick_cases("storage.paths-change0")
 @pytest.mark.parametrize(
     ("test", "change"),
     [
@@ -148,6 +151,7 @@ def test_lost_redundancy_ranks_above_settings(lost: Change, folder: Path) -> Non
     assert kinds[1:] == ["mac-duplicate", "clock", "restart-scheduled"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("change", "kind"),
     [

@@ -133,6 +133,7 @@ def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> Non
     assert titles == ["SQL1 fits on no other node"]
 
 
+@pytest.mark.quick_cases("True")
 @pytest.mark.parametrize("is_read", [True, False])
 def test_fix_only_promises_a_restart_if_all_vms_were_read(is_read: bool, read: Read) -> None:
     def spoil(content: Json) -> None:

@@ -9,6 +9,7 @@ from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
 from hvgui.lab.maintenance.patch_night import patch_night
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("nodes", "rating"), [(2, "warning"), (4, "good")])
 def test_card_has_the_color_of_the_plan(nodes, rating):
     lab = Lab.new(nodes=nodes, vms=2)

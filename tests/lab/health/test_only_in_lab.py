@@ -73,6 +73,7 @@ def test_first_look_tells_it_and_an_accepted_risk_does_not_count(tmp_path: Path)
     assert _gone(lab) == [] and not lab.health().is_critical
 
 
+@pytest.mark.thorough
 def test_later_reading_says_whether_the_real_cluster_still_has_a_finding(tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)
     unchanged = lab.fork()
@@ -99,6 +100,7 @@ def test_stored_findings_stand_in_for_the_cluster_as_it_was_read(as_read: Cluste
     assert _gone(lab) == [finding.key for finding in first_look(lab.world.cluster).only_in_lab] == [key]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_of_earlier_version", [False, True])
 def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(is_of_earlier_version: bool, tmp_path: Path) -> None:
     record = import_inventory(_file(tmp_path, priority=2000)).record

@@ -45,6 +45,7 @@ def test_finding_without_a_check_is_an_error(monkeypatch: pytest.MonkeyPatch) ->
     assert (errors, finding.questions) == (["new:a"], tuple(Question))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "names", [list(OBSTACLES), pytest.param(sorted(BAD_VALUES.keys() - OBSTACLES.keys()), marks=pytest.mark.thorough)]
 )

@@ -44,6 +44,7 @@ def events(seconds_of, count: int = 30, scatter: float = 0.0) -> list:
     ]
 
 
+@pytest.mark.quick_cases("12.0-0.15-TCPIP")
 @pytest.mark.parametrize("transport", ["TCPIP", "Compression", "SMB"])
 @pytest.mark.parametrize(("fixed", "gib_per_second"), [(12.0, 0.15), (5.0, 0.4), (2.0, 0.7)])
 def test_engine_takes_as_long_as_the_real_cluster_did(transport, fixed, gib_per_second, tmp_path) -> None:

@@ -17,6 +17,7 @@ from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.scenarios.scenario import read_scenario
 
 
+@pytest.mark.thorough
 def test_shipped_files_are_those_of_the_script_and_small() -> None:
     shipped = {path.name: path.read_text(encoding="utf-8") for path in inherited_inventories()}
     written = write_inherited_cluster.files()

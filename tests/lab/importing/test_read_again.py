@@ -62,6 +62,7 @@ def _with_own_settings(record: ClusterRecord) -> ClusterRecord:
     return replace(record, vms=(replace(record.vms[0], **OWN), *record.vms[1:]))
 
 
+@pytest.mark.thorough
 def test_no_fix_of_health_is_carried_into_a_new_reading() -> None:
     read = import_inventory(NOVEMBER).record
     world = new_world(read)
@@ -70,6 +71,7 @@ def test_no_fix_of_health_is_carried_into_a_new_reading() -> None:
     assert changes_between(read, with_lab_settings(read, world.cluster.record()), every_field=True) == ()
 
 
+@pytest.mark.thorough
 def test_no_request_hides_a_finding_of_the_next_reading(tmp_path: Path) -> None:
     read = imported(_pair("DC1", "DC2", group={"Priority": 0}), tmp_path).record
     world, keys, accepted = new_world(read), set(_keys(read)), 0

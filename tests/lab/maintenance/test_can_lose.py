@@ -76,6 +76,7 @@ def at(band: tuple[CanLose, ...], time_ns: int) -> CanLose:
     return next(one for one in band if one.start_ns <= time_ns < one.end_ns)
 
 
+@pytest.mark.thorough
 def test_tolerance_is_what_the_assessment_and_every_pair_say() -> None:
     seen = set()
     for seed in range(120):
@@ -198,5 +199,6 @@ def promises_kept(seed: int) -> int:
     return trials
 
 
+@pytest.mark.thorough
 def test_band_never_promises_more_than_the_cluster_survives() -> None:
     assert sum(map(promises_kept, range(9))) > 40

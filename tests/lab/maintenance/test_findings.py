@@ -277,6 +277,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
 }
 
 
+@pytest.mark.quick_cases("only one owner")
 @pytest.mark.parametrize("case", CASES)
 def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
     make, values, kind, words, labels = CASES[case]
@@ -367,6 +368,7 @@ def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
     assert all(one.first_node == one.last_node for one in planned(record, way.choices).night.vms)
 
 
+@pytest.mark.thorough
 def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     world, values = new_world(pool_record(2, None, 6), 1), {"start_ns": START_NS, "repair_speed": RepairSpeed.VERY_LOW}
     roomy = plan_maintenance(world, MaintenanceChoices(**values), runs=1)
@@ -382,6 +384,7 @@ def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     assert any(one.text.endswith("The window has no room for that.") for one in found)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("lacks", ["", "memory", "pool"])
 def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_path: Path) -> None:
     inventory: Any = inventory_of(pool_record(3, None, 4))
@@ -481,6 +484,7 @@ def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -
     assert "To avoid it" in finding.text
 
 
+@pytest.mark.quick_cases("2")
 @pytest.mark.parametrize("seed", short_or_long((0, 2, 3), tuple(range(8))))
 def test_random_lab_has_no_downtime_that_the_forecast_omits(seed: int) -> None:
     dice = Random(seed)

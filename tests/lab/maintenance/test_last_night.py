@@ -62,6 +62,7 @@ def test_without_history_the_time_to_install_is_an_estimate_for_the_release(rele
     assert filled_in(cluster, 0, MaintenanceChoices(install_seconds=600)).install_seconds == 600
 
 
+@pytest.mark.thorough
 def test_plan_that_only_fits_without_the_pauses_of_the_last_night_is_no_yes(tmp_path: Path) -> None:
     lab = Lab.load(saved(Logs().turn(1, 0).turn(2, 120).turn(3, 240), tmp_path))
     tight, roomy = (lab.plan_maintenance(end=end, seeds=1) for end in ("02:00", "05:00"))
@@ -69,6 +70,7 @@ def test_plan_that_only_fits_without_the_pauses_of_the_last_night_is_no_yes(tmp_
     assert "as on 21 November, the night takes 2 h 36 min longer" in tight.findings[0].text
 
 
+@pytest.mark.thorough
 def test_command_and_report_have_the_night_its_times_and_the_reading(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

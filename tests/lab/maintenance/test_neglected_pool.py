@@ -31,6 +31,7 @@ def _about(plan: LabMaintenancePlan, words: str) -> tuple[str, list[str]]:
     return finding.text, [cause.title for cause in finding.fixes]
 
 
+@pytest.mark.thorough
 def test_plan_and_runbook_tell_of_the_drive_that_stops_the_preflight(plan: LabMaintenancePlan, tmp_path: Path) -> None:
     assert "A drive with a warning stops the runbook." in plan.forecast.verdict
     assert _about(plan, "preflight")[1] == ["Drive 5 of BRK-N3 reports Predictive Failure"]
@@ -85,6 +86,7 @@ def test_second_failure_is_blamed_on_the_offline_pool() -> None:
     assert advice == ["Bring their storage back first."]
 
 
+@pytest.mark.thorough
 def test_drive_that_stops_the_preflight_is_no_yes() -> None:
     options = {"nodes": ["LARK-HV2"], "start": "22:00", "seeds": 1}
     lab = Lab.sample("inherited-cluster")

@@ -38,7 +38,7 @@ SOON = MaintenanceChoices(start_ns=10 * MINUTE_NS)
 TINY = small_record((guest(0, 0), guest(1, 1)), 3, PROFILES["2022"])
 
 
-@pytest.mark.quick_cases("small-*", "hyperconverged-*", "generated-*")
+@pytest.mark.quick_cases("generated-5-values4")
 @pytest.mark.parametrize(
     ("name", "seed", "values"),
     [
@@ -70,6 +70,7 @@ def test_lab_does_what_was_forecast(name: str, seed: int, values: dict[str, Any]
     assert [one.steps for one in node_nights(world.cluster, 0)] == [one.steps for one in forecast.night.nodes]
 
 
+@pytest.mark.thorough
 def test_hyperconverged_keeps_its_volumes_online_at_every_second() -> None:
     world = new_world(sample("hyperconverged"), 1)
     forecast = plan_maintenance(world, stages=())
@@ -92,6 +93,7 @@ def test_hyperconverged_keeps_its_volumes_online_at_every_second() -> None:
     assert forecast.night.fullest_share > fullest[0] + 0.05
 
 
+@pytest.mark.thorough
 def test_defaults_come_near_a_published_run() -> None:
     """Cluster-Aware Updating took 151 minutes for 6 nodes with 135 VMs, on hardware that isn't known."""
     record = generate_cluster(6, 135, PROFILES["2022"], link_bytes_per_second=1.25e9)
@@ -148,6 +150,7 @@ def in_a_thread(monkeypatch: pytest.MonkeyPatch) -> Iterator[PlanRunner]:
     runner.close()
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     expected, watch = plan_maintenance(new_world(TINY, 3), SOON), PlanInProgress._watch
@@ -205,6 +208,7 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
     assert len(starts) == 2
 
 
+@pytest.mark.thorough
 def test_first_run_tells_each_node_as_it_is_done(in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch) -> None:
     started: Future[PlanInProgress] = Future()
     told: list[tuple[str, float]] = []

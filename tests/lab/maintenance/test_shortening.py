@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -49,6 +50,7 @@ def everything_said(forecast: MaintenanceForecast) -> str:
     return " ".join((*texts(forecast).values(), *forecast.tried_in_vain))
 
 
+@pytest.mark.thorough
 def test_each_shortcut_saves_what_planning_again_shows() -> None:
     record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record)
@@ -112,6 +114,7 @@ def test_pool_is_offered_a_higher_repair_speed_and_never_two_nodes() -> None:
     assert "repair speed" not in everything_said(older)
 
 
+@pytest.mark.thorough
 def test_shortcut_that_fits_is_the_way_out_of_a_short_window() -> None:
     record = evenly(5, 1)
     end_ns = again(record, QUICK).night.end_ns * 8 // 10
@@ -124,6 +127,7 @@ def test_shortcut_that_fits_is_the_way_out_of_a_short_window() -> None:
     assert len(finding.ways_out) == 1
 
 
+@pytest.mark.thorough
 def test_small_saving_is_dropped_when_other_seeds_lack_it() -> None:
     record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record, runs=2, install_seconds=3600.0)

@@ -181,6 +181,7 @@ def test_requests_of_one_step_are_undone_and_redone_as_a_whole(lab: Lab) -> None
     assert (lab.timeline.undo_title, lab.timeline.redo_title) == (title, None)
 
 
+@pytest.mark.quick_cases("None")
 @pytest.mark.parametrize("speed", [None, 1.0, 700.0, AS_FAST_AS_POSSIBLE])
 def test_a_rehearsal_has_the_times_and_placement_of_a_fork(lab: Lab, speed: float | None) -> None:
     random = Random(str(speed))

@@ -120,6 +120,7 @@ def test_closed_session_cancels_late_requests(session: Session) -> None:
     assert session.undo().cancelled()
 
 
+@pytest.mark.thorough
 def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Path) -> None:
     """A branch from minute 5 of 10 drains the node. Each branch has its own performance data."""
     one = bench(path=path)

@@ -56,6 +56,7 @@ def test_automatic_balancing_moves_vms_and_replays_identically(tmp_path: Path) -
     assert verify(lab).agrees
 
 
+@pytest.mark.thorough
 def test_tip_is_implemented_by_its_number(tmp_path: Path) -> None:
     more = '[[request]]\nat = "10 min"\ndo = "{do}"\ntip = 1\n'
     text = WATCHED.format(mode="manual", limit=0.5)

@@ -79,6 +79,7 @@ def test_sample_has_all_its_data() -> None:
     assert not validate(Cluster(sample("todays-business")), ValidationPlan()).counts[Verdict.NOT_CHECKED]
 
 
+@pytest.mark.quick_cases("system.active-directory-ComputerSystem-Domain-None-hosts0")
 @pytest.mark.parametrize("hosts", [slice(None), slice(1)])
 @pytest.mark.parametrize(
     ("test", "owner", "name", "elsewhere"),
@@ -112,6 +113,7 @@ def test_trouble_between_nodes_that_were_read_is_reported(sound: Json, tmp_path:
     assert (reason.verdict, reason.about) == (Verdict.NOT_CHECKED, first["ComputerName"])
 
 
+@pytest.mark.quick_cases("Misconfiguration.DRIVER-system.drivers")
 @pytest.mark.parametrize(
     ("wrong", "test"),
     [
@@ -153,6 +155,7 @@ def test_table_says_nothing_about_the_setup(tmp_path: Path) -> None:
     assert (verdicts["cluster.names"], report.is_in_doubt) == (Verdict.SUCCESS, False)
 
 
+@pytest.mark.thorough
 def test_strict_only_fails_for_what_should_have_been_read(
     sound: Json, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -189,6 +192,7 @@ def wrong_answers(whole: ValidationReport, cut: ValidationReport) -> Iterator[st
         yield f"the overall result is {cut.verdict.value} instead of {whole.verdict.value}"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_less_knowledge_gives_no_better_result_and_no_new_trouble(seed: int, tmp_path: Path) -> None:
     inventory, wrong = imperfect_readings(seed)[1], []

@@ -34,6 +34,7 @@ def _of(record: ClusterRecord, test: str, **plan: object) -> ValidationResult:
     return result
 
 
+@pytest.mark.quick_cases("article-lab")
 @pytest.mark.parametrize("name", sample_names())
 def test_no_sample_fails(name: str) -> None:
     report = validate(Cluster(sample(name)), ValidationPlan())
@@ -224,6 +225,7 @@ def test_every_test_reports_its_start_and_end() -> None:
     assert told == ["0 inventory.system", "inventory.system", "1 inventory.processors", "inventory.processors"]
 
 
+@pytest.mark.thorough
 def test_the_largest_cluster_fails_no_test(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.validation.running.time.sleep", lambda _: None)
     report = validate(Cluster(sample("todays-maximum")), ValidationPlan(), PacedProgress(lambda: False))

@@ -126,6 +126,7 @@ def test_cancel_returns_partial_results(session: Session, record: ClusterRecord)
     assert not [child for child in multiprocessing.active_children() if child.is_alive()]
 
 
+@pytest.mark.thorough
 @pytest.mark.usefixtures("held")
 def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     """Workers check a shared flag, which is set when the analysis is canceled."""

@@ -43,6 +43,7 @@ def _repairing(resiliency: Resiliency) -> Lab:
     return lab
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("nodes", "resiliency", "witness", "survives", "title"),
     [

@@ -286,6 +286,7 @@ def everything() -> tuple[World, tuple[WhatIfCase, ...]]:
     return world, cases_of(world.cluster, 2)
 
 
+@pytest.mark.thorough
 def test_processes_give_the_same_result() -> None:
     world, cases = everything()
     here = run_study(world, cases)

@@ -56,6 +56,7 @@ def clustered_on(cluster, node):
     return [vm for vm in cluster.vms.values() if vm.owner == node and vm.highly_available]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(2, short_or_long(12, 100)))]
 )
@@ -86,6 +87,7 @@ def test_an_isolated_node_that_answers_is_cut_off_without_asking(followed):
     assert run_until(lab_of(followed), 100).nodes[2].state is NodeState.ISOLATED
 
 
+@pytest.mark.thorough
 def test_a_lab_continues_a_quarantine(followed):
     for _ in range(3):
         for request in (PartitionNetwork(((2,),)), HealNetwork()):
@@ -113,6 +115,7 @@ def test_commands_and_programs_choose_the_fate_too(followed, tmp_path, capsys):
     assert Lab.open(tmp_path / "lab.hvlab").nodes[2].has_power
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("was_read", [True, False])
 def test_a_node_that_is_down_and_empty_leaves_the_verdict_known(followed, tmp_path, was_read):
     followed.simulated.apply(CrashNode(2))
@@ -165,6 +168,7 @@ def test_what_has_changed_between_two_visits_leaves_events_and_nothing_is_forgot
         assert record.gaps.last_known[0].read_at == "2026-11-02T09:00:00+00:00"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("away", "back"), [(PauseNode(2), ResumeNode(2)), (CrashNode(2), PowerOnNode(2))])
 def test_a_migration_to_a_node_that_has_just_returned_has_its_forecast(followed, away, back):
     followed.simulated.apply(away)

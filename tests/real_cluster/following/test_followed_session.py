@@ -65,6 +65,7 @@ def followed(tmp_path):
     started.session.close()
 
 
+@pytest.mark.thorough
 def test_the_frames_and_the_recording_follow_a_migration_a_drain_and_a_crash(followed, tmp_path):
     simulated, seen = followed.source.simulated, {}
     truth = simulated.world.cluster
@@ -110,6 +111,7 @@ def test_readings_go_on_while_the_past_is_shown(followed):
     assert followed.session.memory_by_vm(1, 0, followed.time_ns).result().assigned_bytes.sum() > 0
 
 
+@pytest.mark.thorough
 def test_the_verdict_is_unknown_while_a_node_or_the_connection_is_silent(followed):
     def verdict():
         health = followed.health()

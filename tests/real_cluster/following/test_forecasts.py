@@ -115,6 +115,7 @@ def test_work_without_a_reading_shortly_before_it_has_no_forecast(follow):
     assert [each.forecast for each in earlier.finish(10)] == [None]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("later_seconds", [0, 6])
 def test_a_forecast_knows_the_migrations_that_share_its_link(follow, later_seconds):
     record = practice_record()
@@ -133,6 +134,7 @@ def test_a_forecast_knows_the_migrations_that_share_its_link(follow, later_secon
     assert error_of(shared) < 0.15
 
 
+@pytest.mark.quick_cases("5")
 @pytest.mark.parametrize("step_seconds", [1, 5])
 def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_seconds):
     followed = follow()
@@ -157,6 +159,7 @@ def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_secon
     assert abs(expected[-1] - outcome.seconds) < abs(outcome.forecast.seconds - outcome.seconds) / 2
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("step_seconds", [5, 100])
 def test_a_drain_and_each_of_its_migrations_has_a_forecast(follow, step_seconds):
     followed = follow()
@@ -171,6 +174,7 @@ def test_a_drain_and_each_of_its_migrations_has_a_forecast(follow, step_seconds)
     assert "Forecast: " in followed.record.operations.ended[0].message
 
 
+@pytest.mark.thorough
 def test_results_calibrate_later_forecasts_and_are_kept(follow, tmp_path):
     followed = follow(tmp_path / "practice.hvrec")
 

@@ -135,6 +135,7 @@ def test_job_other_than_a_migration_gets_its_vm(cluster: ScriptedCluster) -> Non
     assert (job.kind, job.vm, job.state) == (TaskKind.SHUT_DOWN, vm.guid.lower(), TaskState.SUCCEEDED)
 
 
+@pytest.mark.thorough
 def test_crash_of_the_node_with_the_clusters_name_leaves_no_gap(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.simulated.apply(CrashNode(HV01))
@@ -222,6 +223,7 @@ def test_node_is_silent_while_its_answer_is_overdue_and_another_answers_for_the_
     assert_true(cluster, cluster.read())
 
 
+@pytest.mark.thorough
 def test_full_readings_are_hourly_or_on_request_with_history_once_a_day(cluster: ScriptedCluster) -> None:
     cluster.start()
     for _ in range(45):

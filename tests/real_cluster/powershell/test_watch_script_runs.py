@@ -60,6 +60,7 @@ def test_empty_log_is_told_from_one_that_refuses(script: RealScript) -> None:
     assert (empty["rows"], closed["failures"]) == ({"Blackouts": []}, {"Blackouts": DENIED})
 
 
+@pytest.mark.thorough
 def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
     record = small_record()
     simulated = SimulatedCluster(record)
@@ -92,6 +93,7 @@ def test_names_in_any_language_come_as_ascii(script: RealScript) -> None:
     assert json.loads(line)["rows"]["Summaries"][0]["ElementName"] == name
 
 
+@pytest.mark.thorough
 def test_number_of_queries_does_not_depend_on_the_number_of_vms(script: RealScript) -> None:
     parts = (Part.CLUSTER, Part.STATES, Part.JOB_OWNERS, Part.LOADS, Part.TRAFFIC)
     for node, count in (("SMALL", 1), ("LARGE", 40)):
@@ -112,6 +114,7 @@ def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
     assert json.loads(script.next_line())["rows"] == {"JobOwners": [{"Name": "late"}]}
 
 
+@pytest.mark.thorough
 def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:
     (tmp_path / "STUCK.hangs").touch()
     command = [*stand_in_powershell(tmp_path), "-InputFormat", "None", "-File", str(SCRIPT)]

@@ -56,6 +56,7 @@ def carried(script, tmp_path):
 
 
 # The stories carry out the other kinds. These find a VM in different ways, or have a user's text.
+@pytest.mark.thorough
 @pytest.mark.parametrize("kind", ["live migrate", "cancel migration", "shut down", "checkpoint", "add disk", "import"])
 def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     proposal = carried.prepare(carried.ready_for(kind))
@@ -87,6 +88,7 @@ def test_a_change_that_no_reading_has_seen_keeps_the_command_unsent(carried, scr
     assert (end.cause, reason in end.error, script.commands) == (StepCause.NOT_SENT, True, [])
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "quirks", "cause", "error"),
     [
@@ -103,6 +105,7 @@ def test_a_step_that_goes_wrong_says_why(carried, script, kind, quirks, cause, e
     assert (end.cause, end.error) == (cause, error)
 
 
+@pytest.mark.thorough
 def test_no_reason_advises_a_parameter_of_runbooks(carried, script):
     proposal, script.quirks = carried.prepare(DrainNode(2)), {"breaks": TWIN_NAME}
     result = script_result(script.run(proposal, proposal.request, carried.simulated.world.cluster, None).output, 1)
@@ -119,6 +122,7 @@ def test_a_script_that_begins_too_late_sends_nothing(carried, script):
     )
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
@@ -137,6 +141,7 @@ def test_a_script_refuses_at_once_and_no_name_can_speak_for_it(carried, script, 
     assert "Waiting" not in output
 
 
+@pytest.mark.thorough
 def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
     source = SteppedSource(SimulatedCluster(pool_record(3, vms=3)))
     carried = CarriedCluster(tmp_path / "pool.hvrec", source, ScriptedSender(source, script))
@@ -150,6 +155,7 @@ def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
     assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
 
 
+@pytest.mark.thorough
 def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monkeypatch):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
@@ -185,6 +191,7 @@ def test_a_drain_minds_its_own_vms_and_no_others(carried, script, before, during
     assert (result.end, reason in result.error, "Waiting" in output) == (end, True, False), output
 
 
+@pytest.mark.thorough
 def test_a_failed_vm_is_started(script, tmp_path):
     record = twin_record()
     failed = replace(record.vms[0], state=VmState.CRITICAL, is_failed=True, failed_ns=0, assigned_bytes=0)

@@ -33,6 +33,7 @@ def lab_in_which(user: str, way: str, owner: str, folder: Path) -> Lab:
     return lab
 
 
+@pytest.mark.quick_cases("ERP-WIKI-same file")
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize(("user", "owner"), [("ERP", "WIKI"), ("WIKI", "ERP")])
 def test_file_that_another_vm_needs_stays_as_it_is(user: str, way: str, owner: str, tmp_path: Path) -> None:

@@ -98,6 +98,7 @@ def _codes(problems: tuple[Problem, ...]) -> set[str]:
     return {one.code for one in problems}
 
 
+@pytest.mark.thorough
 @settings(deadline=None, max_examples=200)
 @given(_machines(), st.sampled_from((None, None, 0)), st.sampled_from((1, 8, 8)), st.sampled_from((3, 9)))
 def test_batch_check_matches_sequential_checks(

@@ -78,6 +78,7 @@ def test_migration_and_new_disk_of_a_vm_whose_disks_were_not_read_say_so(tmp_pat
     assert not is_doubted(read), "Its disks were removed in the lab."
 
 
+@pytest.mark.thorough
 def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=4, flaws=())
     inventory["quorum"]["State"] = "Failed"

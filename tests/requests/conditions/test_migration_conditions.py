@@ -53,6 +53,7 @@ def test_every_condition_has_a_case() -> None:
     assert set(keys) <= CASES.keys()
 
 
+@pytest.mark.quick_cases("M1")
 @pytest.mark.parametrize("name", CASES)
 def test_condition_is_told_and_its_fix_ends_it(name: str, tmp_path: Path) -> None:
     case, key = CASES[name], name.split(maxsplit=1)[0]
@@ -130,7 +131,7 @@ def test_drain_has_the_warning_too(name: str, tmp_path: Path) -> None:
     assert any(CASES[name].words in problem.message for problem in DrainNode(OAK).check(cluster))
 
 
-@pytest.mark.quick_cases("M9")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["M9", "M13", "M15", "M19", "M23"])
 def test_plan_names_it_too(name: str, tmp_path: Path) -> None:
     findings = CASES[name].lab(tmp_path).plan_maintenance(seeds=1).findings
@@ -144,6 +145,7 @@ def test_doubtful_target_is_not_recommended(name: str, tmp_path: Path) -> None:
     assert doubtful.stars < 1 <= best.stars
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "title", "can_fail"),
     [

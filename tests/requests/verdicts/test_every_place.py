@@ -28,11 +28,13 @@ _IN_SUITE = ("article-lab", "small-business-2", "hyperconverged-2", "inherited-c
 """The others are earlier editions of these, or larger."""
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", names_with_editions() if IS_LONG else _IN_SUITE)
 def test_places_agree_on_a_sample(name: str) -> None:
     assert list(disagreements(Lab.load(name))) == []
 
 
+@pytest.mark.thorough
 def test_places_agree_on_generated_clusters(tmp_path: Path) -> None:
     labs = [lab_of(drawn_inventory(seed), tmp_path) for seed in range(short_or_long(5, 100))]
     labs += [lab_of(drawn_inventory(1, 3, [flaw]), tmp_path) for flaw in ("busy", "unclustered")]
@@ -47,6 +49,7 @@ def _two_nodes(**quorum: str) -> dict:
     return inventory
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("quorum", "value", "code"),
     [
@@ -104,6 +107,7 @@ def test_what_every_collector_writes_is_missed_in_its_file(writer: str, answer: 
     assert lab_of(inventory, tmp_path).assess().node_failure.value.answer == answer
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [813, 1265])
 def test_confirmation_waits_for_the_memory_that_guests_release(seed: int) -> None:
     assert list(disagreements(Lab(tight_cluster(seed)))) == []
@@ -160,6 +164,7 @@ def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:
     assert "the load of VMN1A is a typical one, because it wasn't read" in lab_of(inventory, tmp_path).assess().basis
 
 
+@pytest.mark.thorough
 def test_commands_say_that_a_fix_is_only_in_the_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     inventory, path = _two_nodes(), tmp_path / "fixed.hvlab"
     inventory["resources"][0]["PossibleOwners"] = ["N1"]
@@ -182,6 +187,7 @@ def test_commands_say_that_a_fix_is_only_in_the_lab(tmp_path: Path, capsys: pyte
         assert said in json.loads(capsys.readouterr().out)["caveat"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("flaw", short_or_long(["pinned"], ["pinned", "witness", "large"]))
 def test_less_knowledge_never_gives_a_better_answer(flaw: str, tmp_path: Path) -> None:
     inventory = _two_nodes(State="Failed") if flaw == "witness" else _two_nodes()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from hvgui import Lab
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
@@ -17,6 +19,7 @@ from hvgui.requests.verdicts.assessment import assess
 NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 
 
+@pytest.mark.thorough
 def test_every_place_says_that_exch02_gives_way_to_erpsql01_when_hv05_fails() -> None:
     world = Lab.inventory(NOVEMBER).world
     cluster = world.cluster

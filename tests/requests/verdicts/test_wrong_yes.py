@@ -62,6 +62,7 @@ def test_lost_link_of_another_network_does_not_hide_a_dead_switch() -> None:
     assert not answers_of(inventory).yes
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [40, pytest.param(800, marks=pytest.mark.thorough)])
 def test_sample_of_the_product_has_no_wrong_yes(count: int) -> None:
     assert list(filter(wrong_yes, random.Random(count).sample(all_cases(), count))) == []

@@ -104,6 +104,7 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     qtbot.waitUntil(lambda: app.window.findChild(ValidationDialog) is None)
 
 
+@pytest.mark.thorough
 def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:
     app = furnished(first_lab())
     assert app.session is not None
@@ -130,6 +131,7 @@ def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: 
     assert browser.opened == [str(last_report(app.session.path))]
 
 
+@pytest.mark.thorough
 def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
     dialog = _opened(qtbot, furnished(first_lab()))
     skipping = _report(qtbot, dialog)
@@ -170,6 +172,7 @@ def test_cancel_marks_remaining_tests_as_canceled(
     dialog.reject()
 
 
+@pytest.mark.thorough
 def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(first_lab())
     assert app.session is not None
@@ -190,6 +193,7 @@ def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished
     dialog.reject()
 
 
+@pytest.mark.thorough
 def test_lab_is_closed_while_the_tests_run(qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(first_lab())
     _wait_for_cancel_at_the_third_test(monkeypatch)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeVar
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLabel, QWidget
@@ -128,6 +129,7 @@ def test_overloaded_node_raises_a_tip_that_is_shown_and_implemented(qtbot: QtBot
     qtbot.waitUntil(panes.badge.isHidden)
 
 
+@pytest.mark.thorough
 def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     cluster = cluster_of(app)
@@ -147,6 +149,7 @@ def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furni
     qtbot.waitUntil(lambda: cluster.tips.all == ())
 
 
+@pytest.mark.thorough
 def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)
@@ -162,6 +165,7 @@ def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish)
     qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()))
 
 
+@pytest.mark.thorough
 def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -> None:
     quiet = replace(WATCH, mode=WatchMode.AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.5)
     app = furnished(_record(quiet))
@@ -185,6 +189,7 @@ def _settings(app: Application) -> RequestPage:
     return visible_page(app, "load watch")
 
 
+@pytest.mark.thorough
 def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(_record(), profile=_record().profile))
     cluster = cluster_of(app)
@@ -218,6 +223,7 @@ def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furn
     )
 
 
+@pytest.mark.thorough
 def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None:
     odd = LoadWatch(
         WatchMode.AUTOMATIC, 2, 61, quiet_from_hour=0.001, quiet_until_hour=24.0, processors_limit=0.85, hysteresis=0.07
@@ -226,6 +232,7 @@ def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None
     assert _settings(app).requests() == (SetLoadWatch(odd),)
 
 
+@pytest.mark.thorough
 def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(replace(WATCH, mode=WatchMode.AUTOMATIC)))
     page = _settings(app)
@@ -251,6 +258,7 @@ def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: Q
     assert "No VMs are running on NODE2." in app.window.registry.actions["node.overload"].toolTip()
 
 
+@pytest.mark.thorough
 def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)

@@ -134,6 +134,7 @@ def test_plan_is_opened_by_right_click_and_run_completely(qtbot: QtBot, furnishe
     assert story.window.run_all.toolTip() == "There are no virtual machines to migrate."
 
 
+@pytest.mark.thorough
 def test_plan_is_opened_by_ctrl_k_and_run_round_by_round(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(uneven())
     trigger(app.window.registry.actions["edit.palette"])
@@ -158,6 +159,7 @@ def test_plan_is_opened_by_ctrl_k_and_run_round_by_round(qtbot: QtBot, furnished
     assert story.run.standing is PlanStatus.DONE
 
 
+@pytest.mark.thorough
 def test_first_stop_finishes_the_round_and_second_cancels_it(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     story.click("run all")
@@ -186,6 +188,7 @@ def test_first_stop_finishes_the_round_and_second_cancels_it(story_of: Callable[
     assert "Create a new plan." in story.said("plan standing")
 
 
+@pytest.mark.thorough
 def test_node_failure_ends_the_plan_and_a_new_plan_continues(
     story_of: Callable[[ClusterRecord], Story],
 ) -> None:
@@ -212,6 +215,7 @@ def test_node_failure_ends_the_plan_and_a_new_plan_continues(
     assert story.run.made == len(story.run.plan.moves)
 
 
+@pytest.mark.thorough
 def test_plan_continues_when_its_window_is_closed_and_is_shown_again(
     story_of: Callable[[ClusterRecord], Story],
 ) -> None:
@@ -234,6 +238,7 @@ def test_plan_continues_when_its_window_is_closed_and_is_shown_again(
     assert all(one.went_well for one in run.moves)
 
 
+@pytest.mark.thorough
 def test_changes_are_reported_before_a_round_and_the_user_can_continue(
     story_of: Callable[[ClusterRecord], Story],
 ) -> None:
@@ -251,6 +256,7 @@ def test_changes_are_reported_before_a_round_and_the_user_can_continue(
     story.until_paused(PlanStatus.DONE)
 
 
+@pytest.mark.thorough
 def test_undo_ends_the_plan(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     story.click("run all")
@@ -266,6 +272,7 @@ def test_undo_ends_the_plan(story_of: Callable[[ClusterRecord], Story]) -> None:
     story.until(lambda: story.run.standing is PlanStatus.READY and not story.window.asker.is_busy)
 
 
+@pytest.mark.thorough
 def test_plan_continues_after_a_look_back(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     story.click("run all")
@@ -284,6 +291,7 @@ def test_plan_continues_after_a_look_back(story_of: Callable[[ClusterRecord], St
     assert story.run.standing is PlanStatus.DONE, story.run.reason
 
 
+@pytest.mark.thorough
 def test_unchecked_vm_stays_and_the_plan_is_recalculated(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     table = story.window.sheet.moves
@@ -305,6 +313,7 @@ def _planned_moves(story: Story) -> object:
     return story.bridge.session.plan(story.window.form.question().wish).result(PATIENCE_SECONDS).moves
 
 
+@pytest.mark.thorough
 def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     picture, view = story.window.sheet.picture, story.window.sheet.view
@@ -327,6 +336,7 @@ def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(story_of: Callab
     assert all(move.target != target for move in story.run.plan.moves)
 
 
+@pytest.mark.thorough
 def test_packing_names_the_empty_nodes(story_of: Callable[[ClusterRecord], Story]) -> None:
     vms = tuple(small_vm(number, number % 4, gigabytes=1) for number in range(8))
     story = story_of(small_record(vms, 4))
@@ -347,6 +357,7 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, state=VmState.OFF, assigned_bytes=0)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("record", "said"),
     [
@@ -373,6 +384,7 @@ def test_empty_plan_gives_its_reason(
     assert story.window.run_all.toolTip() == "There are no virtual machines to migrate."
 
 
+@pytest.mark.thorough
 def test_a_lab_that_is_read_only_can_be_planned_but_not_run(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -385,6 +397,7 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(
     assert story.window.run_all.toolTip().startswith("This lab is read-only.")
 
 
+@pytest.mark.thorough
 def test_blocked_round_gives_its_reason(story_of: Callable[[ClusterRecord], Story]) -> None:
     """All connections to the target are down, and the user continues anyway."""
     story = story_of(uneven(nodes=2, vms=6))
@@ -400,6 +413,7 @@ def test_blocked_round_gives_its_reason(story_of: Callable[[ClusterRecord], Stor
     assert not any(run.task for run in story.run.moves)
 
 
+@pytest.mark.thorough
 def test_table_shows_the_outcome_of_each_move(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     table = story.window.sheet.moves
@@ -422,6 +436,7 @@ def test_table_shows_the_outcome_of_each_move(story_of: Callable[[ClusterRecord]
     menu.deleteLater()
 
 
+@pytest.mark.thorough
 def test_window_closes_with_its_lab(story_of: Callable[[ClusterRecord], Story]) -> None:
     story = story_of(uneven())
     story.click("run all")

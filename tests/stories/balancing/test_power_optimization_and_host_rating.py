@@ -115,6 +115,7 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
     assert cluster.power.kept_on == (node,)
 
 
+@pytest.mark.thorough
 def test_untouched_settings_stay_exact_and_unchecked_ones_are_off(qtbot: QtBot, furnished: Furnish) -> None:
     exact = PowerSaving(True, 22.123, 5.987, 3, 1817, 123.4)
     watch = LoadWatch(WatchMode.AUTOMATIC, placement=Policy.PACK, power=exact)
@@ -140,6 +141,7 @@ def stars_record(policy: Policy = Policy.SPREAD) -> ClusterRecord:
     return replace(record, nodes=nodes, load_watch=LoadWatch(placement=policy))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("policy", "best"), [(Policy.SPREAD, 4), (Policy.PACK, 2)])
 def test_the_dialog_says_why_on_hover_and_by_keyboard(
     qtbot: QtBot, furnished: Furnish, policy: Policy, best: int
@@ -177,6 +179,7 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
     assert not targets.tip.isVisible()
 
 
+@pytest.mark.thorough
 def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     select_object(app, vm_ref(VmId(0)))
@@ -196,6 +199,7 @@ def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnish
     assert cluster.vms[VmId(3)].owner == NodeId(4)
 
 
+@pytest.mark.thorough
 def test_dragging_a_vm_over_a_node_shows_its_rating(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     panes = app.window.panes

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QFileDialog
 from pytestqt.qtbot import QtBot
@@ -102,6 +103,7 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     assert details.tabs.currentWidget() is details.capacity
 
 
+@pytest.mark.thorough
 def test_trying_an_option_keeps_the_vm_that_the_room_is_counted_in(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -118,6 +120,7 @@ def test_trying_an_option_keeps_the_vm_that_the_room_is_counted_in(
     assert page.room.vms.currentText() == "VM00"
 
 
+@pytest.mark.thorough
 def test_too_little_history_leads_to_the_readings(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:

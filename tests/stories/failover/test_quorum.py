@@ -108,6 +108,7 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down")
 
 
+@pytest.mark.thorough
 def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, tab = cluster_of(app), _quorum_tab(app)
@@ -133,6 +134,7 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"))
 
 
+@pytest.mark.thorough
 def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(nodes=2))
     cluster = cluster_of(app)
@@ -158,6 +160,7 @@ def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Fur
     assert cluster.quorum.witness_lun == LunId(1)
 
 
+@pytest.mark.thorough
 def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     select_object(app, Ref(Kind.CLUSTER))
@@ -180,6 +183,7 @@ def _missed(app: Application, node: int) -> str:
     return dict(heartbeat_rows(cluster_view, NodeId(node)))["Missed heartbeats"]
 
 
+@pytest.mark.thorough
 def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     assert app.bridge is not None
@@ -201,6 +205,7 @@ def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot,
     assert _missed(app, 1) == "None"
 
 
+@pytest.mark.thorough
 def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
@@ -228,6 +233,7 @@ def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -
     qtbot.waitUntil(lambda: "No network is partitioned" in heal.toolTip())
 
 
+@pytest.mark.thorough
 def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
@@ -246,6 +252,7 @@ def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> N
     qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.0)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("command", "verb"), [("node.drain", "Drain"), ("node.crash", "Simulate node failure")])
 def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     qtbot: QtBot, furnished: Furnish, command: str, verb: str
@@ -276,6 +283,7 @@ def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     assert len(bridge.timeline.commands) == 1
 
 
+@pytest.mark.thorough
 def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
@@ -299,6 +307,7 @@ def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: 
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP)
 
 
+@pytest.mark.thorough
 def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record(nodes=2)
     bound = replace(record.vms[0], possible_owners=(NodeId(0),))
@@ -310,6 +319,7 @@ def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) 
     assert "VM00 can't leave" in visible_widget(app, ForecastPanel).text
 
 
+@pytest.mark.thorough
 def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, node = cluster_of(app), NodeId(2)

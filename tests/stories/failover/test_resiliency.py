@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
@@ -118,6 +119,7 @@ def _full_and_shared() -> ClusterRecord:
     return replace(record, vms=(first, second, third, fourth), luns=luns, volumes=volumes)
 
 
+@pytest.mark.thorough
 def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, furnished: Furnish) -> None:
     """Unmonitored and paused VMs in the tree, table and status band, and the forecast before a crash is simulated."""
     app = furnished(_full_and_shared())

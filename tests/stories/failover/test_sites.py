@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -54,6 +55,7 @@ def test_a_site_fails_and_is_restored_from_the_tree(
     qtbot.waitUntil(lambda: what_if.scenario.currentText() == "The site South fails")
 
 
+@pytest.mark.thorough
 def test_question_before_a_failure_fits_its_text_and_counts_votes_once(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -81,6 +83,7 @@ def test_question_before_a_failure_fits_its_text_and_counts_votes_once(
     qtbot.waitUntil(fits)
 
 
+@pytest.mark.thorough
 def test_question_before_the_failure_of_two_nodes_has_one_answer_and_its_picture(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

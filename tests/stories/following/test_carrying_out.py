@@ -204,6 +204,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert not followed.gate.is_allowed
 
 
+@pytest.mark.thorough
 def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     followed = admin.followed
     admin.allow()
@@ -286,6 +287,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     assert dialog.form.name.value != name and dialog.form.isVisible()
 
 
+@pytest.mark.thorough
 def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     followed = admin.followed
     vm = vm_ref(followed.vm("SQL01"))
@@ -309,6 +311,7 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     assert followed.cluster.vms[vm.vm].owner == owner
 
 
+@pytest.mark.thorough
 def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
@@ -333,6 +336,7 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     assert "Fail roles back" in [way.title for way in status_of(followed.panes.cluster_view, node).ways]
 
 
+@pytest.mark.thorough
 def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
@@ -357,6 +361,7 @@ def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, r
     assert (confirmation.answer.text, admin.applied, followed.bridge.steps) == (NOT_ALLOWED, [], ())
 
 
+@pytest.mark.thorough
 def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     admin.allow()
@@ -368,6 +373,7 @@ def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward
     assert confirmation.afterward.line.rating is confirmation.answer.brief.rating is Rating.WARNING
 
 
+@pytest.mark.thorough
 def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_node(admin, qtbot):
     followed = admin.followed
     admin.allow()
@@ -397,6 +403,7 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     assert not followed.window.findChild(QPushButton, "file.steps").isVisible()
 
 
+@pytest.mark.thorough
 def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_for(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed

@@ -39,6 +39,7 @@ def test_window_opens_with_the_states_and_fills_in_the_rest(follow: Callable[...
     assert followed.notifications == []
 
 
+@pytest.mark.thorough
 def test_connect_starts_vmconnect_once_changes_are_allowed(
     follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch
 ) -> None:

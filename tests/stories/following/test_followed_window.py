@@ -72,6 +72,7 @@ def _wrong_texts(widget: QWidget) -> Iterator[str]:
     return filter(_NOT_MEASURED.search, (*drawn_text(widget).split("|"), *hints(widget)))
 
 
+@pytest.mark.thorough
 def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_later(
     qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -213,6 +214,7 @@ def _press_every_button(qtbot: QtBot, dialog: QDialog) -> list[str]:
     return pressed
 
 
+@pytest.mark.thorough
 def test_every_command_does_something_or_says_why_not_and_none_changes_the_cluster(
     qtbot: QtBot, follow: Follow, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -269,6 +271,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     assert not followed.app.faults.traces
 
 
+@pytest.mark.thorough
 def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -305,6 +308,7 @@ class _DeniedSource(SteppedSource):
         deliver(ConnectionTrouble(TroubleKind.DENIED, "Access is denied.", is_final=True))
 
 
+@pytest.mark.thorough
 def test_failed_connection_says_why_and_can_be_tried_again(
     qtbot: QtBot, newcomer: Newcomer, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

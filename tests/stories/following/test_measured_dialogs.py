@@ -100,6 +100,7 @@ def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     assert "SQL01 runs on HV03" in _text(dialog)
 
 
+@pytest.mark.thorough
 def test_migration_without_counters_has_only_percentage_and_network_and_outlives_its_vm(
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -130,6 +131,7 @@ def test_migration_without_counters_has_only_percentage_and_network_and_outlives
     assert "SQL01 has moved from HV01 to HV03" in _text(visible_widget(followed.app, MigrateDialog))
 
 
+@pytest.mark.thorough
 def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -164,6 +166,7 @@ def _minimum_is_lowered(lab: ClusterRecord) -> bool:
     return any(vm.name == "RDS01" and vm.memory.settings.least_bytes == 8 * GIB for vm in lab.vms)
 
 
+@pytest.mark.thorough
 def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cluster(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -196,6 +199,7 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
     assert followed.simulated.world.cluster.record() == before
 
 
+@pytest.mark.thorough
 def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_node(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:

@@ -151,6 +151,7 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     assert story.details.ref.kind is Kind.POOL
 
 
+@pytest.mark.thorough
 def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, story: Story) -> None:
     findings, serious = story.list, story.list.groups[0]
     story.until(lambda: len(serious.findings) == 9)

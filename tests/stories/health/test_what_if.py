@@ -106,6 +106,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert page.list.isVisible() and not card.is_open and not panel.isVisible()
 
 
+@pytest.mark.thorough
 def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path
 ) -> None:
@@ -116,6 +117,7 @@ def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
     assert panel.status.whole_text() == "2 of 2 unknown"
 
 
+@pytest.mark.thorough
 def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 2))
     panel = _open(app, node_ref(1), "node.what-if")
@@ -137,6 +139,7 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     assert not panel.try_it.isEnabled() and not panel.export.button.isVisible()
 
 
+@pytest.mark.thorough
 def test_all_scenarios_of_a_pool_are_listed_worst_first_and_saved(
     qtbot: QtBot, furnished: Furnish, browser: Browser, tmp_path: Path
 ) -> None:
@@ -171,6 +174,7 @@ def test_all_scenarios_of_a_pool_are_listed_worst_first_and_saved(
     assert Path(browser.opened[0]).read_bytes() == (tmp_path / "all.html").read_bytes()
 
 
+@pytest.mark.thorough
 def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(generate_cluster(40, 320, PROFILES["2022"]))
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")

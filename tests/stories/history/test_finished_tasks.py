@@ -152,6 +152,7 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path
     all_is_there()
 
 
+@pytest.mark.thorough
 def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) -> None:
     context.ask(ShutDownVm(WEB))
     context.until(lambda: bool(context.rows()))
@@ -173,6 +174,7 @@ def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) ->
     assert not dialog.isVisible()
 
 
+@pytest.mark.thorough
 def test_released_lab_lists_tasks_from_its_events(context: Story, tmp_path: Path) -> None:
     released = Path(__file__).resolve().parents[2] / "data" / "labs" / "1-r2-article.hvlab"
     path = Path(shutil.copyfile(released, tmp_path / "released.hvlab"))

@@ -16,7 +16,7 @@ from migration_cases import CASES, ELM, ERP, WEB
 RATINGS = {"refused": Rating.BAD, "warned": Rating.WARNING}
 
 
-@pytest.mark.quick_cases("M9", "M22")
+@pytest.mark.quick_cases("M9")
 @pytest.mark.parametrize("name", CASES)
 def test_dialog_tells_the_condition(name, qtbot, furnished, tmp_path):
     case = CASES[name]

@@ -138,6 +138,7 @@ def writing_vm(working_set_bytes: int, bytes_per_second: float) -> ClusterRecord
     return small_record((vm,))
 
 
+@pytest.mark.quick_cases("article-lab-FS01")
 @pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "APP02")])
 def test_migration_from_right_click_to_result(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], lab: str, name: str
@@ -242,6 +243,7 @@ def test_three_targets_the_video_and_high_passes_are_in_view_together(
     assert picture.state.caption.startswith("Playing, ")
 
 
+@pytest.mark.thorough
 def test_ctrl_m_says_why_when_the_vm_cannot_migrate(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -255,6 +257,7 @@ def test_ctrl_m_says_why_when_the_vm_cannot_migrate(
     assert not app.window.findChildren(MigrateDialog)
 
 
+@pytest.mark.thorough
 def test_estimated_end_follows_a_link_that_slows_down(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(8 * MIB, 1e6))
     dialog = room.open()
@@ -266,6 +269,7 @@ def test_estimated_end_follows_a_link_that_slows_down(office: Callable[[ClusterR
     room.until(lambda: _verdict(dialog).startswith("About ") and " min" in _verdict(dialog))
 
 
+@pytest.mark.thorough
 def test_move_shows_its_steps_and_the_memory_on_both_nodes(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(first_lab())
     dialog = room.open(kind=TaskKind.MOVE)
@@ -279,6 +283,7 @@ def test_move_shows_its_steps_and_the_memory_on_both_nodes(office: Callable[[Clu
     assert [station.share for station in graphs.route.stations] == [0, 1, 1]
 
 
+@pytest.mark.thorough
 def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(first_lab())
     dialog = room.open(kind=TaskKind.QUICK_MIGRATION)
@@ -296,6 +301,7 @@ def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[Cluste
     assert {band.role for band in drawing.bands} == {ColorRole.STALL}
 
 
+@pytest.mark.thorough
 def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
@@ -312,6 +318,7 @@ def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
     assert dialog.graphs.passes.accessibleDescription().endswith("The passes stop shrinking")
 
 
+@pytest.mark.thorough
 def test_dialog_warns_about_a_100_mbit_link_beforehand(office: Callable[[ClusterRecord], Office]) -> None:
     record = writing_vm(8 * MIB, 1e6)
     slow = tuple(Link(link.node, link.network, bytes_per_second=12.5e6) for link in record.links)
@@ -321,6 +328,7 @@ def test_dialog_warns_about_a_100_mbit_link_beforehand(office: Callable[[Cluster
     room.forecast(dialog)
 
 
+@pytest.mark.thorough
 def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
@@ -333,6 +341,7 @@ def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[
     assert any(band.role is ColorRole.PAUSE for band in drawing.bands)
 
 
+@pytest.mark.thorough
 def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
@@ -349,6 +358,7 @@ def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable
     assert 0 < dialog.graphs.passes.bars[0].sent < 1
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("fault", ["link", "node"])
 def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRecord], Office], fault: str) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
@@ -366,6 +376,7 @@ def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRec
     assert dialog.verdict.property("tone") == "bad"
 
 
+@pytest.mark.thorough
 def test_several_vms_queue_and_each_gets_its_result(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
@@ -387,6 +398,7 @@ def test_several_vms_queue_and_each_gets_its_result(
     assert not room.bridge.cluster.vms_on(NodeId(0))
 
 
+@pytest.mark.thorough
 def test_several_vms_show_the_time_left_and_the_one_that_moves(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(3))))
     dialog = room.open(vms=3)
@@ -406,6 +418,7 @@ def test_several_vms_show_the_time_left_and_the_one_that_moves(office: Callable[
     room.until(lambda: "3 of 3 VMs moved in " in _verdict(dialog))
 
 
+@pytest.mark.thorough
 def test_a_queued_migration_says_that_it_waits(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(2)), nodes=3))
     room.bridge.submit(LiveMigrate(VmId(1), NodeId(1)))
@@ -418,6 +431,7 @@ def test_a_queued_migration_says_that_it_waits(office: Callable[[ClusterRecord],
     room.until(lambda: _verdict(dialog).startswith("VM00 is waiting in the queue, and will run on "))
 
 
+@pytest.mark.thorough
 def test_all_migrations_can_be_canceled_at_once(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(3)), nodes=3))
     dialog = room.open(vms=3)
@@ -430,6 +444,7 @@ def test_all_migrations_can_be_canceled_at_once(office: Callable[[ClusterRecord]
     assert dialog.buttons.stop.isHidden()
 
 
+@pytest.mark.thorough
 def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
@@ -460,6 +475,7 @@ def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     assert len(drawing.lines[0][0]) > 0, "the client's buffer as it was seen"
 
 
+@pytest.mark.thorough
 def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
@@ -480,6 +496,7 @@ def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
         assert side.stream.isHidden()
 
 
+@pytest.mark.thorough
 def test_native_queue_is_not_labeled_as_an_hvgui_feature(office: Callable[[ClusterRecord], Office]) -> None:
     record = writing_vm(8 * MIB, 1e6)
     features = msgspec.structs.replace(record.profile.features, queues_live_migrations=True)
@@ -490,6 +507,7 @@ def test_native_queue_is_not_labeled_as_an_hvgui_feature(office: Callable[[Clust
     assert "hvgui" not in dialog.page.form.queue.caption
 
 
+@pytest.mark.thorough
 def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecord], Office]) -> None:
     record = writing_vm(GIB, 60 * MIB)
     user = office(msgspec.structs.replace(record, vms=(msgspec.structs.replace(record.vms[0], clients=Clients()),)))
@@ -516,6 +534,7 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     )
 
 
+@pytest.mark.thorough
 def test_refused_migration_offers_its_fix_and_then_a_forecast(office: Callable[[ClusterRecord], Office]) -> None:
     user = office(load_sample("inherited-cluster").record)
     payroll = next(vm for vm in user.bridge.cluster.vms.values() if vm.name == "PAYROLL")

@@ -59,6 +59,7 @@ def _remedy_button(qtbot, dialog):
     return dialog.verdict.remedy_button
 
 
+@pytest.mark.quick_cases("Use live migration")
 @pytest.mark.parametrize("label", REMEDIES)
 def test_remedy_keeps_its_promise(qtbot, furnished, label):
     kind, record = REMEDIES[label]
@@ -72,6 +73,7 @@ def test_remedy_keeps_its_promise(qtbot, furnished, label):
     qtbot.waitUntil(lambda: dialog.answer.brief.sentence.endswith(f"will have a blackout of {promised}"))
 
 
+@pytest.mark.thorough
 def test_several_vms_lead_with_whose_clients_notice_and_nothing_useless_is_offered(qtbot, furnished):
     dialog = _open(furnished(small_record((small_vm(0), _busy(1)))))
     qtbot.waitUntil(lambda: "No better network, transport or hour was found." in dialog.answer.outcome.text())
@@ -79,6 +81,7 @@ def test_several_vms_lead_with_whose_clients_notice_and_nothing_useless_is_offer
     assert dialog.verdict.remedy_button is None
 
 
+@pytest.mark.thorough
 def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furnished):
     app = furnished(load_sample("medium-business-3").record)
     vm = next(vm for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
@@ -98,6 +101,7 @@ def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furn
     assert dialog.graphs.steps[1].explanation == f"{left} left + {changed} changed again"
 
 
+@pytest.mark.thorough
 def test_imported_vm_with_a_local_iso_from_the_right_click_to_the_stand_ins(qtbot, furnished, tmp_path, real):
     inventory = realistic_inventory()
     vm_entry(inventory, "ERP")["DvdDrives"][0]["Path"] = "D:\\ISO\\setup.iso"

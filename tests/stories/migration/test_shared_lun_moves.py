@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
@@ -64,6 +65,7 @@ def _without_volumes() -> ClusterRecord:
     return replace(record, volumes=(), luns=luns, shared_volumes_enabled=False)
 
 
+@pytest.mark.thorough
 def test_enabling_shared_volumes_requires_accepting_the_notice(qtbot: QtBot, furnished: Furnish) -> None:
     made = furnished(_without_volumes())
     registry, panes = made.window.registry, made.window.panes

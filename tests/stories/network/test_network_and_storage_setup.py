@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -58,6 +59,7 @@ def test_network_role_and_link_latency_are_changed(qtbot: QtBot, furnished: Furn
     qtbot.waitUntil(lambda: cluster_of(app).links[(NodeId(1), NetworkId(0))].latency_seconds < 0.5)
 
 
+@pytest.mark.thorough
 def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=2))
     cluster = cluster_of(app)
@@ -71,6 +73,7 @@ def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: 
     qtbot.waitUntil(lambda: cluster.links[(NodeId(1), NetworkId(0))].address == wanted)
 
 
+@pytest.mark.thorough
 def test_lun_is_hidden_from_a_node_and_storage_loses_cluster_support(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     cluster = cluster_of(app)

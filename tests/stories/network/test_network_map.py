@@ -60,6 +60,7 @@ def _description_without_choice(view: NetworkMap) -> str:
     return words
 
 
+@pytest.mark.thorough
 def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record())
     view = _map(app)
@@ -73,6 +74,7 @@ def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> No
     assert view.traffic[(NodeId(0), NetworkId(0))].share_of(links[(NodeId(0), NetworkId(0))]) < 0.1
 
 
+@pytest.mark.thorough
 def test_arrow_keys_move_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     view = _map(app)
@@ -91,6 +93,7 @@ def test_arrow_keys_move_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furn
         assert view.current == network, "the map follows the tree"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [2, 64])
 def test_every_link_can_be_pointed_at(qtbot: QtBot, furnished: Furnish, nodes: int) -> None:
     app = furnished(lab_record(replace(small_vm()), nodes=nodes))

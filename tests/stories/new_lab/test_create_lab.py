@@ -104,6 +104,7 @@ def test_complete_health_check_finds_no_trouble_in_the_defaults() -> None:
     assert [finding.title for finding in report.findings if finding.severity.rating.is_trouble] == []
 
 
+@pytest.mark.thorough
 def test_articles_lab_is_one_choice_that_discards_nothing(user: Planner) -> None:
     user.enters({"node count": 5, "storage kind": "direct", "drives": 8, "count desktop": 1, "joins a domain": False})
     own = user.form.plan
@@ -144,6 +145,7 @@ _MISTAKES = (
 )
 
 
+@pytest.mark.thorough
 def test_mistake_is_named_at_its_field_at_once_even_if_that_was_folded(user: Planner) -> None:
     create = user.dialog.buttons.main
     place = create.mapTo(user.dialog, create.rect().center())
@@ -163,6 +165,7 @@ def test_mistake_is_named_at_its_field_at_once_even_if_that_was_folded(user: Pla
         assert user.form.plan == FIRST_PLAN
 
 
+@pytest.mark.thorough
 def test_unreadable_text_blocks_only_while_its_field_counts(user: Planner) -> None:
     user.types("node memory", "lots")
     user.types("volume size", "big")
@@ -175,6 +178,7 @@ def test_unreadable_text_blocks_only_while_its_field_counts(user: Planner) -> No
     assert user.dialog.cards.placed.picture.volumes == ()
 
 
+@pytest.mark.thorough
 def test_basic_choices_and_folded_fields_follow_each_other(user: Planner) -> None:
     user.enters({"cores": ("xeon-gold-6430", 2), "network speed": 25 * GIGABIT, "node count": 6})
     plan = user.form.plan
@@ -192,6 +196,7 @@ def test_basic_choices_and_folded_fields_follow_each_other(user: Planner) -> Non
     assert sum(map(len, user.tiles_by_node().values())) == 20
 
 
+@pytest.mark.thorough
 def test_networks_are_added_and_removed_within_their_limits(user: Planner) -> None:
     networks = user.form.networks
     user.clicks("fold networks")
@@ -206,6 +211,7 @@ def test_networks_are_added_and_removed_within_their_limits(user: Planner) -> No
     assert user.dialog.answer.details.links[0].text() != "Validation: no warnings"
 
 
+@pytest.mark.thorough
 def test_pool_gets_its_networks_and_drives(user: Planner) -> None:
     user.clicks("fold storage")
     assert not user.field("drives").isVisible()
@@ -221,6 +227,7 @@ def test_pool_gets_its_networks_and_drives(user: Planner) -> None:
     assert user.form.plan == replace(FIRST_PLAN, nodes=4, volumes=4), "nothing of the pool remains"
 
 
+@pytest.mark.thorough
 def test_weak_cluster_is_told_but_can_be_created(user: Planner) -> None:
     user.enters({"node count": 2})
     assert "no N-1 capacity" in user.answer()
@@ -238,6 +245,7 @@ def test_weak_cluster_is_told_but_can_be_created(user: Planner) -> None:
     assert user.dialog.answer.brief.rating is not Rating.GOOD
 
 
+@pytest.mark.thorough
 def test_failed_validation_stops_a_click_that_came_before_it(user: Planner) -> None:
     user.enters({"vm count": 0, "hardware virtualisation": False})
     user.clicks("apply")
@@ -248,6 +256,7 @@ def test_failed_validation_stops_a_click_that_came_before_it(user: Planner) -> N
     assert user.created == []
 
 
+@pytest.mark.thorough
 def test_keyboard_alone_creates_what_was_typed_last(qtbot: QtBot, user: Planner) -> None:
     qtbot.waitUntil(user.dialog.isActiveWindow)
     qtbot.keyClicks(user.dialog.focusWidget(), "OURS")

@@ -83,6 +83,7 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     assert len(cluster.vms) == 58
 
 
+@pytest.mark.thorough
 def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -110,6 +111,7 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     assert (len(pool.drives), {one.resiliency for one in pool.volumes}) == (24, {Resiliency.DUAL_PARITY})
 
 
+@pytest.mark.thorough
 def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Maschine;Kerne;Speicher GB\nA;2;4,5\nB;4;16\n")
@@ -130,6 +132,7 @@ def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Ap
     again.reject()
 
 
+@pytest.mark.thorough
 def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -157,6 +160,7 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     wizard.reject()
 
 
+@pytest.mark.thorough
 def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -187,6 +191,7 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     wizard.reject()
 
 
+@pytest.mark.thorough
 def test_answer_that_refuses_the_table_can_be_taken_back(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -223,6 +228,7 @@ def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) 
         open_lab(wish, reading.report)
 
 
+@pytest.mark.thorough
 def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB\nA,2,4\nB,2,8\n")
@@ -237,6 +243,7 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_la
     wizard.reject()
 
 
+@pytest.mark.thorough
 def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:

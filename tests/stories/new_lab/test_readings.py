@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog, QListWidget
 from pytestqt.qtbot import QtBot
@@ -70,6 +71,7 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
         dialog.close()
 
 
+@pytest.mark.thorough
 def test_lab_of_an_earlier_version_has_its_first_state_as_a_reading(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

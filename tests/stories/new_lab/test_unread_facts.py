@@ -41,6 +41,7 @@ def test_verdict_names_what_is_assumed(qtbot, app, node, command, kind, words):
     qtbot.waitUntil(lambda: words in str(dialog.answer.brief) + label_text(dialog, "verdict"))
 
 
+@pytest.mark.thorough
 def test_migrate_promises_no_free_memory_on_its_node(qtbot, app):
     targets = _open(app, 1, "vm.live-migrate-ask", MigrateDialog).findChild(TargetList)
     qtbot.waitUntil(lambda: bool(targets.rows))

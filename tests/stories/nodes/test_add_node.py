@@ -166,6 +166,7 @@ def _undo_all(qtbot: QtBot, app: Application, cluster: Callable[[], Cluster]) ->
     assert cluster().nodes[NEW].is_member
 
 
+@pytest.mark.thorough
 def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(),)))
     bridge, panes = app.bridge, app.window.panes
@@ -199,6 +200,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     qtbot.waitUntil(lambda: NEW in cluster().nodes)
 
 
+@pytest.mark.thorough
 def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     dialog = _open(app)
@@ -222,6 +224,7 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
     assert verdict(BY_ID["node.power-on"], app.window.context).enabled
 
 
+@pytest.mark.thorough
 def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _open_lab(furnished)
     dialog = _open(app)
@@ -235,6 +238,7 @@ def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, fu
     dialog.reject()
 
 
+@pytest.mark.thorough
 def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(4, vms=4))
     dialog = _open(app)
@@ -256,6 +260,7 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: band.text.startswith("Moving data onto the new drives."))
 
 
+@pytest.mark.thorough
 def test_a_full_cluster_says_so(furnished: Furnish) -> None:
     app, _ = _open_lab(furnished, small_record(nodes=64, vms=()))
     dialog = _open(app)
@@ -263,6 +268,7 @@ def test_a_full_cluster_says_so(furnished: Furnish) -> None:
     dialog.reject()
 
 
+@pytest.mark.thorough
 def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _open_lab(furnished)
     bridge = app.bridge

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
@@ -72,6 +73,7 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     assert _verdict(app, "network.firewall") is Verdict.SUCCESS
 
 
+@pytest.mark.thorough
 def test_validation_only_misconfiguration_is_shown_in_the_tree_and_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)

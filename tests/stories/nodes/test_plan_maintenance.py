@@ -127,6 +127,7 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
 
 
+@pytest.mark.thorough
 def test_result_counts_the_moves_back(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     assert app.bridge is not None
@@ -139,6 +140,7 @@ def test_result_counts_the_moves_back(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: any("There were 4 migrations." in one.text() for one in app.window.findChildren(QLabel)))
 
 
+@pytest.mark.thorough
 def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -174,6 +176,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     assert visible_widget(app, PageDialog).windowTitle() == "Update cluster functional level"
 
 
+@pytest.mark.thorough
 def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     bridge, window = app.bridge, _open(qtbot, app)
@@ -209,6 +212,7 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
     assert _forecast(qtbot, window).start_ns == third.start_ns + DAY_NS
 
 
+@pytest.mark.thorough
 def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = _lab(furnished)
     window, path = _open(qtbot, app), tmp_path / "night.txt"
@@ -227,6 +231,7 @@ def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished
     assert (choices.install_seconds, choices.restart_seconds) == (900.0, 300.0)
 
 
+@pytest.mark.thorough
 def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     window = _open(qtbot, app, node_ref(1))
@@ -285,6 +290,7 @@ def test_more_than_twelve_findings_are_shown_on_request(qtbot: QtBot) -> None:
     assert [row.line for row in findings.rows] == lines and findings.more.text() == "Show less"
 
 
+@pytest.mark.thorough
 def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     held = replace(small_vm(0, owner=0), highly_available=False)
     app = furnished(small_record((held, small_vm(1, owner=1)), 3, PROFILES["2019"]))
@@ -310,6 +316,7 @@ def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBo
     window.reject()
 
 
+@pytest.mark.thorough
 def test_plan_of_a_real_cluster_reminds_of_changes_made_elsewhere(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(
         replace(small_record((small_vm(0, owner=0),), 2, PROFILES["2019"]), collected="2026-11-25T08:00:00Z")
@@ -321,6 +328,7 @@ def test_plan_of_a_real_cluster_reminds_of_changes_made_elsewhere(qtbot: QtBot, 
     window.reject()
 
 
+@pytest.mark.thorough
 def test_skip_ahead_passes_an_installation_at_once(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     select_object(app, Ref(Kind.CLUSTER))
@@ -333,6 +341,7 @@ def test_skip_ahead_passes_an_installation_at_once(qtbot: QtBot, furnished: Furn
     qtbot.waitUntil(lambda: app.bridge.time_ns >= 60 * MINUTE_NS)
 
 
+@pytest.mark.thorough
 def test_rehearsal_that_stops_a_vm_does_not_end_with_reassurance(qtbot: QtBot, furnished: Furnish) -> None:
     alone = replace(small_vm(0, owner=0), highly_available=False)
     app = furnished(small_record((alone, small_vm(1, owner=1)), 2, PROFILES["2019"]))

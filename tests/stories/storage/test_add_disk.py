@@ -66,6 +66,7 @@ def opened(app, name="FS01"):
     return visible_widget(app, AddDiskDialog)
 
 
+@pytest.mark.quick_cases("article-lab-FS01")
 @pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "SQL01")])
 def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
     app = furnished(sample(lab))
@@ -128,6 +129,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     assert len(vm_named(app).disks) == 2
 
 
+@pytest.mark.thorough
 def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_is_off(qtbot, app):
     dialog = opened(app)
     dialog.form["disk size"].value, dialog.form["number of disks"].value = GIB, 63
@@ -145,6 +147,7 @@ def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_i
     assert (vm.scsi_controller_count, vm.disks[-1].slot, vm.disks[-1].name) == (4, (SCSI, 3, 15), "FS01-disk65.vhd")
 
 
+@pytest.mark.thorough
 def test_closing_takes_back_a_selected_controller(qtbot, app):
     app.bridge.submit(TurnOffVm(vm_named(app).id))
     qtbot.waitUntil(lambda: vm_named(app).state is VmState.OFF)
@@ -159,6 +162,7 @@ def test_closing_takes_back_a_selected_controller(qtbot, app):
     assert vm_named(app).scsi_controller_count == 1
 
 
+@pytest.mark.thorough
 def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, app):
     dialog = opened(app)
     form = dialog.form
@@ -188,6 +192,7 @@ def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, ap
     assert not len(planned.measured[0])
 
 
+@pytest.mark.thorough
 def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatted(qtbot, app):
     dialog = opened(app)
     app.bridge.submit(RemoveDisk(vm_named(app).id, (SCSI, 0, 0)))
@@ -201,6 +206,7 @@ def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatte
     assert vm_named(app).disks[-1].parent.endswith("FS01-data.vhd")
 
 
+@pytest.mark.thorough
 def test_disabled_choices_give_a_reason(qtbot, app):
     dialog = opened(app)
     form = dialog.form
@@ -217,6 +223,7 @@ def test_disabled_choices_give_a_reason(qtbot, app):
     assert dialog.job.draft.requests[0].disks[0].size_bytes == 50 * GIB
 
 
+@pytest.mark.thorough
 def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
     vm, details = vm_named(app), app.window.panes.details
     select_object(app, vm_ref(vm.id))
@@ -245,6 +252,7 @@ def test_names_of_several_disks_are_numbered(name, names):
     assert DiskEntry(name=name, count=2).names() == names
 
 
+@pytest.mark.thorough
 def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnished, tmp_path):
     inventory = drawn_inventory(0, node_count=3, flaws=())
     del inventory["vms"][0]["HardDrives"]
@@ -272,6 +280,7 @@ def test_linux_has_no_drive_letters_and_missing_controllers_take_one_row(qtbot):
     assert max(number for kind, number, _ in grid.cells if kind is SCSI) == vm.scsi_controller_count
 
 
+@pytest.mark.thorough
 def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furnished, real, tmp_path):
     app = furnished(Grove(tmp_path, fill_volume1).cluster.record())
     right_click(qtbot, app, vm_ref(vm_named(app, "MAIL").id), "Add disk...")
@@ -307,6 +316,7 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     assert run.commands == ["New-VHD", "Add-VMHardDiskDrive", "Set-VMReplication"]
 
 
+@pytest.mark.thorough
 def test_best_volume_follows_the_size_and_a_filled_volume_does_not_end_in_green(qtbot, furnished, tmp_path):
     dialog = opened(furnished(Grove(tmp_path, fill_volume1).cluster.record()), "ERP")
     form = dialog.form
@@ -329,7 +339,7 @@ def test_best_volume_follows_the_size_and_a_filled_volume_does_not_end_in_green(
     assert label_text(dialog, "verdict").startswith("Volume1 is 87")
 
 
-@pytest.mark.quick_cases("D1-place-taken", "D8-*")
+@pytest.mark.thorough
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.key}-{case.code}")
 def test_answer_leads_with_each_condition_and_offers_its_fix(qtbot, furnished, tmp_path, case):
     grove = Grove(tmp_path, case.spoil)
@@ -348,6 +358,7 @@ def test_answer_leads_with_each_condition_and_offers_its_fix(qtbot, furnished, t
     dialog.close()
 
 
+@pytest.mark.thorough
 def test_job_that_was_started_elsewhere_opens_with_its_disks_and_its_volume(qtbot, furnished, tmp_path):
     grove = Grove(tmp_path)
     app = furnished(grove.cluster.record())

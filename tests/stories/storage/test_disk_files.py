@@ -164,6 +164,7 @@ def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: 
     press(qtbot, edit, "cancel")
 
 
+@pytest.mark.thorough
 def test_a_vm_is_exported_to_a_real_folder(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(storage_record(replace(busy_guest(), state=VmState.OFF, assigned_bytes=0), busy_guest(1)))
     registry, panes = app.window.registry, app.window.panes

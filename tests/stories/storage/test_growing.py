@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
@@ -72,6 +74,7 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     until_verdict(qtbot, dialog, "was canceled. The disk keeps its size.")
 
 
+@pytest.mark.thorough
 def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     app = furnished(sample("article-lab"))
     select_object(app, vm_ref(vm_named(app, "FS01").id))
@@ -84,6 +87,7 @@ def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     qtbot.waitUntil(main_button(dialog).isEnabled)
 
 
+@pytest.mark.thorough
 def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtbot, furnished):
     app = furnished(sample("hyperconverged"))
     volume = next(iter(cluster_of(app).volumes.values()))
@@ -96,6 +100,7 @@ def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtb
     dialog.reject()
 
 
+@pytest.mark.thorough
 def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, furnished):
     app = furnished(sample("hyperconverged"))
     cluster = cluster_of(app)

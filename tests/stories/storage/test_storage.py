@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TypeVar
 
+import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QTreeWidget
 from pytestqt.qtbot import QtBot
@@ -108,6 +109,7 @@ def _letters(app: Application, vm: VmId) -> list[str]:
     return sorted(part.letter for disk in disks for part in disk.contents.partitions if part.letter)
 
 
+@pytest.mark.thorough
 def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -136,6 +138,7 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: panes.model.index_of_ref(Ref(Kind.VOLUME, 3)).isValid())
 
 
+@pytest.mark.thorough
 def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -180,6 +183,7 @@ def _redirected(app: Application) -> float:
     return 0.0 if sample is None else float(sample.volume_redirected_bytes_per_second.sum())
 
 
+@pytest.mark.thorough
 def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -220,6 +224,7 @@ def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> 
     assert data.kind is DiskKind.DYNAMIC
 
 
+@pytest.mark.thorough
 def test_four_migrations_show_the_benefit_of_a_shared_volume(qtbot: QtBot, app: Application) -> None:
     vm = _sql(app)
     select_object(app, vm_ref(vm))

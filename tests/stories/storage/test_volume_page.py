@@ -76,6 +76,7 @@ def test_full_volume_is_cured_with_defaults_only(user_of):
     assert _cells(user, "volumes", "used") == [("79 %",), ("78 %",), ("19 %",)]
 
 
+@pytest.mark.thorough
 def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
     cluster = cluster_with()
     del cluster.luns[SPARE], cluster.luns[SPARE2]
@@ -86,6 +87,7 @@ def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
     user.until(lambda: user.cluster.luns.keys() == cluster.luns.keys())
 
 
+@pytest.mark.thorough
 def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of):
     user = user_of(cluster_with(guest_of(0, 800, growth=1e6), guest_of(1, 214), guest_of(2, 10)).record())
     verdict = looks_at_volume(user, VOLUME1).verdict
@@ -106,6 +108,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of)
     user.until(lambda: user.cluster.vms[0].is_running)
 
 
+@pytest.mark.thorough
 def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     cluster = cluster_with(guest_of(0, 100), guest_of(1, 300), guest_of(2, 50, VOLUME2))
     cluster.put(DetachedDisk(disk(9)))
@@ -128,6 +131,7 @@ def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     assert _cells(user, "files", "total") == [("300 GB",), ("100 GB",), ("10 GB",)]
 
 
+@pytest.mark.thorough
 def test_part_of_the_bar_has_the_menu_of_its_vm_and_leads_to_it(qtbot, user_of):
     user = user_of(cluster_with(guest_of(0, 100), guest_of(1, 300)).record())
     bar, window = looks_at_volume(user, VOLUME1).space_bar, user.app.window
@@ -141,6 +145,7 @@ def test_part_of_the_bar_has_the_menu_of_its_vm_and_leads_to_it(qtbot, user_of):
     user.until(lambda: window.panes.details.ref == vm_ref(0))
 
 
+@pytest.mark.thorough
 def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     user = user_of(sample("todays-business"))
     tree, vm = user.app.window.panes.model, user.vm("WEB01")
@@ -160,6 +165,7 @@ def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     page.window().close()
 
 
+@pytest.mark.thorough
 def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of):
     user = user_of(sample("hyperconverged"))
     tab = looks_at_volume(user, VOLUME1)
@@ -170,6 +176,7 @@ def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of)
     assert tab.verdict.property("tone") in ("warning", "bad")
 
 
+@pytest.mark.thorough
 def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp_path):
     user = user_of(cluster_of(realistic_inventory(), tmp_path).record())
     tab = looks_at_volume(user, VOLUME1)
@@ -203,6 +210,7 @@ def _drop_partitions(content):
             _drop_partitions(part)
 
 
+@pytest.mark.thorough
 def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     followed = follow(sample("todays-business"))
     user = Newcomer(qtbot, followed.app)

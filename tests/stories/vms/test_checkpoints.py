@@ -139,6 +139,7 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     assert len(vms[VM].snapshots) == 1
 
 
+@pytest.mark.thorough
 def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(growth=5e6)))
     bridge = _bridge(app)
@@ -166,6 +167,7 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     assert vms[VM].disks[0].path.endswith("system0.vhd")
 
 
+@pytest.mark.thorough
 def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     bridge = _bridge(app)
@@ -192,6 +194,7 @@ def _text(page: QWidget) -> str:
     return "\n".join(label.text() for label in page.findChildren(QLabel) if label.isVisible())
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("profile", [R2, PROFILES["2019"]], ids=["standard", "production"])
 def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnished: Furnish, profile: Profile) -> None:
     guest = replace(busy_guest(), clients=Clients(connections=120, video=VideoStream()))
@@ -227,6 +230,7 @@ def _played(app: Application, speed: float = 600.0) -> None:
     session.play()
 
 
+@pytest.mark.thorough
 def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     _played(app)
@@ -260,6 +264,7 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     assert _rows(tab)[2] == "  Now"
 
 
+@pytest.mark.thorough
 def test_merge_yields_to_a_start_and_is_canceled_and_requested_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(growth=20e6)))
     _played(app)
@@ -311,6 +316,7 @@ def _with_many_snapshots() -> ClusterRecord:
     return lab.world.cluster.record()
 
 
+@pytest.mark.thorough
 def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_with_many_snapshots())
     app.window.resize(1280, 800)
@@ -336,6 +342,7 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     assert "Select a snapshot on the Snapshots tab" in tab.buttons["apply"].toolTip()
 
 
+@pytest.mark.thorough
 def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(), busy_guest(1)))
     bridge, panes = _bridge(app), app.window.panes

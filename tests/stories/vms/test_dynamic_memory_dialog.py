@@ -145,6 +145,7 @@ def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
     assert not dialog.form.trial.squeeze.isEnabled()
 
 
+@pytest.mark.thorough
 def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "WEB01")
@@ -175,6 +176,7 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > 3.5 * GIB)
 
 
+@pytest.mark.thorough
 def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0, 1000)], gigabytes=64))
     dialog = opened(qtbot, app, "VM00")
@@ -195,6 +197,7 @@ def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
     assert dialog.isVisible()
 
 
+@pytest.mark.thorough
 def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0)], gigabytes=2))
     dialog = opened(qtbot, app, "VM00")
@@ -217,6 +220,7 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     assert (named(app, "VM00").memory.settings, named(app, "VM00").state) == (before, VmState.RUNNING)
 
 
+@pytest.mark.thorough
 def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbot, furnished):
     app = furnished(sample("article-lab"))
     dialog = opened(qtbot, app, "WEB01", speed=60)
@@ -233,6 +237,7 @@ def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbo
     assert job.phase is JobPhase.DONE
 
 
+@pytest.mark.thorough
 def test_undo_ends_a_restart(qtbot, furnished):
     app = furnished(memory_record([small_vm(0)]))
     dialog = opened(qtbot, app, "VM00", speed=1)
@@ -247,6 +252,7 @@ def test_undo_ends_a_restart(qtbot, furnished):
     assert named(app, "VM00").state is VmState.RUNNING
 
 
+@pytest.mark.thorough
 def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished):
     off = dynamic_guest(0, 500, state=VmState.OFF)
     off = replace(off, memory=replace(off.memory, settings=replace(off.memory.settings, weight=1234)))
@@ -262,6 +268,7 @@ def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished)
     assert dialog.form.trial.pattern.value == "database"
 
 
+@pytest.mark.thorough
 def test_restart_is_reopened_and_canceled_and_the_vm_runs_as_before(qtbot, furnished):
     app = furnished(memory_record([small_vm(0)]))
     dialog = opened(qtbot, app, "VM00", speed=1)
@@ -281,6 +288,7 @@ def test_restart_is_reopened_and_canceled_and_the_vm_runs_as_before(qtbot, furni
     assert not named(app, "VM00").memory.settings.dynamic
 
 
+@pytest.mark.thorough
 def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0)]))
     dialog = opened(qtbot, app, "VM00")
@@ -292,6 +300,7 @@ def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
         until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
 
 
+@pytest.mark.thorough
 def test_paused_clock_shows_one_demand(qtbot, furnished):
     vm = dynamic_guest(0, 2000)
     vm = replace(vm, load=replace(vm.load, memory=replace(vm.load.memory, noise=0.02)))
@@ -306,6 +315,7 @@ def test_paused_clock_shows_one_demand(qtbot, furnished):
     says(qtbot, dialog, f"for a demand of {shown}")
 
 
+@pytest.mark.thorough
 def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), dynamic_guest(1), dynamic_guest(2, 9000)]))
     before = [vm.memory.settings for vm in cluster_of(app).vms.values()]
@@ -332,6 +342,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     assert after == {(VmState.RUNNING, True, 7500)}
 
 
+@pytest.mark.thorough
 def test_no_vm_is_shut_down_unless_all_can_start_again(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), small_vm(1)], gigabytes=12))
     dialog = opened_for_all(app)
@@ -346,6 +357,7 @@ def realistic(tmp_path):
     return collected_inventories.cluster_of(realistic_inventory(), tmp_path)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "case",
     [CASES[1], *(pytest.param(case, marks=pytest.mark.thorough) for case in CASES if case is not CASES[1])],
@@ -365,6 +377,7 @@ def test_answer_leads_with_the_broken_condition(qtbot, furnished, realistic, cas
         until(qtbot, lambda: case.words not in dialog.answer.text)
 
 
+@pytest.mark.thorough
 def test_forecast_warns_when_the_new_size_uses_up_the_reserve(qtbot, furnished):
     app = furnished(memory_record([small_vm(number) for number in range(3)] + [small_vm(3, owner=1)], gigabytes=16))
     dialog = opened(qtbot, app, "VM00")

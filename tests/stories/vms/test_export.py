@@ -87,6 +87,7 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     press(qtbot, again, "cancel")
 
 
+@pytest.mark.thorough
 def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0)))
     page = _open(qtbot, app, 0)
@@ -100,6 +101,7 @@ def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, in
     press(qtbot, page, "cancel")
 
 
+@pytest.mark.thorough
 def test_insufficient_space_is_reported_beforehand(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -112,6 +114,7 @@ def test_insufficient_space_is_reported_beforehand(
     press(qtbot, page, "cancel")
 
 
+@pytest.mark.thorough
 def test_cancel_keeps_finished_exports_and_removes_the_rest(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -143,6 +146,7 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
     press(qtbot, page, "cancel")
 
 
+@pytest.mark.thorough
 def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(busy_guest(0)))
     bridge = app.bridge
@@ -180,6 +184,7 @@ def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, 
     press(qtbot, page, "cancel")
 
 
+@pytest.mark.thorough
 def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -149,6 +149,7 @@ def _lines(tree: QTreeWidget) -> list[list[str]]:
 _OF_2008, _OF_TODAY = ("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")
 
 
+@pytest.mark.quick_cases("article-lab-TEST01-TEST02-export")
 @pytest.mark.parametrize(
     ("lab", "name", "new_name", "entry"),
     [(*_OF_2008, "export"), (*_OF_TODAY, "VM"), *short_or_long([], [(*_OF_2008, "VM"), (*_OF_TODAY, "export")])],
@@ -231,6 +232,7 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     assert label_text(form, "copy names") == "COPY3, COPY4"
 
 
+@pytest.mark.thorough
 def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
     dialog = _open(qtbot, app, Path(__file__).parents[2] / "data/tables/13-empty-disk-twice.ovf")
@@ -240,6 +242,7 @@ def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished
     assert not tree.findItems("The file is missing", anywhere, 3)
 
 
+@pytest.mark.thorough
 def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     before = _named(app, "VM00")
@@ -260,6 +263,7 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     assert (back.guid, back.adapters, sid_of(back)) == (before.guid, before.adapters, sid_of(before))
 
 
+@pytest.mark.thorough
 def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(2)))
     dialog = _open(qtbot, app, exports, node_ref(1))
@@ -273,6 +277,7 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     assert {(vm.owner, vm.adapters[0].network, vm.state) for vm in made} == {(NodeId(1), None, VmState.RUNNING)}
 
 
+@pytest.mark.thorough
 def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     record = storage_record(_off(0))
     other = next(one for one in record.networks if one.id != CLIENTS)
@@ -288,6 +293,7 @@ def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tm
     assert [one.network for one in _named(app, "VM01").adapters] == [CLIENTS, CLIENTS]
 
 
+@pytest.mark.thorough
 def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     lab = snapshot_lab(_off(0, 2**28))
     take_snapshot(lab, "first")
@@ -300,6 +306,7 @@ def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish
     assert dialog.steps.steps[1].title == "Copy 256 MB"
 
 
+@pytest.mark.thorough
 def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**35)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -318,6 +325,7 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
 
 
+@pytest.mark.thorough
 def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -335,6 +343,7 @@ def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(dialog.steps.isVisible)
 
 
+@pytest.mark.thorough
 def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished: Furnish) -> None:
     record = storage_record(_off(0))
     vm = record.vms[0]
@@ -348,6 +357,7 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
     _says(qtbot, dialog, "VM01 was added, but not started. VM01 needs")
 
 
+@pytest.mark.thorough
 def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1, is_template=True), _off(2, is_template=True)))
     select_object(app, node_ref(1))
@@ -365,6 +375,7 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
     assert (made.owner, made.is_template, made.state) == (NodeId(1), False, VmState.RUNNING)
 
 
+@pytest.mark.thorough
 def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -376,6 +387,7 @@ def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnis
     assert not _remedy(dialog).isVisible()
 
 
+@pytest.mark.thorough
 def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, exports: Path, tmp_path: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
@@ -415,6 +427,7 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     assert len(_bridge(app).cluster.vms) == 2
 
 
+@pytest.mark.thorough
 def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(storage_record(_off(0)))
     read = contents.scan_for_vms
@@ -436,6 +449,7 @@ def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, mon
     _says(qtbot, dialog, "will run on")
 
 
+@pytest.mark.thorough
 def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0)))
     bridge = _bridge(app)
@@ -455,6 +469,7 @@ def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnis
     assert "file.import-vm" in CONTEXT_MENUS[Kind.CLUSTER]
 
 
+@pytest.mark.thorough
 def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, furnished: Furnish) -> None:
     record = storage_record(_off(0, 2**35))
     roomy, tight = record.volumes
@@ -471,6 +486,7 @@ def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, f
     assert dialog.graphs.space_title.text() == "Space on Volume1"
 
 
+@pytest.mark.thorough
 def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**33)))
     bridge = _bridge(app)
@@ -488,7 +504,7 @@ def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furni
     _says(qtbot, dialog, "VM01 will run on")
 
 
-@pytest.mark.quick_cases("export")
+@pytest.mark.thorough
 @pytest.mark.parametrize("source", ["export", "VM"])
 def test_import_on_a_realistic_cluster_leaves_the_stand_ins_equal_to_the_lab(
     qtbot: QtBot, furnished: Furnish, real: StandInCluster, tmp_path: Path, source: str

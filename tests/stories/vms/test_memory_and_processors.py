@@ -74,6 +74,7 @@ def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
     qtbot.keyClicks(field, text)
 
 
+@pytest.mark.thorough
 def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF)]))
     page = _memory(app)
@@ -94,6 +95,7 @@ def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish
     assert vms[VmId(0)].memory.settings == replace(before, maximum_bytes=4 * GIB)
 
 
+@pytest.mark.thorough
 def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF), dynamic_guest(1)]))
     page = _memory(app)
@@ -112,6 +114,7 @@ def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None
     press(qtbot, running, "cancel")
 
 
+@pytest.mark.thorough
 def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, furnished: Furnish) -> None:
     linux = replace(dynamic_guest(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
     app = furnished(memory_record([linux]))
@@ -136,6 +139,7 @@ def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, 
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].assigned_bytes == 3600 * MIB)
 
 
+@pytest.mark.thorough
 def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furnished: Furnish) -> None:
     vms = [dynamic_guest(number, 500 + 100 * number) for number in range(12)]
     app = furnished(memory_record(vms, gigabytes=16))
@@ -161,6 +165,7 @@ def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furni
     assert "is reserved for the host." in panel.figures.text()
 
 
+@pytest.mark.thorough
 def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), small_vm(1, state=VmState.OFF)]))
     select_object(app, vm_ref(0))
@@ -185,6 +190,7 @@ def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: F
     qtbot.waitUntil(lambda: vms[VmId(1)].processor_compatibility)
 
 
+@pytest.mark.thorough
 def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(memory_record([small_vm(0)]), profile=PROFILES["2008 R2 SP1"]))
     bridge = _bridge(app)
@@ -211,6 +217,7 @@ def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -
     assert "sse4.2, popcnt" in _refusal(app)
 
 
+@pytest.mark.thorough
 def test_node_with_a_processor_outside_the_catalog_gets_more_of_it(qtbot: QtBot, furnished: Furnish) -> None:
     record = memory_record([small_vm(0)])
     own = replace(record.nodes[1].processor, model="Hygon C86 7285", vendor="HygonGenuine", sockets=1, slat=False)

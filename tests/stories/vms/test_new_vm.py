@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
@@ -44,6 +45,7 @@ def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.window.context.refs == (vm_ref(vm.id),))
 
 
+@pytest.mark.thorough
 def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     furnished: Callable[[ClusterRecord], Application],
 ) -> None:
@@ -61,6 +63,7 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     page.window().close()
 
 
+@pytest.mark.thorough
 def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot, app: Application) -> None:
     node = list(cluster_of(app).nodes)[1]
     select_object(app, node_ref(node))
@@ -76,6 +79,7 @@ def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot,
     assert page.request().size_bytes == 0
 
 
+@pytest.mark.thorough
 def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")
@@ -97,6 +101,7 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
     assert (vm.dvd.file_name, vm.dvd.node) == ("setup.iso", None)
 
 
+@pytest.mark.thorough
 def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> None:
     user = Newcomer(qtbot, furnished(replace(sample("todays-business"), vms=())))
     user.clicks("next step new-vm.create")
@@ -117,6 +122,7 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
     user.until(user.app.window.panes.details.overview.next_steps.isHidden)
 
 
+@pytest.mark.thorough
 def test_disk_that_nearly_fills_its_volume_is_not_green(qtbot: QtBot, app: Application) -> None:
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmPage)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.failover import AffinityKind
@@ -51,6 +52,7 @@ def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
     assert first.name.endswith(".vhds")
 
 
+@pytest.mark.thorough
 def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Application) -> None:
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.name == "WEB01")

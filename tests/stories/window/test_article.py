@@ -115,7 +115,7 @@ def _essentials(user: Newcomer) -> dict[str, object]:
     }
 
 
-@pytest.mark.quick_cases("in order")
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [None, 1, 2, 3], ids=["in order", "shuffled 1", "shuffled 2", "shuffled 3"])
 def test_every_topic_finds_the_same_lab_and_is_shown_without_a_remedy(
     newcomer: Newcomer, tmp_path: Path, seed: int | None
@@ -377,6 +377,7 @@ def _choose(user: Newcomer, number: int) -> None:
     trigger(menu.actions()[number - 1])
 
 
+@pytest.mark.thorough
 def test_topics_offer_what_they_need_after_a_detour_and_start_over_if_nothing_else_helps(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens("welcome article-lab", LAB)

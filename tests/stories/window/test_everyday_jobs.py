@@ -67,6 +67,7 @@ def day(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> Day:
     return Day(qtbot, furnished(sample("small-business")))
 
 
+@pytest.mark.thorough
 def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     cluster = cluster_of(day.app)
     running, off = day.vm(VmState.RUNNING), day.vm(VmState.OFF)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+import pytest
 from PySide6.QtWidgets import QApplication, QTabBar
 from pytestqt.qtbot import QtBot
 
@@ -66,6 +67,7 @@ def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished:
         assert cut_texts(header) == []
 
 
+@pytest.mark.thorough
 def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("small-business"))
     cluster = cluster_of(app)
@@ -95,6 +97,7 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     )
 
 
+@pytest.mark.thorough
 def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
@@ -125,6 +128,7 @@ def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, 
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(0)].state is VolumeState.REDIRECTED)
 
 
+@pytest.mark.thorough
 def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
@@ -151,6 +155,7 @@ def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None
     window.close()
 
 
+@pytest.mark.thorough
 def test_settings_of_several_nodes_give_all_the_first_ones_value_once_it_is_entered(
     qtbot: QtBot, furnished: Furnish
 ) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton
 
@@ -37,6 +38,7 @@ def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: New
     assert graphs.isVisible()
 
 
+@pytest.mark.thorough
 def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     user.opens(*FIRST)
@@ -55,6 +57,7 @@ def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcome
     assert window.controls.tour.isVisible()
 
 
+@pytest.mark.thorough
 def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newcomer) -> None:
     user, app = newcomer, newcomer.app
     user.opens(*TOUR)
@@ -79,6 +82,7 @@ def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newco
     assert app.window.time_row.paused.isVisible()
 
 
+@pytest.mark.thorough
 def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer) -> None:
     user = newcomer
     for card, word in (("welcome read", "Read"), ("welcome connect", "Connect")):
@@ -93,6 +97,7 @@ def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer)
     assert user.bridge.following.is_practice
 
 
+@pytest.mark.thorough
 def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens(*TOUR)
@@ -113,6 +118,7 @@ def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer:
     user.until(lambda: details.ref == Ref(Kind.SERVICES))
 
 
+@pytest.mark.thorough
 def test_whatever_pauses_the_clock_says_so(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     user.opens(*TOUR)

@@ -236,6 +236,7 @@ def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: Graphe
     lab.check(has_video=False)
 
 
+@pytest.mark.thorough
 def test_graphs_forget_what_was_undone_when_something_else_happens(lab: GraphedLab) -> None:
     lab.ask(CrashNode(NODE2))
     lab.play(60)

@@ -30,7 +30,7 @@ def empty_app(qtbot: QtBot, styled_application: QApplication) -> Iterator[Applic
     app.deleteLater()
 
 
-@pytest.mark.quick_cases("0-1")
+@pytest.mark.thorough
 @pytest.mark.parametrize(("seed", "share"), [(11, 0), (0, 1)])
 def test_every_tab_dialog_and_story_works(
     empty_app: Application, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int, share: int

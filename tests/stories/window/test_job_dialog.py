@@ -100,6 +100,7 @@ def test_main_button_starts_the_clock_and_the_solid_line_grows_over_the_forecast
     assert all(at >= dialog.job.now_seconds for at in dialog.chart.drawing.lines[1][0])
 
 
+@pytest.mark.thorough
 def test_forecast_of_other_values_is_dropped_when_the_main_button_comes_first(qtbot, dialog):
     dialog.level.value = 20
     dialog.redraw()
@@ -110,6 +111,7 @@ def test_forecast_of_other_values_is_dropped_when_the_main_button_comes_first(qt
     assert not dialog.job.forecast.is_coming
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("second", "expected"), [("B", [("B", "new")]), ("A", [("A", "old"), ("A", "new")])])
 def test_late_answer_is_not_taken_for_that_of_the_next_question(qtbot, app, second, expected):
     old, new, answers = Future(), Future(), []
@@ -126,6 +128,7 @@ def test_late_answer_is_not_taken_for_that_of_the_next_question(qtbot, app, seco
     assert answers == expected
 
 
+@pytest.mark.thorough
 def test_ctrl_z_in_a_field_undoes_the_typing_first_and_then_the_lab(qtbot, dialog):
     bridge, field = dialog.bridge, dialog.level.control
     bridge.submit(TurnOffVm(dialog.vm.id))
@@ -139,12 +142,14 @@ def test_ctrl_z_in_a_field_undoes_the_typing_first_and_then_the_lab(qtbot, dialo
     qtbot.waitUntil(lambda: bridge.cluster.vms[dialog.vm.id].is_running)
 
 
+@pytest.mark.thorough
 def test_section_hides_its_rows_until_it_is_opened(dialog):
     assert not dialog.page["seldom"].isVisible()
     dialog.section.button.click()
     assert dialog.page["seldom"].isVisible()
 
 
+@pytest.mark.thorough
 def test_fields_keep_their_width_when_an_opened_section_is_scrolled_into_view(qtbot, dialog):
     width, row = dialog.level.width(), dialog.page["seldom"]
     dialog.level.setMinimumHeight(dialog.form_area.height())
@@ -154,6 +159,7 @@ def test_fields_keep_their_width_when_an_opened_section_is_scrolled_into_view(qt
     qtbot.waitUntil(lambda: dialog.level.width() == width)
 
 
+@pytest.mark.thorough
 def test_icon_of_the_verdict_follows_the_theme(qtbot, app, dialog):
     sign = next(one for one in dialog.verdict.findChildren(QLabel) if not one.pixmap().isNull())
     light = sign.pixmap().toImage()

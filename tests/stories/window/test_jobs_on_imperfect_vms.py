@@ -56,6 +56,7 @@ def _words_in(widget):
     return " ".join(label.text() for label in widget.findChildren(QLabel) if label.isVisible())
 
 
+@pytest.mark.quick_cases("NESTED-No disks of NESTED were read")
 @pytest.mark.parametrize(("name", "words"), [("NESTED", "No disks of NESTED were read"), ("WEB", "has a parent disk")])
 def test_copy_of_unread_files_is_not_green_even_after_a_disk_was_added(qtbot, grove, opened, name, words):
     grove.carry_out(grove.adding(name))
@@ -66,16 +67,19 @@ def test_copy_of_unread_files_is_not_green_even_after_a_disk_was_added(qtbot, gr
     assert dialog.answer.brief.rating is Rating.WARNING
 
 
+@pytest.mark.thorough
 def test_vm_that_no_node_can_host_leads_with_what_all_nodes_object_to(qtbot, opened):
     dialog = opened("vm.live-migrate-ask", "ERP")
     qtbot.waitUntil(lambda: dialog.answer.brief.rating is Rating.BAD)
     assert dialog.answer.brief.sentence.startswith("ASH can't access setup.iso")
 
 
+@pytest.mark.thorough
 def test_vm_that_has_to_be_shut_down_for_a_disk_is_not_said_to_keep_running(opened):
     assert "LEGACY is running." in _words_in(opened("vm.add-disk", "LEGACY"))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("name", "words"), [("WEB", "doesn't answer"), ("NESTED", "wouldn't follow the demand")])
 def test_memory_that_cannot_follow_the_demand_is_told_once(qtbot, opened, name, words):
     dialog = opened("vm.memory", name)
@@ -84,6 +88,7 @@ def test_memory_that_cannot_follow_the_demand_is_told_once(qtbot, opened, name, 
     assert _words_in(dialog.answer).count(words) == 1
 
 
+@pytest.mark.thorough
 def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     dialog = opened("vm.memory", "WEB")
     assert dialog.graphs.node_bar.isVisible()
@@ -91,6 +96,7 @@ def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     qtbot.waitUntil(dialog.graphs.node_bar.isHidden)
 
 
+@pytest.mark.thorough
 def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished, grove, tmp_path):
     app = furnished(grove.cluster.record())
     spare = grove.vm("SPARE").id

@@ -136,6 +136,7 @@ def user(request, qtbot, furnished, record):
     return JobUser(qtbot, furnished(record), CASES[request.param])
 
 
+@pytest.mark.thorough
 def test_job_goes_through_every_phase(user, qtbot):
     app = user.app
     job = user.opens_form()
@@ -198,6 +199,7 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert user.rating is Rating.BAD
 
 
+@pytest.mark.quick_cases("memory")
 def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
     changes_the_vm = user.vm in user.opens_form().vms
     user.waits_for_forecast()
@@ -210,6 +212,7 @@ def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
         qtbot.waitUntil(lambda: not user.dialog.buttons.main.isEnabled())
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", CASES)
 def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
     app = furnished(record)
@@ -253,6 +256,7 @@ def test_axis_of_a_reopened_migration_begins_with_it(qtbot, furnished, record):
     assert 0 <= lead_seconds < 0.05 * (drawing.end_seconds - drawing.start_seconds)
 
 
+@pytest.mark.thorough
 def test_reopened_import_knows_its_original(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), CASES["import"])
     user.opens_form()
@@ -263,6 +267,7 @@ def test_reopened_import_knows_its_original(qtbot, furnished, record):
     assert user.dialog.graphs.identity.rows == rows
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["add disk", "import"])
 def test_space_bar_opens_the_menu_of_a_vm(qtbot, furnished, record, name):
     user = JobUser(qtbot, furnished(record), CASES[name])

@@ -175,6 +175,7 @@ def _pages(window: QWidget) -> Iterator[None]:
         yield
 
 
+@pytest.mark.thorough
 def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typed_text(app: Application) -> None:
     """One story for both, because opening all dialogs is what takes the time. An exception in a slot fails it."""
     left = [one for one in COMMANDS if one.id not in _LEFT_OUT and one.choices is None]

@@ -115,6 +115,7 @@ def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> N
     assert len(drawing.lines[0][0])
 
 
+@pytest.mark.thorough
 def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None:
     story.session.submit(DrainNode(NodeId(0)))
     story.until(lambda: story.cards.lab.landings.keys() == {0, 1, 2})
@@ -134,6 +135,7 @@ def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None
     assert story.cards.placed.cards[0].card.state == "Drained"
 
 
+@pytest.mark.thorough
 def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Story) -> None:
     cards, graphs, before, bridge = story.cards, story.tab.graphs, story.owners(), story.app.bridge
     assert bridge is not None
@@ -169,6 +171,7 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     assert graphs.totals.series(Total.STORAGE, 0.0)[0][-1] > isolated_ns / 1e9
 
 
+@pytest.mark.thorough
 def test_dragged_tile_opens_its_migration_while_it_moves(story: Story) -> None:
     cards, vm = story.cards, (VmId(0),)
     assert drag_over(cards, vm, node_ref(2))
@@ -182,6 +185,7 @@ def test_dragged_tile_opens_its_migration_while_it_moves(story: Story) -> None:
     assert visible_widget(story.app, MigrateDialog) is dialog
 
 
+@pytest.mark.thorough
 def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> None:
     cards, bridge, panes, past = story.cards, story.app.bridge, story.app.window.panes, story.app.window.context.past
     assert bridge is not None
@@ -214,6 +218,7 @@ def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> No
     assert order() == last
 
 
+@pytest.mark.thorough
 def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
     turns: list[float | None] = []
     turn = EngineLoop.turn

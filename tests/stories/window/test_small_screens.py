@@ -21,7 +21,7 @@ from small_cluster import small_record, small_vm
 from user_actions import run_command, select_object, visible_widget
 
 
-@pytest.mark.quick_cases("682", "1366")
+@pytest.mark.quick_cases("1366")
 @pytest.mark.parametrize("screen", [PROJECTOR, LAPTOP, PROJECTOR_AT_150, LAPTOP_AT_150], ids=lambda size: size.width())
 def test_window_and_large_dialogs_fit(
     furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, screen: QSize

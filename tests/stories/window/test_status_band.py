@@ -165,6 +165,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     assert story.on(vm_ref(0)) == ""
 
 
+@pytest.mark.thorough
 def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None:
     session = story.panes.cluster_view.bridge.session
     select_object(story.app, vm_ref(6))
@@ -191,6 +192,7 @@ def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None
     story.until(lambda: not story.band.text)
 
 
+@pytest.mark.thorough
 def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(story: Story) -> None:
     select_object(story.app, vm_ref(6))
     story.ask(LiveMigrate(VmId(6), NodeId(2)))
@@ -206,6 +208,7 @@ def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(stor
     story.says("NODE1 failed at 00:10:00.")
 
 
+@pytest.mark.thorough
 def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story: Story) -> None:
     story.ask(FailSan(SanId(1)))
     told = (
@@ -246,6 +249,7 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     assert len(story.events("runs-on")) == 6
 
 
+@pytest.mark.thorough
 def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
     story.says("NODE1 is draining. 0 of 6 virtual machines have moved.")
@@ -266,6 +270,7 @@ def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) ->
     story.until(story.band.isHidden)
 
 
+@pytest.mark.thorough
 def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
     story.until(lambda: label_text(story.band, "band aside"))
@@ -283,6 +288,7 @@ def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None
     story.until(story.band.isHidden)
 
 
+@pytest.mark.thorough
 def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Story) -> None:
     cluster = cluster_of(story.app)
     vm = max(map(cluster.vms.__getitem__, cluster.vms_on(NodeId(0))), key=lambda vm: vm.clients.connections)
@@ -298,6 +304,7 @@ def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Sto
     story.says(f"failed back to it. {vm.clients.connections} connections were lost.")
 
 
+@pytest.mark.thorough
 def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     network = cluster_of(story.app).networks[NetworkId(0)].name
     failures: tuple[tuple[Request, str, str], ...] = (
@@ -323,6 +330,7 @@ def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     story.says("The Cluster service on NODE1 failed at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
 
 
+@pytest.mark.thorough
 def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.ask(ShutDownCluster())
     story.until(lambda: cluster_of(story.app).tasks)
@@ -335,6 +343,7 @@ def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.band.text)
 
 
+@pytest.mark.thorough
 def test_band_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish) -> None:
     story = Story(qtbot, lambda _: furnished(sample("todays-business")))
     client = next(one.id for one in cluster_of(story.app).networks.values() if one.name == "Client")
@@ -344,6 +353,7 @@ def test_band_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish)
     story.says("No VM was interrupted.")
 
 
+@pytest.mark.thorough
 def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: QtBot, furnished: Furnish) -> None:
     story = Story(qtbot, lambda _: furnished(sample("small-business")))
     story.ask(ShutDownNode(NodeId(0)))
@@ -357,6 +367,7 @@ def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: Qt
     assert status.tone == "warning"
 
 
+@pytest.mark.thorough
 def test_vms_that_were_saved_to_make_room_are_unavailable(qtbot: QtBot, furnished: Furnish) -> None:
     vms = (replace(guest(0, 0, 16), priority=Priority.HIGH), replace(guest(1, 1, 20), priority=Priority.LOW))
     story = Story(qtbot, lambda _: furnished(lab_record(*vms, profile=PROFILES["2012 R2"])))

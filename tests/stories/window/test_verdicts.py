@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -20,6 +21,7 @@ from user_actions import cluster_of, label_text, visible_page, visible_widget
 Furnish = Callable[[ClusterRecord], Application]
 
 
+@pytest.mark.thorough
 def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("todays-business"))
     right_click(qtbot, app, node_ref(NodeId(0)), "Drain...")

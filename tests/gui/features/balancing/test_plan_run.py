@@ -56,6 +56,7 @@ def _run_plan(record: ClusterRecord, wish: Wish, folder: Path) -> None:
         bridge.deleteLater()
 
 
+@pytest.mark.thorough
 @PATIENT
 @given(SEEDS)
 def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int) -> None:

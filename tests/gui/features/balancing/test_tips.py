@@ -252,6 +252,7 @@ class PaintCounter(QObject):
         return False
 
 
+@pytest.mark.thorough
 def test_only_the_changed_card_of_64_is_repainted(
     qtbot: QtBot, tab: TipsTab, cluster_view: ClusterView, session: WatchedSession
 ) -> None:

@@ -444,6 +444,7 @@ def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], Open
     assert dialog.buttons.main.isEnabled()
 
 
+@pytest.mark.thorough
 def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     context = dialogs_of(streaming_record(vms=3))
     dialog = context.open(vms=3)

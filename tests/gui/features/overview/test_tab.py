@@ -54,6 +54,7 @@ def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWind
     assert tiles_of(tab.cards) == dict.fromkeys(cluster.vms_on(NodeId(1)), 1)
 
 
+@pytest.mark.quick_cases("VM")
 @pytest.mark.parametrize("ref", [vm_ref(0), node_ref(1), Ref(Kind.VOLUME, 0)], ids=lambda ref: ref.kind.name)
 def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, tab: OverviewTab, ref: Ref) -> None:
     point = point_of(tab.cards, ref)
@@ -113,6 +114,7 @@ def test_current_health_check_settles_what_only_a_simulation_can_tell(monkeypatc
     assert [one.tone for line in lines for one in line if one.tab == "what if"] == ["muted", "bad"]
 
 
+@pytest.mark.thorough
 def test_line_says_that_a_finding_is_gone_only_in_the_lab() -> None:
     lab = Lab.load("inherited-cluster")
     lab.fix("local-iso:payroll")

@@ -42,6 +42,7 @@ def _migration(vm: VirtualMachine, kind: TaskKind, phase: Phase) -> Task:
     return Task(TaskId(0), kind, vm.id, vm.owner, target, TaskState.RUNNING, phase, 0, 0)
 
 
+@pytest.mark.quick_cases("VmState.CRITICAL")
 @pytest.mark.parametrize("state", VmState)
 def test_screen_of_every_state_can_be_painted(
     qtbot: QtBot, window: MainWindow, vm: VirtualMachine, stand_in: StandInSession, state: VmState
@@ -94,6 +95,7 @@ def test_frozen_screen_keeps_its_picture(window: MainWindow, vm: VirtualMachine,
     assert console.migration.cancel.toolTip().startswith("This migration can't be canceled")
 
 
+@pytest.mark.quick_cases("TaskKind.QUICK_MIGRATION")
 @pytest.mark.parametrize("kind", [TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE])
 def test_passes_are_shown_only_for_a_live_migration(
     window: MainWindow, vm: VirtualMachine, stand_in: StandInSession, kind: TaskKind
