@@ -179,7 +179,7 @@ LEFT_OUT = "events-left-out"
 """Not an event, but a mark before the first one: nothing is known up to its time."""
 NEEDED_CODES = frozenset[str]().union(
     {"cluster-stopped", "drain-began", "maintenance-began", "failed-back", "quarantine-ended", "server-left"},
-    {"preempted", "failover-failed", "failover-pending"},
+    {"preempted", "failover-failed", "failover-pending", "shutdown-began"},
     CAUSES | OF_LOST_NODE | OF_PLAN | SETTINGS,
     STOPS | ORDERLY_STOPS | STOPPING_MOVES | UNDONE_SAVES | STARTS | RUNS_AGAIN | GIVEN_UP,
     REPAIRS,

@@ -69,6 +69,8 @@ class IncidentLog:
         self.revision = 0
         """Increases whenever an incident changes."""
         self._of_task: dict[TaskId, Incident] = {}
+        self._shutdowns: dict[NodeId, Event] = {}
+        """The beginnings of shutdowns whose drains haven't begun yet."""
         self._resumed_ns: dict[NodeId, int] = {}
         self._noticed_arrivals: dict[NodeId, list[Task]] = {}
         """By resumed node: the migrations to it that have lost connections."""
@@ -304,6 +306,9 @@ class IncidentLog:
 
     def _take_interruption_by_work(self, event: Event, vm: VmId) -> None:
         """Note a VM that a drain or a rolling maintenance stops, or moves in a way that its clients notice."""
+        if event.code in codes.ORDERLY_STOPS and event.node in self._shutdowns:
+            # A shutdown stops the VMs that aren't clustered before it drains the others.
+            self._begin_drain(self._shutdowns.pop(event.node), event.node, None)
         details = event.details or NO_DETAILS
         if details.reason is EventReason.VM_INTERRUPTED and details.nodes:
             work = self._work_on(details.nodes[0]) or self._open_plan()
@@ -356,6 +361,7 @@ class IncidentLog:
 
     def _take_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident | None:
         code = event.code
+        self._follow_shutdown(event, node)
         if code == "drain-began":
             return self._begin_drain(event, node, plan)
         drain = self.drains.get(node)
@@ -376,6 +382,12 @@ class IncidentLog:
             drain.ending, drain.last = codes.DRAIN_ENDINGS[code], event
             return drain.plan or drain
         return drain.plan if code in codes.OF_PLAN else None
+
+    def _follow_shutdown(self, event: Event, node: NodeId) -> None:
+        if event.code == "shutdown-began":
+            self._shutdowns[node] = event
+        elif event.code in ("drain-began", "node-up", *codes.DRAIN_ENDINGS):
+            self._shutdowns.pop(node, None)
 
     def _begin_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident:
         if (running := self._open_drain(node)) is not None:

@@ -10,9 +10,10 @@ from msgspec.structs import replace
 
 from engine_world import guest, lab_record
 from hvgui import Lab
+from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery
+from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery, WorkEnding
 from hvgui.cluster.results.incident_text import incident_sentence, incident_title, quiet_rating, tally_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS, format_clock
@@ -204,3 +205,20 @@ def test_random_failures_leave_exactly_the_failed_vms_waiting(platform: str, see
         assert told >= {vm.id for vm in vms if vm.state.value in ("critical", "paused-critical")}
         assert told <= {vm.id for vm in vms if not vm.is_running}
     assert any(outage.vms for outage in outages)
+
+
+@pytest.mark.parametrize("action", StopAction)
+@pytest.mark.parametrize("first", ["pause-node", "drain-node", "stop-cluster-service"])
+def test_shutdown_of_a_node_names_the_vm_that_is_not_clustered(action: StopAction, first: str) -> None:
+    local = replace(guest(0), highly_available=False, disks=(), automatic=replace(guest(0).automatic, stop=action))
+    lab = Lab(lab_record(local, guest(1), nodes=3))
+    lab.ask(first, node="NODE1")
+    lab.run(minutes=5)
+    lab.ask("shut-down-node", node="NODE1")
+    lab.run(minutes=10)
+    lab.power_on("NODE1")
+    lab.run(minutes=10)
+    shutdown = lab.what_happened().incidents[-1]
+    assert shutdown.vms[0].name == local.name
+    assert shutdown.vms[0].down_seconds > 600
+    assert shutdown.ending is WorkEnding.COMPLETED
