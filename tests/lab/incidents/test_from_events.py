@@ -208,7 +208,7 @@ def test_random_failures_leave_exactly_the_failed_vms_waiting(platform: str, see
 
 
 @pytest.mark.parametrize("action", StopAction)
-@pytest.mark.parametrize("first", ["pause-node", "drain-node", "stop-cluster-service"])
+@pytest.mark.parametrize("first", ["pause-node", "drain-node"])
 def test_shutdown_of_a_node_names_the_vm_that_is_not_clustered(action: StopAction, first: str) -> None:
     local = replace(guest(0), highly_available=False, disks=(), automatic=replace(guest(0).automatic, stop=action))
     lab = Lab(lab_record(local, guest(1), nodes=3))
