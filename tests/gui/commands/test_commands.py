@@ -312,6 +312,9 @@ def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow,
     found = model.entry(0)
     assert isinstance(found, ObjectEntry)
     assert found.title == "Go to SQL01"
+    for typed in ("cluster events", "what happened", "outage", "incident"):
+        model.search(typed)
+        assert model.entry(0).ref == Ref(Kind.EVENTS), typed
     model.search("s")
     assert not any(isinstance(model.entry(row), ObjectEntry) for row in range(model.rowCount()))
 

@@ -52,8 +52,11 @@ _HEIGHT = 420
 _MIN_LETTERS = 2
 _OPENS_A_LAB = frozenset({"file.sample", "file.recent"})
 """Commands whose entries open another lab immediately."""
-_VM_GROUP_NAMES = ("Virtual machines", "Roles", "Services and applications")
-"""Our name, and those of Failover Cluster Manager."""
+_GROUP_NAMES = {
+    Kind.SERVICES: ("Virtual machines", "Roles", "Services and applications"),
+    Kind.EVENTS: ("Cluster Events", "What happened", "outage", "outages", "incident", "incidents", "downtime"),
+}
+"""The name in the tree, and then those of Failover Cluster Manager and other words for it."""
 _MOVES = {
     int(Qt.Key.Key_Down): 1,
     int(Qt.Key.Key_Up): -1,
@@ -174,7 +177,7 @@ class PaletteModel(QAbstractListModel):
         return [
             *self._objects(wanted),
             *self._vms_by_facts(wanted),
-            *self._vm_group(wanted),
+            *self._groups(wanted),
             *filter(None, (_matched(wanted, entry) for entry in self._all)),
         ]
 
@@ -248,20 +251,22 @@ class PaletteModel(QAbstractListModel):
             rows.append(((Closeness.WORDS + 0.5, False, len(rows)), entry))
         return rows
 
-    def _vm_group(self, wanted: str) -> list[Ranked]:
-        """Find the tree's group of VMs by any of its names."""
+    def _groups(self, wanted: str) -> Iterator[Ranked]:
+        """Find the tree's groups by any of their names."""
         if self._view is None or len(wanted.strip()) < _MIN_LETTERS:
-            return []
-        match = matching_synonym(wanted, _VM_GROUP_NAMES)
-        if match is None:
-            return []
-        close, name = match
-        title = tr("Go to Virtual machines")
-        if name != _VM_GROUP_NAMES[0]:
-            title = f"{title} ({name})"
-        group = Ref(Kind.SERVICES)
-        # After the commands that match equally well.
-        return [((close + 0.5,), ObjectEntry(title, group, cell_icon(self._view, group)))]
+            return
+        for kind, names in _GROUP_NAMES.items():
+            match = matching_synonym(wanted, names)
+            if match is None:
+                continue
+            close, name = match
+            title = tr("Go to {name}", name=tr(names[0]))
+            if name != names[0]:
+                title = f"{title} ({name})"
+            rank = float(close)
+            if close is not Closeness.SAME:
+                rank += 0.5  # After the commands that match equally well.
+            yield (rank,), ObjectEntry(title, Ref(kind), cell_icon(self._view, Ref(kind)))
 
     def entry(self, row: int) -> Row | None:
         """Return the entry in a row."""
