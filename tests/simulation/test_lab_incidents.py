@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.results.incident_text import quiet_rating
@@ -20,6 +21,7 @@ from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.simulation import WrongArgumentError
 from stepped_source import SteppedSource
+from written_logs import MIDNIGHT_MS, WrittenLogs
 
 
 def test_outages_have_the_names_of_the_json_and_can_be_narrowed() -> None:
@@ -104,3 +106,23 @@ def test_lab_of_a_recording_has_its_outages(tmp_path: Path) -> None:
         session.close()
     lab = Lab.load(tmp_path / "night.hvrec")
     assert [(outage.nodes, len(outage.vms)) for outage in lab.incidents(since=0)] == [(("NODE1",), 3)]
+
+
+def test_imported_lab_is_only_quiet_since_its_logs_begin(tmp_path: Path) -> None:
+    logs = WrittenLogs("NODE1 NODE2 NODE3", seconds=9 * 3600)
+    from_seven = [replace(excerpt, from_ms=MIDNIGHT_MS + 7 * 3_600_000) for excerpt in logs.excerpts()]
+    record = Lab.new(nodes=3, vms=9).world.cluster.record()
+    write_inventory(record, tmp_path / "short.json", datetime(2026, 11, 2, 9, tzinfo=UTC), logs=from_seven)
+    lab = Lab.inventory(tmp_path / "short.json")
+    assert lab.what_happened().began_ns == 7 * 3600e9
+    lab.drain("NODE1")
+    assert [(spot.began_ns, spot.ended_ns) for spot in lab.what_happened().blind_spots] == [(0, 7 * 3600e9)]
+
+
+def test_lab_that_was_saved_without_its_history_says_nothing_of_that_time(tmp_path: Path) -> None:
+    lab = Lab.new(nodes=3, vms=9)
+    lab.crash("NODE1")
+    lab.run(minutes=10)
+    lab.save(tmp_path / "whole.hvlab")
+    Lab.open(tmp_path / "whole.hvlab").save(tmp_path / "end.hvlab")
+    assert [Lab.open(tmp_path / name).what_happened().began_ns for name in ("whole.hvlab", "end.hvlab")] == [0, 600e9]

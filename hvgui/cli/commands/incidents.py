@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+import msgspec
+
 from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_error, print_json, print_line, print_lines
 from hvgui.cluster.results import incident_text
@@ -86,7 +88,7 @@ def run_incidents(options: argparse.Namespace) -> int:
     try:
         told = _read(options.file)
         if options.since is not None:
-            told = replace(told, happened=_since(told.happened, told.parse_time(options.since)))
+            told = replace(told, happened=_since(told, told.parse_time(options.since)))
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if told.about_damage:
@@ -110,17 +112,22 @@ def _read(named: str) -> DatedIncidents:
     return incidents_of_lab(lab.world.cluster, lab.what_happened())
 
 
-def _since(happened: WhatHappened, time_ns: int) -> WhatHappened:
+def _since(told: DatedIncidents, time_ns: int) -> WhatHappened:
+    happened = told.happened
     if time_ns > happened.ended_ns:
         return WhatHappened(began_ns=time_ns, ended_ns=time_ns)  # The file knows nothing of that time.
-    return happened.since(time_ns)
+    if told.clock.calendar.first_day is None:
+        time_ns = max(0, time_ns)  # A made-up cluster has no past.
+    # The question may reach further back than the file does.
+    unread = happened.reaching_back(time_ns).blind_spots
+    return msgspec.structs.replace(happened, blind_spots=unread).since(time_ns)
 
 
 def _summary(told: DatedIncidents) -> str:
     happened, dated = told.happened, told.clock.dated
-    if not happened.sources:
+    if happened.is_unread and not happened.incidents:
         return incident_text.quiet_sentence(happened, dated)
-    tally = incident_text.tally_text(happened.incidents) or "no incidents"
+    tally = incident_text.tally_text(happened.incidents) or "no incident found"
     summary = f"From {dated(happened.began_ns)} to {dated(happened.ended_ns)}: {tally}."
     if happened.outages:
         return summary
@@ -140,7 +147,7 @@ def _text_lines(told: DatedIncidents) -> Iterator[str]:
     spots = [*happened.blind_spots, *(spot for outage in happened.outages for spot in outage.blind_spots)]
     if spots:
         yield from ("", "Not read:")
-        yield from dict.fromkeys(f"  {incident_text.blind_spot_sentence(spot, told.clock.dated)}" for spot in spots)
+        yield from (f"  {sentence}" for sentence in incident_text.blind_spot_sentences(spots, told.clock.dated))
     if happened.uninterpreted:
         yield from ("", "Not interpreted:")
         for line in happened.uninterpreted[-_MAX_UNINTERPRETED_LINES:]:

@@ -87,6 +87,12 @@ class StateSpan(msgspec.Struct, frozen=True, gc=False):
     ended_ns: int | None
     """None: it lasts."""
 
+    def is_down_at(self, time_ns: int) -> bool:
+        """Return whether it shows that the object was unavailable at a moment."""
+        if self.state in (SpanState.UNKNOWN, SpanState.MOVING) or time_ns < self.began_ns:
+            return False
+        return self.ended_ns is None or time_ns < self.ended_ns
+
 
 class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
     """Something that failed, or a node that was drained."""
@@ -225,6 +231,12 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
         """Return the names of the nodes that failed or were drained."""
         return tuple(dict.fromkeys(part.name for part in self.parts if part.kind is IncidentPartKind.NODE))
 
+    def down_at(self, time_ns: int) -> list[str]:
+        """Return the names of its nodes and VMs that are known not to have been up at a moment."""
+        courses = [(part.name, part.spans) for part in self.parts if part.kind is IncidentPartKind.NODE]
+        courses += [(vm.name, vm.spans) for vm in self.vms]
+        return [name for name, spans in courses if any(span.is_down_at(time_ns) for span in spans)]
+
 
 class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     """The incidents of a time, with what was read. A time without incidents is only quiet outside its blind spots."""
@@ -240,16 +252,40 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     logged_until_ns: int | None = None
     simulated_until_ns: int | None = None
     """Of an imported lab, whose clock begins before its cluster was read: where each of its two accounts ends."""
+    still_down: tuple[str, ...] = ()
+    """The nodes and VMs that earlier outages had left down when this time began."""
 
     def since(self, time_ns: int) -> WhatHappened:
         """Return what wasn't over before a moment."""
+        over = [outage for outage in self.outages if outage.ended_ns is not None and outage.ended_ns < time_ns]
+        spots = [spot for spot in self.blind_spots if spot.ended_ns > time_ns]
         return replace(
             self,
             began_ns=max(self.began_ns, time_ns),
             incidents=tuple(told for told in self.incidents if told.ended_ns is None or told.ended_ns >= time_ns),
-            blind_spots=tuple(spot for spot in self.blind_spots if spot.ended_ns > time_ns),
+            blind_spots=tuple(replace(spot, began_ns=max(spot.began_ns, time_ns)) for spot in spots),
             uninterpreted=tuple(line for line in self.uninterpreted if line.time_ns >= time_ns),
+            still_down=tuple(dict.fromkeys(name for outage in over for name in outage.down_at(time_ns))),
         )
+
+    def reaching_back(self, time_ns: int) -> WhatHappened:
+        """Return an account that begins at a moment or before it. The time that this adds is a blind spot."""
+        if time_ns >= self.began_ns:
+            return self
+        kind = BlindSpotKind.LOG_TOO_SHORT
+        if self.sources == (EvidenceSource.READING,):
+            kind = BlindSpotKind.NOT_FOLLOWED
+        before = BlindSpot(kind=kind, began_ns=time_ns, ended_ns=self.began_ns)
+        return replace(self, began_ns=time_ns, blind_spots=(before, *self.blind_spots))
+
+    @property
+    def is_unread(self) -> bool:
+        """Return whether no source covers any of the time. Single events may be known all the same."""
+        if EvidenceSource.READING in self.sources or EvidenceSource.WINDOWS_EVENT not in self.sources:
+            return not self.sources
+        until_ns = self.logged_until_ns or self.ended_ns
+        of_all_nodes = (spot for spot in self.blind_spots if not spot.node)
+        return any(spot.began_ns <= self.began_ns and until_ns <= spot.ended_ns for spot in of_all_nodes)
 
     @property
     def outages(self) -> tuple[IncidentAccount, ...]:

@@ -92,6 +92,7 @@ _SOURCES = {
     EvidenceSource.READING: "the readings",
     EvidenceSource.WINDOWS_EVENT: "Windows' logs",
 }
+_MAX_NAMED_NODES = 8
 _MAX_TOLD = 2
 """How many failures or blind spots a sentence names. The others are counted."""
 
@@ -130,6 +131,8 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
         return _joined(failure_text(incident, moment), effect_text(incident), doubt_text(incident))
     title = incident_title(incident)
     if incident.kind is IncidentKind.CHANGES:
+        if incident.ended_ns == incident.began_ns:
+            return f"{title} at {began}: {_changed_objects(incident)}."
         return f"{title}, beginning at {began}: {_changed_objects(incident)}."
     if incident.kind is IncidentKind.GAP:
         return f"{title}, beginning at {began}. {_logs_of_gap(incident)}."
@@ -295,9 +298,12 @@ def effect_line(incident: IncidentAccount) -> str:
         vms = f"At least {vms}"
     if left_off := _with_recovery(incident, VmRecovery.LEFT_OFF):
         return f"{vms} affected, {len(left_off):,} not restarted"
-    if not all(map(_has_stopped, incident.vms)):
+    stopped = list(filter(_has_stopped, incident.vms))
+    if not stopped:
         return f"{vms} may have been down"
-    return f"{vms} {_past_state(incident.vms)} for {down_text(incident.vms)}"
+    if len(stopped) < len(incident.vms):
+        vms = f"At least {_count(len(stopped), 'VM')}"
+    return f"{vms} {_past_state(stopped)} for {down_text(stopped)}"
 
 
 def effect_text(incident: IncidentAccount) -> str:
@@ -528,37 +534,63 @@ def evidence_label(evidence: IncidentEvidence) -> str:
     return f"Event {evidence.event_number} on {plural(len(nodes), nodes[0], f'{len(nodes)} nodes')}"
 
 
-def blind_spot_sentence(spot: BlindSpot, moment: MomentText) -> str:
-    """Return a sentence on what is missing for a time."""
-    time = f"from {moment(spot.began_ns)} to {moment(spot.ended_ns)}"
-    if spot.kind is BlindSpotKind.NOT_FOLLOWED:
-        return f"{spot.node or 'The cluster'} wasn't followed {time}."
+def blind_spot_sentences(spots: Iterable[BlindSpot], moment: MomentText) -> list[str]:
+    """Return what is missing, oldest first. Nodes share a sentence, and a time within another one has none."""
+    nodes_by_time: dict[tuple[BlindSpotKind, str], dict[str, None]] = {}
+    told_until_ns: dict[tuple[BlindSpotKind, str], int] = {}
+    for spot in sorted(spots, key=lambda spot: (spot.began_ns, -spot.ended_ns, spot.node)):
+        wider_ns = (told_until_ns.get((spot.kind, node), -math.inf) for node in (spot.node, ""))
+        if spot.ended_ns <= max(wider_ns):
+            continue
+        told_until_ns[spot.kind, spot.node] = spot.ended_ns
+        time = f"from {moment(spot.began_ns)} to {moment(spot.ended_ns)}"
+        nodes_by_time.setdefault((spot.kind, time), {})[spot.node] = None
+    return [_blind_spot_sentence(kind, sorted(nodes), time) for (kind, time), nodes in nodes_by_time.items()]
+
+
+def _blind_spot_sentence(kind: BlindSpotKind, nodes: list[str], time: str) -> str:
+    unfollowed = "The cluster wasn't"
     logs = "Event logs"
-    if spot.node:
-        logs += f" of {spot.node}"
-    if spot.kind is BlindSpotKind.LOG_NOT_READ:
+    if all(nodes):
+        names = list_names(nodes, _MAX_NAMED_NODES)
+        unfollowed = plural(len(nodes), f"{names} wasn't", f"{names} weren't")
+        logs += f" of {names}"
+    if kind is BlindSpotKind.NOT_FOLLOWED:
+        return f"{unfollowed} followed {time}."
+    if kind is BlindSpotKind.LOG_NOT_READ:
         return f"{logs} weren't read for the time {time}."
     return f"{logs} don't cover the time {time}."
 
 
 def quiet_sentence(happened: WhatHappened, moment: MomentText) -> str:
     """Return the answer for a time without an outage. It says what was read, and what wasn't."""
+    answer = _what_was_read(happened, moment)
+    if down := happened.still_down:
+        answer += f" An earlier outage had left {list_names(down)} down."
+    return answer
+
+
+def _what_was_read(happened: WhatHappened, moment: MomentText) -> str:
     if not happened.sources:
         return "It isn't known what happened, because neither readings nor Windows' logs cover this time."
     sources = list_names([words for source, words in _SOURCES.items() if source in happened.sources])
     answer = f"There is no failure in {sources} since {moment(happened.began_ns)}."
     if not happened.blind_spots and not happened.uninterpreted:
         return answer
-    missing = list(dict.fromkeys(blind_spot_sentence(spot, moment) for spot in happened.blind_spots))
+    missing = blind_spot_sentences(happened.blind_spots, moment)
     if len(missing) > _MAX_TOLD + 1:
         missing[_MAX_TOLD:] = [f"There are {len(missing) - _MAX_TOLD:,} more such gaps."]
     if happened.uninterpreted:
         missing.append(f"{_count(len(happened.uninterpreted), 'event')} of an unknown form couldn't be interpreted.")
+    if happened.is_unread:
+        return _joined("It isn't known whether anything failed.", *missing)
     return _joined(answer, "That doesn't rule one out.", *missing)
 
 
 def quiet_rating(happened: WhatHappened) -> Rating:
     """Return the rating of a time without an outage. It's only good if everything was read and understood."""
+    if happened.still_down:
+        return Rating.WARNING
     if happened.blind_spots or happened.uninterpreted or not happened.sources:
         return Rating.UNKNOWN
     return Rating.GOOD

@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from hvgui import __version__
 from hvgui.cluster.results.incident import (
-    BlindSpot,
     EvidenceSource,
     IncidentAccount,
     IncidentEvidence,
@@ -17,7 +16,7 @@ from hvgui.cluster.results.incident import (
     WhatHappened,
 )
 from hvgui.cluster.results.incident_text import (
-    blind_spot_sentence,
+    blind_spot_sentences,
     down_text,
     evidence_label,
     incident_line,
@@ -79,6 +78,8 @@ def incidents_html(
     accounts = happened.incidents[::-1]
     if accounts:
         conclusion = f"{tally_text(accounts)}."
+        if not happened.outages:
+            conclusion += f" {quiet_sentence(happened, clock.dated)}"
         rating = worst_rating(quiet_rating(happened), *map(incident_rating, accounts))
     else:
         conclusion = quiet_sentence(happened, clock.dated)
@@ -95,7 +96,7 @@ def incidents_html(
         ),
         contents=[(incident_title(account), incident_line(account, clock.dated)) for account in accounts],
         sections=(_section(account, drawn_until_ns(happened, account), clock) for account in accounts),
-        blind_spots=_blind_spots(happened.blind_spots, clock),
+        blind_spots=blind_spot_sentences(happened.blind_spots, clock.dated),
         uninterpreted=_evidence_rows(happened.uninterpreted, clock),
         chart_colors=INCIDENT_COLORS,
         font_pixels=SVG_FONT_PIXELS,
@@ -123,7 +124,7 @@ def _section(account: IncidentAccount, now_ns: int, clock: IncidentClock) -> _In
         has_all_vms=account.has_all_vms,
         evidence_heading=_evidence_heading(account),
         evidence=_evidence_rows(account.evidence, clock),
-        blind_spots=_blind_spots(account.blind_spots, clock),
+        blind_spots=blind_spot_sentences(account.blind_spots, clock.dated),
     )
 
 
@@ -140,10 +141,6 @@ def _vm_cells(vm: VmOutage, clock: IncidentClock) -> tuple[str, ...]:
 
 def _evidence_rows(evidence: Sequence[IncidentEvidence], clock: IncidentClock) -> list[tuple[str, ...]]:
     return [(_with_year(clock, line.time_ns), line.sentence, evidence_label(line)) for line in evidence]
-
-
-def _blind_spots(spots: Sequence[BlindSpot], clock: IncidentClock) -> list[str]:
-    return list(dict.fromkeys(blind_spot_sentence(spot, clock.dated) for spot in spots))
 
 
 def _with_year(clock: IncidentClock, time_ns: int) -> str:

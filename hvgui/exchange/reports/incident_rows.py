@@ -235,8 +235,8 @@ class _VmRows:
         *earlier, last = vm.spans
         if vm.recovery is not VmRecovery.UNKNOWN:
             return (*earlier, replace(last, ended_ns=None))
-        if last.ended_ns is None:
-            return (*earlier, replace(last, state=SpanState.UNKNOWN))
+        if last.ended_ns is None or last.state is SpanState.UNKNOWN:
+            return (*earlier, StateSpan(SpanState.UNKNOWN, last.began_ns, None))
         return (*vm.spans, StateSpan(SpanState.UNKNOWN, last.ended_ns, None))
 
     def _course(self, vm: VmOutage) -> ComingCourse | None:

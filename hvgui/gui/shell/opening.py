@@ -206,7 +206,7 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]
 
         return Opened(open_recording(path, on_part))
     if kind is FileKind.LAB:
-        return Opened(Session.open(path))
+        return _with_account(Opened(Session.open(path)))
     # A saved lab doesn't wait for the readers of tables, inventories and recordings.
     from hvgui.exchange.tables.opening import TABLES, open_table  # noqa: PLC0415
     from hvgui.lab.importing.inventory import import_inventory  # noqa: PLC0415
@@ -218,7 +218,19 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]
         raise UnknownFileError(f"{path.name} is {kind.value}. {INSTEAD[kind]}")
     imported = import_inventory(path, wanted.like)
     record = imported.record if wanted.like is None else with_lab_settings(imported.record, wanted.like)
-    return Opened(Session.new(record, name=path.stem), imported.findings)
+    return _with_account(Opened(Session.new(record, name=path.stem), imported.findings))
+
+
+def _with_account(opened: Opened) -> Opened:
+    """Interpret a lab's logs here, because a week of them would hold the window for a second."""
+    from hvgui.lab.incidents.imported_logs import prepare_logged_account  # noqa: PLC0415  not before the first paint
+
+    try:
+        prepare_logged_account(opened.session.opening().record)
+    except BaseException:
+        opened.close()
+        raise
+    return opened
 
 
 class Opener(QObject):

@@ -40,7 +40,7 @@ from hvgui.lab.file.schema import (
     version_of,
 )
 from hvgui.lab.file.upgrade import upgrade_in_memory
-from hvgui.lab.incidents.event_codes import CAUSES, NEEDED_CODES, left_out_mark
+from hvgui.lab.incidents.event_codes import CAUSES, NEEDED_CODES, file_began_mark, left_out_mark
 from hvgui.lab.messages.errors import DamagedLabError, LabError, RestoreCanceledError, UnwritableLabError
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.core.request import Request
@@ -339,8 +339,16 @@ def last_events(
 def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
     """Return the events before the last ones that incidents need, oldest first.
 
-    If a limit ends the search, a mark with the code `LEFT_OUT` comes first. Raises LabError, msgspec.MsgspecError.
+    Marks come first: `FILE_BEGAN`, and `LEFT_OUT` if a limit ends the search. Raises LabError, msgspec.MsgspecError.
     """
+    events = _events_before(connection, line, last)
+    (start_ns,) = connection.execute("SELECT min(start_ns) FROM branch").fetchone()
+    if start_ns:
+        return (file_began_mark(int(start_ns)), *events)
+    return events
+
+
+def _events_before(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
     if len(last) < OPENING_EVENTS:
         return ()
     events = [last[0]]

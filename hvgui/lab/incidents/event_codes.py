@@ -177,6 +177,8 @@ SETTINGS = frozenset(
 STOPPING_MOVES = frozenset({"quick-migrate-succeeded", "move-succeeded"})
 LEFT_OUT = "events-left-out"
 """Not an event, but a mark before the first one: nothing is known up to its time."""
+FILE_BEGAN = "file-began"
+"""Another mark: the lab was saved without the history before this time."""
 NEEDED_CODES = frozenset[str]().union(
     {"cluster-stopped", "drain-began", "maintenance-began", "failed-back", "quarantine-ended", "server-left"},
     {"preempted", "failover-failed", "failover-pending", "shutdown-began"},
@@ -192,3 +194,8 @@ NEEDED_CODES = frozenset[str]().union(
 def left_out_mark(until_ns: int) -> Event:
     """Return the mark that stands for the events up to a time, if they are missing."""
     return Event(0, until_ns, Level.INFORMATION, LEFT_OUT, "", details=NO_DETAILS)
+
+
+def file_began_mark(time_ns: int) -> Event:
+    """Return the mark for a lab file that begins later than its clock."""
+    return Event(0, time_ns, Level.INFORMATION, FILE_BEGAN, "", details=NO_DETAILS)

@@ -46,10 +46,12 @@ def account_of_log(log: IncidentLog, cluster: Cluster, now_ns: int) -> WhatHappe
     """Return all incidents of a log. The account of one that hasn't changed is the same object as before."""
     blind_spots = []
     if log.known_from_ns:
-        blind_spots.append(BlindSpot(kind=BlindSpotKind.LOG_TOO_SHORT, began_ns=0, ended_ns=log.known_from_ns))
+        blind_spots.append(
+            BlindSpot(kind=BlindSpotKind.LOG_TOO_SHORT, began_ns=log.began_ns, ended_ns=log.known_from_ns)
+        )
     incidents = [account_of_incident(log, cluster, incident) for incident in log.history]
     return WhatHappened(
-        began_ns=0,
+        began_ns=log.began_ns,
         ended_ns=now_ns,
         incidents=tuple(sorted(incidents, key=lambda incident: incident.began_ns)),
         sources=(EvidenceSource.SIMULATION,),

@@ -8,6 +8,7 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import ClusterAsRead, Readings
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
 from hvgui.cluster.values.calendar import MINUTE_NS, WEEK_NS
@@ -38,9 +39,18 @@ def logged_account(cluster: Cluster) -> WhatHappened | None:
     logged = _told_as_read(readings.packed_logs, readings.as_read, zero_ms)
     if logged is None:  # While it's imported, the cluster is still as it was read.
         logged = _told(readings.packed_logs, cluster, zero_ms)
+    if logged.is_unread:  # An earlier collector only kept the events of patch nights and a few errors.
+        began_ns = min(logged.began_ns, read_ns - WEEK_NS)
+        return _with_unread(replace(logged, began_ns=began_ns, blind_spots=()), began_ns, max(logged.ended_ns, read_ns))
     if logged.ended_ns < read_ns - _READING_NS:  # Only an earlier reading has logs.
         return _with_unread(logged, logged.ended_ns, read_ns)
     return logged
+
+
+def prepare_logged_account(record: ClusterRecord) -> None:
+    """Interpret the logs on the caller's thread, so that the window finds their account ready."""
+    if record.readings.packed_logs:
+        logged_account(Cluster(record))
 
 
 def _with_unread(logged: WhatHappened, began_ns: int, ended_ns: int) -> WhatHappened:
@@ -74,9 +84,9 @@ def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHap
     sources = logged.sources
     if simulated.incidents:  # A quiet simulation is no evidence about the real cluster.
         sources += simulated.sources
+        logged = logged.reaching_back(simulated.incidents[0].began_ns)
     return replace(
         logged,
-        began_ns=min(logged.began_ns, simulated.began_ns),
         ended_ns=max(logged.ended_ns, simulated.ended_ns),
         incidents=(*logged.incidents, *simulated.incidents),
         sources=sources,

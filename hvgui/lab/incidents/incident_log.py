@@ -48,6 +48,8 @@ class IncidentLog:
     def __init__(self) -> None:
         self.history: list[Incident] = []
         """Oldest first. The drains of a rolling maintenance are part of that."""
+        self.began_ns = 0
+        """When the lab's history begins."""
         self.known_from_ns = 0
         """Incidents before this time may be missing."""
         self.tasks_from_ns = 0
@@ -104,6 +106,8 @@ class IncidentLog:
             if event.code in codes.MOVES and event.task is not None and event.vm in cluster.vms:
                 # An event can arrive before the record of its task.
                 sources.setdefault(event.task, cluster.vms[event.vm].owner)
+            if event.code == codes.FILE_BEGAN:
+                self.began_ns = event.time_ns
             if event.code == codes.LEFT_OUT:
                 self.known_from_ns = event.time_ns
             if event.serial > 0 and (incident := self._take(event, sources)) is not None:
@@ -264,9 +268,13 @@ class IncidentLog:
         _recover(outage, event, vm)
         return outage
 
-    def _take_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage:
+    def _take_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage | None:
         outage = self.outage
         if outage is None or not _explains_stop(outage, event, vm):
+            if (plan := self._plan_that_stops(node, event.time_ns)) is not None:
+                self._stopped.stop(plan, vm, event, node)
+                self.revision += 1
+                return None
             # For example, a volume is full.
             outage = self._add_cause(event)
             if event.code != "vm-lost":
@@ -333,6 +341,12 @@ class IncidentLog:
             return drain.plan or drain
         if not drain.is_past and drain.plan is self._open_plan():
             return drain.plan
+        return None
+
+    def _plan_that_stops(self, node: NodeId | None, time_ns: int) -> Maintenance | None:
+        """Return the maintenance that turns off a node just then. Earlier versions left unclustered VMs running."""
+        if node is not None and node in self.drains and self.drains[node].left_ns == time_ns:
+            return self.drains[node].plan
         return None
 
     def _open_plan(self) -> Maintenance | None:

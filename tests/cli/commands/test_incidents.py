@@ -120,3 +120,17 @@ def test_bad_input_gets_one_line_and_writes_nothing(capsys, arguments):
     assert cli.main(["incidents", *arguments]) == BAD_INPUT
     printed = capsys.readouterr()
     assert (printed.out, printed.err.count("\n"), Path("out.html").exists()) == ("", 1, False)
+
+
+def test_time_before_the_beginning_of_the_file_isnt_called_quiet(capsys):
+    answer = told(capsys, "night.hvrec", "--since", "2026-01-01")
+    (unread,) = answer["not_read"]
+    assert (unread["began"], unread["ended"]) == ("2026-01-01T00:00:00+00:00", answer["read"]["began"])
+
+
+@pytest.mark.thorough
+def test_events_of_patch_nights_lie_in_the_period_and_rule_out_no_failure(capsys):
+    answer = told(capsys, "inherited-cluster", "--html", "out.html")
+    assert answer["read"]["began"] == answer["maintenance"][0]["began"] == answer["not_read"][0]["began"]
+    assert "known whether anything failed" in answer["summary"]
+    assert "known whether anything failed" in Path("out.html").read_text(encoding="utf-8")

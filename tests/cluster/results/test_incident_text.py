@@ -15,6 +15,8 @@ from hvgui.cluster.results.incident import (
     IncidentKind,
     IncidentPart,
     IncidentPartKind,
+    SpanState,
+    StateSpan,
     VmOutage,
     VmRecovery,
     WhatHappened,
@@ -58,3 +60,26 @@ def test_time_is_only_quiet_as_far_as_it_was_read() -> None:
     gap = replace(CRASH, kind=IncidentKind.GAP, logs_were_read=True)
     gaps = (gap, replace(gap, blind_spots=(UNREAD,)), replace(gap, logs_were_read=False))
     assert ["no failure" in text.incident_line(told, str) for told in gaps] == [True, False, False]
+
+
+def test_one_doubtful_vm_does_not_cast_doubt_on_the_others() -> None:
+    doubtful = VmOutage(name="APP", recovery=VmRecovery.UNKNOWN, down_seconds=None)
+    assert text.effect_line(replace(CRASH, vms=(FIRST, LAST, doubtful))) == "At least 2 VMs down for 5 to 7 min"
+    assert text.effect_line(replace(CRASH, vms=(doubtful,))) == "1 VM may have been down"
+
+
+def test_missing_time_is_told_once_for_all_of_its_nodes() -> None:
+    week = replace(UNREAD, ended_ns=7)
+    spots = (UNREAD, week, replace(week, node="HOST2"), replace(UNREAD, node="HOST3"))
+    assert text.blind_spot_sentences(spots, str) == [
+        "Event logs of HOST1 and HOST2 weren't read for the time from 1 to 7.",
+        "Event logs of HOST3 weren't read for the time from 1 to 2.",
+    ]
+
+
+def test_time_is_not_quiet_while_an_earlier_outage_leaves_a_vm_down() -> None:
+    left_off = replace(FIRST, recovery=VmRecovery.LEFT_OFF, spans=(StateSpan(SpanState.DOWN, 3, 50),))
+    outage = replace(CRASH, vms=(left_off,))
+    night = WhatHappened(began_ns=0, ended_ns=99, incidents=(outage,), sources=(EvidenceSource.READING,))
+    assert text.quiet_sentence(night.since(20), str).endswith("An earlier outage had left DC03 down.")
+    assert [text.quiet_rating(night.since(time_ns)) for time_ns in (20, 60)] == [Rating.WARNING, Rating.GOOD]

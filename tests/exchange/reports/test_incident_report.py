@@ -150,3 +150,9 @@ def test_report_is_only_green_if_everything_was_read() -> None:
     report = report_of(replace(night_of(), blind_spots=(unread,)))
     assert "conclusion good" not in report
     assert "HOST2" in report
+
+
+def test_unknown_time_of_a_vm_is_one_bar() -> None:
+    spans = (span(SpanState.UNKNOWN, 0, 60),)
+    lost = VmOutage(name="LOST", recovery=VmRecovery.UNKNOWN, down_seconds=None, spans=spans)
+    assert rows_of(crash(lost))["LOST"].spans == (span(SpanState.UNKNOWN, 0, None),)

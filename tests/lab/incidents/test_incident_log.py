@@ -101,3 +101,11 @@ def test_large_outage_keeps_its_cause_in_the_past_and_after_reopening(tmp_path: 
         _check_whole(session.opening())
     finally:
         session.close()
+
+
+def test_vm_that_an_old_maintenance_lost_with_its_node_belongs_to_that() -> None:
+    codes = ("maintenance-began", "drain-began", "service-stopped")
+    events = [Event(serial, 0, Level.INFORMATION, code, "", node=NodeId(0)) for serial, code in enumerate(codes, 1)]
+    events.append(Event(4, 0, Level.ERROR, "vm-lost", "", VmId(7), NodeId(0)))
+    log = IncidentLog.at(Cluster(small_record((), 3)), 0, events, ())
+    assert (log.outage, list(log.maintenance.vms)) == (None, [7])

@@ -240,3 +240,18 @@ def test_witness_and_network_fail_without_any_vm_being_called_down() -> None:
     witness, network = logs.told().incidents
     assert (witness.cause, witness.vms) == (Cause.WITNESS, ())
     assert (network.cause, network.parts[0].reached_from, network.ended_ns) == (Cause.NETWORK, "C", 9100e9)
+
+
+def test_accusations_of_a_cut_off_node_are_one_line_that_names_it() -> None:
+    evidence = cut_off_c(logs_quorum=True).incident().evidence
+    assert {line.sentence for line in evidence if line.event_number == 1135} == {
+        "C was reported as removed from the cluster.",
+        "C, which was cut off, reported A and B as removed.",
+    }
+
+
+def test_comment_of_a_restart_is_quoted() -> None:
+    logs = WrittenLogs()
+    logs.clean_restart(1000, "A")
+    logs.add(1001, "A", 1074, "shutdown.exe", "A", "", "0", "", "Ticket {42}", "kim")
+    assert any(line.sentence.endswith("Comment: Ticket {42}") for line in logs.incident().evidence)

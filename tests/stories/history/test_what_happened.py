@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -14,19 +16,24 @@ from pytestqt.qtbot import QtBot
 
 from cut_text import cut_texts
 from followed_window import FollowedWindow
+from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.incident import SpanState, WhatHappened
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.gui.features.history.incidents.page import WhatHappenedPage
+from hvgui.gui.features.new_lab.readings import ReadingsPage
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
+from hvgui.lab.incidents.from_logs import account as log_account
 from hvgui.requests.nodes.failures import CrashNode
 from made_up_incidents import crash, evening, logged, night_of, restarted, span
 from site_labs import NORTH, stored, two_sites
 from user_actions import label_text, press, run_command, select_object, visible_widget
+from written_logs import WrittenLogs
 
 EVENTS = Ref(Kind.EVENTS)
 
@@ -104,6 +111,7 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
     assert result.spans[-1].ended_ns == pytest.approx(forecast.coming[-1].ended_ns, abs=NANOSECONDS)
     assert forecast.ending.split()[-1] in result.ending
     assert morning.panes.page.band.text == ""
+    assert morning.panes.activity.is_folded
 
     for key in (Qt.Key.Key_Down, Qt.Key.Key_Down, Qt.Key.Key_Return):
         qtbot.keyClick(chart, key)
@@ -219,3 +227,43 @@ def test_outage_of_a_followed_cluster_leads_to_its_recorded_moment(
     press(qtbot, page, "go to incident")
     qtbot.waitUntil(lambda: followed.bridge.is_in_past)
     assert "NODE1" in morning.sentence
+
+
+@pytest.mark.thorough
+def test_long_line_of_the_list_is_wrapped(qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
+    morning.hear(monkeypatch, night_of(replace(crash(), vms=())))
+    entries = morning.visit().list
+    qtbot.waitUntil(lambda: not entries.has_third_line)
+    height = entries.visualRect(entries.currentIndex()).height()
+    morning.hear(monkeypatch, night_of(replace(crash(), vms=(), has_all_vms=False)))
+    qtbot.waitUntil(lambda: entries.visualRect(entries.currentIndex()).height() > height)
+    assert " ".join(entries.lines_of(0)) == "03:12:00. It isn't known whether VMs were interrupted"
+
+
+@pytest.mark.thorough
+def test_imported_logs_are_not_interpreted_on_the_main_thread(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    for hour in (8, 9):
+        logs = WrittenLogs("NODE1 NODE2", seconds=hour * 3600)
+        logs.unclean_start((hour - 1) * 3600, f"NODE{hour - 7}")
+        collected = datetime(2026, 11, 2, hour, tzinfo=UTC)
+        write_inventory(two_vms(), tmp_path / f"{hour}.json", collected, logs=logs.excerpts())
+    record = Lab.inventory(tmp_path / "8.json").world.cluster.record()
+    threads = []
+    interpret = log_account.what_logs_tell
+
+    def watched(*arguments: object, **options: object) -> WhatHappened:
+        threads.append(threading.current_thread())
+        return interpret(*arguments, **options)
+
+    monkeypatch.setattr(log_account, "what_logs_tell", watched)
+    morning = Morning(qtbot, furnished(record))
+    assert len(morning.view.what_happened().outages) == 1
+    run_command(morning.app, "file.readings")
+    readings = visible_widget(morning.app, ReadingsPage)
+    readings.add_files([str(tmp_path / "9.json")])
+    qtbot.waitUntil(lambda: len(morning.view.what_happened().outages) == 2)
+    readings.window().reject()
+    assert threads
+    assert threading.main_thread() not in threads

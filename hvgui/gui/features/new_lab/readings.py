@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
@@ -26,6 +27,7 @@ from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.importing.readings import FoundReadings, read_more
+from hvgui.lab.incidents.imported_logs import prepare_logged_account
 from hvgui.lab.messages.errors import LabError
 
 if TYPE_CHECKING:
@@ -130,9 +132,13 @@ class ReadingsPage(Page):
     def add_files(self, paths: Sequence[str]) -> None:
         """Read inventories in the background, and add them to the lab as one step."""
         lab, files = self._readings, [Path(path) for path in paths]
+        record = self._bridge.cluster.record()
 
         def read(channel: Channel) -> FoundReadings:
-            return read_more(lab, files, lambda file: channel.report((files.index(file), file.name)))
+            more = read_more(lab, files, lambda file: channel.report((files.index(file), file.name)))
+            if more.request is not None:
+                prepare_logged_account(replace(record, readings=record.readings.plus(more.request.readings)))
+            return more
 
         self._begin(read, files=len(files))
 
@@ -169,7 +175,9 @@ class ReadingsPage(Page):
         elif self._adding is not None and self._adding.request is not None:
             added = counted(self._adding.added, "{count} reading was added.", "{count} readings were added.")
             self.told.setText(f"{added}\n{self.told.text()}".strip())
-            self._show(self._readings.plus(self._adding.request.readings))
+            # The logs aren't listed here, and joining them would hold the window.
+            listed = replace(self._readings, packed_logs=b"")
+            self._show(listed.plus(replace(self._adding.request.readings, packed_logs=b"")))
 
     def _fail(self, error: BaseException) -> None:
         self._tell(str(error) if isinstance(error, LabError) else error_sentence(error), "bad")

@@ -254,7 +254,8 @@ class LabPanes(QObject):
     def _count(self) -> None:
         """Show the number of running tasks and the most serious unseen events in the tabs."""
         number = self.task_model.under_way
-        if self.task_model.rowCount():
+        # What happened shows the failovers itself, and needs the height for what would have helped.
+        if self.task_model.rowCount() and self.details.ref.kind is not Kind.EVENTS:
             self.activity.note_task()
         tasks = tr("Tasks ({count})", count=f"{number:,}") if number else tr("Tasks")
         self.activity.show_titles(tasks, self._unseen.title)

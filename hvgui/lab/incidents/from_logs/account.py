@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.results.incident import EvidenceSource, WhatHappened
+from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, EvidenceSource, WhatHappened
 from hvgui.lab.incidents.from_logs import shared_failures
 from hvgui.lab.incidents.from_logs.entries import SECOND_MS
 from hvgui.lab.incidents.from_logs.evidence import evidence_lines
@@ -34,7 +36,7 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
     logs = JoinedLogs(all_excerpts, cluster)
     writer = LogAccountWriter(logs, zero_ms, cluster)
     incidents = [writer.account(kind, failures) for kind, failures in gather(_failures(logs, cluster))]
-    return WhatHappened(
+    happened = WhatHappened(
         began_ns=writer.in_ns(logs.coverage.from_ms),
         ended_ns=writer.in_ns(logs.coverage.until_ms),
         incidents=tuple(sorted(incidents, key=lambda incident: incident.began_ns)),
@@ -42,6 +44,13 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
         blind_spots=writer.blind_spots(logs.coverage.all_unread(logs.node_names)),
         uninterpreted=evidence_lines(logs.of(Sign.UNKNOWN_FORM), logs.node_names, writer.in_ns),
     )
+    # Single events can be older than the time that any log covers.
+    listed_ns = [incident.began_ns for incident in incidents] + [line.time_ns for line in happened.uninterpreted]
+    happened = happened.reaching_back(min(listed_ns, default=happened.began_ns))
+    if logs.coverage.is_empty:
+        unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=happened.began_ns, ended_ns=happened.ended_ns)
+        return replace(happened, blind_spots=(unread,))
+    return happened
 
 
 def _failures(logs: JoinedLogs, cluster: Cluster | None) -> list[LoggedFailure]:

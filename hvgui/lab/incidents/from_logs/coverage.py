@@ -52,6 +52,11 @@ class LogCoverage:
             elif span.from_ms < span.until_ms:
                 joined.append(span)
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether there are only single events, and no log has all events of any time."""
+        return not any(self._read.values())
+
     def covers(self, node: str, log: WindowsLog, from_ms: int, until_ms: int) -> bool:
         """Return whether a log has every event of a time."""
         return not any(self._unread_of_log(node, log, from_ms, until_ms))

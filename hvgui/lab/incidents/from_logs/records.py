@@ -70,6 +70,7 @@ class LogAccountWriter:
         last_ms = _last_known_ms(kind, failures, hits)
         unread = self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)
         entries = self._evidence(failures, began_ms, last_ms)
+        cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
             key=self._key(failures[0]),
             kind=kind,
@@ -79,7 +80,7 @@ class LogAccountWriter:
             vms=self._vms(hits, last_ms),
             has_all_vms=all(self._has_all_vms(failure, last_ms) for failure in failures),
             lost_quorum=any(failure.lost_quorum for failure in failures),
-            evidence=evidence_lines(entries, self._logs.node_names, self.in_ns),
+            evidence=evidence_lines(entries, self._logs.node_names, self.in_ns, cut_off),
             blind_spots=self.blind_spots(unread),
         )
         if self._may_go_on(failures, hits, last_ms):

@@ -55,7 +55,7 @@ def silent_members(watch: ReadingsWatch, now_ns: int) -> list[BlindSpot]:
 
 
 def _touches(logged: WhatHappened, began_ns: int, ended_ns: int) -> bool:
-    return bool(logged.sources) and logged.began_ns < ended_ns and began_ns < logged.ended_ns
+    return not logged.is_unread and logged.began_ns < ended_ns and began_ns < logged.ended_ns
 
 
 def _gap(unread: UnreadTime, zero_ms: int, logged: WhatHappened, now_ns: int) -> IncidentAccount:

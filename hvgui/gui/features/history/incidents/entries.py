@@ -104,7 +104,7 @@ def news_line(view: ClusterView) -> str:
     happened = view.what_happened()
     moment = moments_of(view)
     looked_ns = view.last_look.time_ns
-    if not happened.sources:
+    if happened.is_unread and not happened.incidents:
         return tr("It isn't known what happened.")
     # In the past, and after an undo, the last look lies ahead.
     if looked_ns is None or looked_ns > happened.ended_ns:
@@ -124,7 +124,10 @@ def _is_still_broken(happened: WhatHappened) -> bool:
 def _quiet_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
     tone = quiet_rating(happened).value
     line = tr("Since {time}", time=moment(happened.began_ns))
-    texts = EntryTexts(tr("No failure found"), line, quiet_sentence(happened, moment), tone, TONE_ICONS[tone])
+    title = tr("No failure found")
+    if happened.is_unread:
+        title = tr("Failures are unknown")
+    texts = EntryTexts(title, line, quiet_sentence(happened, moment), tone, TONE_ICONS[tone])
     return HappenedEntry(QUIET, texts)
 
 

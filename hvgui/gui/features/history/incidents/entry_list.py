@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QPainter
+from PySide6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QResizeEvent
 from PySide6.QtWidgets import QListView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.cluster.results.incident_text import MomentText
@@ -21,6 +21,8 @@ _Index = QModelIndex | QPersistentModelIndex
 _ROOT = QModelIndex()
 _MARGIN, _TEXT_LEFT, _LINE_GAP = 10, 37, 5
 _SMALL_TEXT = 0.92
+_MEASURED_ENTRIES = 12
+"""The newest entries decide on the height of all, so that the others needn't be worded."""
 
 
 class HappenedModel(QAbstractListModel):
@@ -80,10 +82,13 @@ class HappenedList(QListView):
         self.setUniformItemSizes(True)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
+        self.has_third_line = False
         self.rows = HappenedModel(self)
         self.setModel(self.rows)
         self.setItemDelegate(_HappenedDelegate(self))
         self.selectionModel().currentChanged.connect(self.entry_chosen)
+        self.rows.modelReset.connect(self._fit_height)
+        self.rows.dataChanged.connect(self._fit_height)
 
     @property
     def entry(self) -> HappenedEntry | None:
@@ -97,14 +102,45 @@ class HappenedList(QListView):
         rows = (row for row, entry in enumerate(self.rows.entries) if entry.key == key)
         self.setCurrentIndex(self.rows.index(next(rows, 0)))
 
+    def small_font(self) -> QFont:
+        """Return the font of the lines below a title."""
+        font = self.font()
+        font.setPointSizeF(_SMALL_TEXT * self.fontInfo().pointSizeF())
+        return font
+
+    def lines_of(self, row: int) -> list[str]:
+        """Return the text below an entry's title, in two lines if it's too long for one."""
+        text = self.rows.texts(row).line
+        metrics = QFontMetricsF(self.small_font())
+        width = self.viewport().width() - _TEXT_LEFT - _LINE_GAP
+        first = text
+        while metrics.horizontalAdvance(first) > width and " " in first:
+            first = first.rpartition(" ")[0]
+        if first == text:
+            return [text]
+        return [first, text.removeprefix(first).strip()]
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._fit_height()
+
+    def _fit_height(self) -> None:
+        measured = range(min(self.rows.rowCount(), _MEASURED_ENTRIES))
+        needs_third_line = any(len(self.lines_of(row)) > 1 for row in measured)
+        if needs_third_line != self.has_third_line:
+            self.has_third_line = needs_third_line
+            self.scheduleDelayedItemsLayout()
+
 
 class _HappenedDelegate(QStyledItemDelegate):
     def __init__(self, view: HappenedList) -> None:
         super().__init__(view)
+        self._view = view
         self._rows = view.rows
 
     def sizeHint(self, option: QStyleOptionViewItem, index: _Index) -> QSize:
-        return QSize(_TEXT_LEFT, 2 * option.fontMetrics.height() + 2 * _MARGIN + _LINE_GAP + 1)
+        lines = 2 + self._view.has_third_line
+        return QSize(_TEXT_LEFT, lines * option.fontMetrics.height() + 2 * _MARGIN + _LINE_GAP + 1)
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: _Index) -> None:
         scheme = colors()
@@ -123,8 +159,10 @@ class _HappenedDelegate(QStyledItemDelegate):
         painter.drawPixmap(corner, pixmap(texts.icon, texts.tone, ICON_PIXELS))
         painter.setFont(option.font)
         write(painter, line, texts.title, scheme.text, bold=self._rows.entries[index.row()].is_new)
-        small = painter.font()
-        small.setPointSizeF(_SMALL_TEXT * painter.fontInfo().pointSizeF())
-        painter.setFont(small)
-        write(painter, line.translated(0, line.height() + _LINE_GAP), texts.line, scheme.muted)
+        painter.setFont(self._view.small_font())
+        below = [texts.line]
+        if self._view.has_third_line:
+            below = self._view.lines_of(index.row())
+        for number, text in enumerate(below, 1):
+            write(painter, line.translated(0, number * line.height() + _LINE_GAP), text, scheme.muted)
         painter.restore()

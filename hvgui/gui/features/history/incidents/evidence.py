@@ -6,7 +6,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.incident import IncidentEvidence, IncidentKind
-from hvgui.cluster.results.incident_text import blind_spot_sentence, evidence_label
+from hvgui.cluster.results.incident_text import blind_spot_sentences, evidence_label
 from hvgui.gui.cards.panels import TOP
 from hvgui.gui.features.history.incidents.entries import HappenedEntry
 from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
@@ -81,7 +81,7 @@ class EvidenceList(QWidget):
         shown = [*entry.evidence[: self._limit], *causes[:1]]
         for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
             line.show_evidence(evidence, time_text(evidence.time_ns))
-        unread = list(dict.fromkeys(blind_spot_sentence(spot, moment) for spot in entry.blind_spots))
+        unread = blind_spot_sentences(entry.blind_spots, moment)
         self._unread.setText("\n".join(unread[: self._limit]))
         self._unread.setVisible(bool(unread))
         hidden = len(entry.evidence) - len(shown) + len(unread[self._limit :])
