@@ -126,3 +126,14 @@ def test_lab_that_was_saved_without_its_history_says_nothing_of_that_time(tmp_pa
     lab.save(tmp_path / "whole.hvlab")
     Lab.open(tmp_path / "whole.hvlab").save(tmp_path / "end.hvlab")
     assert [Lab.open(tmp_path / name).what_happened().began_ns for name in ("whole.hvlab", "end.hvlab")] == [0, 600e9]
+
+
+def test_outage_that_a_lab_begins_in_is_its_own(tmp_path: Path) -> None:
+    lab = Lab.new(nodes=3, vms=9)
+    lab.crash("NODE1")
+    lab.run(minutes=1)
+    lab.save(tmp_path / "whole.hvlab")
+    Lab.open(tmp_path / "whole.hvlab").save(tmp_path / "end.hvlab")
+    happened = Lab.open(tmp_path / "end.hvlab").what_happened()
+    (outage,) = happened.incidents
+    assert (outage.is_simulated, outage.began_ns) == (True, happened.began_ns)

@@ -27,6 +27,7 @@ from hvgui.cluster.results.incident import (
     WorkEnding,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
 
@@ -184,7 +185,7 @@ def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str
     sentences = []
     for words, time_ns in _failures(incident):
         if incident.began_earlier and time_ns <= incident.began_ns:
-            sentences.append(f"{words} before {moment(time_ns)}.")
+            sentences.append(f"{words} before {_rounded_up(time_ns, moment)}.")
         else:
             sentences.append(f"{words} at {moment(time_ns)}.")
     return sentences
@@ -215,6 +216,15 @@ def part_label(part: IncidentPart) -> str:
     if part.kind is IncidentPartKind.PLACE:
         return part.name[:1].upper() + part.name[1:]
     return part.name
+
+
+def _rounded_up(time_ns: int, moment: MomentText) -> str:
+    """What happened before 19:25:34 needn't have happened before 19:25."""
+    minute_ns = time_ns - time_ns % MINUTE_NS
+    hides_seconds = time_ns - minute_ns >= NANOSECONDS and moment(time_ns) == moment(minute_ns)
+    if hides_seconds:
+        return moment(minute_ns + MINUTE_NS)
+    return moment(time_ns)
 
 
 def _outage_title(incident: IncidentAccount) -> str:

@@ -5,14 +5,12 @@ from __future__ import annotations
 import zlib
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import msgspec
+from msgspec.structs import replace
 
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.gui.style.settings import remember, remembered_text
-
-if TYPE_CHECKING:
-    from hvgui.cluster.results.incident import IncidentAccount
 
 _SETTING = "incidents/looks"
 _MAX_FILES, _MAX_SEEN = 20, 100
@@ -58,6 +56,14 @@ class LastLook:
             return False
         return _fingerprint(account) not in look.seen
 
+    def unseen_part(self, account: IncidentAccount) -> IncidentAccount:
+        """Return a new incident without the changes of settings that it already had at the last visit."""
+        if account.kind is IncidentKind.CHANGES and self._before_visit is not None:
+            for count in range(len(account.evidence), 0, -1):
+                if _fingerprint_of_changes(account.key, count) in self._before_visit.seen:
+                    return replace(account, evidence=account.evidence[count:])
+        return account
+
     def note_seen(self, accounts: Sequence[IncidentAccount], now_ns: int) -> None:
         """Note that these incidents, oldest first, were on screen."""
         all_seen_before_ns = None
@@ -72,8 +78,14 @@ class LastLook:
 
 
 def _fingerprint(account: IncidentAccount) -> int:
+    if account.kind is IncidentKind.CHANGES:
+        return _fingerprint_of_changes(account.key, len(account.evidence))
     facts = (account.key, account.ended_ns is None, len(account.parts), len(account.vms), account.cause.value)
     return zlib.crc32(ascii(facts).encode())
+
+
+def _fingerprint_of_changes(key: str, count: int) -> int:
+    return zlib.crc32(ascii((key, count)).encode())
 
 
 def _stored_looks() -> dict[str, _Look]:

@@ -51,7 +51,7 @@ def account_of_log(log: IncidentLog, cluster: Cluster, now_ns: int) -> WhatHappe
         )
     incidents = [account_of_incident(log, cluster, incident) for incident in log.history]
     return WhatHappened(
-        began_ns=log.began_ns,
+        began_ns=min([log.began_ns, *(incident.began_ns for incident in incidents)]),
         ended_ns=now_ns,
         incidents=tuple(sorted(incidents, key=lambda incident: incident.began_ns)),
         sources=(EvidenceSource.SIMULATION,),
@@ -235,6 +235,11 @@ def _end_of(outage: Outage) -> int | None:
 
 def _evidence_of(incident: Incident) -> tuple[IncidentEvidence, ...]:
     lines = [_evidence(event) for event in incident.key_events]
+    if not incident.first.serial:
+        sentence = "This was already in progress when the lab's events began."
+        lines.append(
+            IncidentEvidence(time_ns=incident.first.time_ns, sentence=sentence, source=EvidenceSource.SIMULATION)
+        )
     lines += _evidence_of_vms(incident)
     return tuple(sorted(lines, key=lambda line: line.time_ns))
 

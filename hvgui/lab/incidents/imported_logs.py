@@ -82,6 +82,8 @@ def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHap
     if logged is None:
         return simulated
     sources = logged.sources
+    if not sources:
+        logged = replace(logged, began_ns=simulated.began_ns)
     if simulated.incidents:  # A quiet simulation is no evidence about the real cluster.
         sources += simulated.sources
         logged = logged.reaching_back(simulated.incidents[0].began_ns)

@@ -22,6 +22,8 @@ from hvgui.cluster.results.incident import (
     WhatHappened,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.calendar import format_time_of_day
+from hvgui.cluster.values.units import format_clock
 
 FIRST = VmOutage(name="DC03", recovery=VmRecovery.RESTARTED, down_seconds=296, ran_on="{HOST3}")
 LAST = replace(FIRST, name="SQL03", down_seconds=418)
@@ -83,3 +85,9 @@ def test_time_is_not_quiet_while_an_earlier_outage_leaves_a_vm_down() -> None:
     night = WhatHappened(began_ns=0, ended_ns=99, incidents=(outage,), sources=(EvidenceSource.READING,))
     assert text.quiet_sentence(night.since(20), str).endswith("An earlier outage had left DC03 down.")
     assert [text.quiet_rating(night.since(time_ns)) for time_ns in (20, 60)] == [Rating.WARNING, Rating.GOOD]
+
+
+def test_latest_possible_moment_is_rounded_up() -> None:
+    missed = replace(CRASH, began_ns=94 * 10**9, began_earlier=True)
+    assert text.failure_text(missed, format_time_of_day).endswith("before 00:02.")
+    assert "before 00:01:34" in text.failure_text(missed, format_clock)

@@ -18,7 +18,7 @@ from cut_text import cut_texts
 from followed_window import FollowedWindow
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.results.incident import SpanState, WhatHappened
+from hvgui.cluster.results.incident import IncidentKind, SpanState, WhatHappened
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
@@ -267,3 +267,14 @@ def test_imported_logs_are_not_interpreted_on_the_main_thread(
     readings.window().reject()
     assert threads
     assert threading.main_thread() not in threads
+
+
+@pytest.mark.thorough
+def test_only_further_changes_count_as_new(morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
+    changes = next(account for account in evening() if account.kind is IncidentKind.CHANGES)
+    morning.hear(monkeypatch, night_of(changes))
+    morning.visit()
+    select_object(morning.app, Ref(Kind.NODES))
+    morning.hear(monkeypatch, night_of(replace(changes, evidence=3 * changes.evidence)))
+    morning.visit()
+    assert morning.header.endswith(": 2 changes.")

@@ -110,7 +110,8 @@ def news_line(view: ClusterView) -> str:
     if looked_ns is None or looked_ns > happened.ended_ns:
         tally = tally_text(happened.incidents) or tr("no incident found")
         return tr("Since {time}: {tally}.", time=moment(happened.began_ns), tally=tally)
-    tally = tally_text(filter(view.last_look.is_new, happened.incidents)) or tr("nothing new found")
+    news = filter(view.last_look.is_new, happened.incidents)
+    tally = tally_text(map(view.last_look.unseen_part, news)) or tr("nothing new found")
     if happened.logged_until_ns is not None:  # The lab's clock and that of its logs differ.
         return tr("Since you last looked: {tally}.", tally=tally)
     return tr("Since you last looked, at {time}: {tally}.", time=moment(looked_ns), tally=tally)
