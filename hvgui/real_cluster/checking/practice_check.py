@@ -1,4 +1,4 @@
-"""Checks the practice cluster. It has no WMI, so its two kinds of readings stand for the queries."""
+"""Checks the practice cluster. It has no WMI, so its readings stand for the queries."""
 
 from __future__ import annotations
 
@@ -20,6 +20,9 @@ def check_practice_cluster(on_progress: OnProgress) -> ConnectionReport:
     simulated.advance(1)
     began_seconds = time.monotonic()
     reading = simulated.light_reading()
+    event_counts = Counter[str]()
+    for excerpt in simulated.log_reading().excerpts:
+        event_counts[excerpt.node] += len(excerpt.events)
     light_seconds = round(time.monotonic() - began_seconds, 3)
     root = inventory_root(simulated.full_reading().inventory)
     full_seconds = round(time.monotonic() - began_seconds, 3)
@@ -33,6 +36,7 @@ def check_practice_cluster(on_progress: OnProgress) -> ConnectionReport:
         answered(PRACTICE_NAME, "Nodes", len(reading.nodes)),
         answered(PRACTICE_NAME, "Volumes", len(reading.volumes)),
         *(answered(node.name, "Summaries", vm_counts[node.name]) for node in reading.nodes),
+        *(answered(node, "Logs", count) for node, count in event_counts.items()),
         *collector_checks(PRACTICE_NAME, root, full_seconds),
         *reading_comparisons(PRACTICE_NAME, reading, root),
     )

@@ -45,6 +45,19 @@ def test_failure_is_explained_saved_and_gone_after_its_remedy(
     window.close()
 
 
+def test_practice_cluster_is_checked_without_powershell(qtbot, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(connect_dialog, "find_powershell", lambda: None)
+    page = ConnectPage(print, "", "")
+    qtbot.addWidget(page)
+    page.check_practice.click()
+    window = page.findChild(ConnectionCheckWindow)
+    qtbot.waitUntil(window.save_button.isEnabled)
+    assert window.verdict.words.text().endswith("checks of PRACTICE (simulated) passed.")
+    with_logs = [check.node for check in window.report.checks if check.name == "Events of incidents"]
+    assert with_logs == ["HV01", "HV02", "HV03", "HV04"]
+    window.close()
+
+
 def test_cancel_ends_the_script(qtbot) -> None:
     cluster = CheckedCluster()
 

@@ -49,6 +49,8 @@ class ConnectPage(Page):
         self.failure.setVisible(bool(failure))
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
+        self.check_practice = link_button(tr("Check the practice cluster"), "check practice", self._open_practice_check)
+        self.check_practice.setToolTip(tr("Shows what a check of the connection looks like."))
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
         self.changed.connect(self._update_check)
         self._update_check()
@@ -57,7 +59,7 @@ class ConnectPage(Page):
         self.column.addWidget(self.failure)
         note = WrappedLabel(preview, self, role="muted")
         add_layout(self.column, hbox(Label(tr("Preview"), self, role="new"), (note, 1), spacing=8))
-        add_layout(self.column, hbox(self.practice, spring()))
+        add_layout(self.column, hbox(self.practice, self.check_practice, spring(), spacing=24))
         self.column.addStretch(1)
 
     def why_not(self) -> str:
@@ -84,6 +86,9 @@ class ConnectPage(Page):
     def _open_check(self) -> None:
         ConnectionCheckWindow(self, partial(_check, self.name.currentText())).open()
 
+    def _open_practice_check(self) -> None:
+        ConnectionCheckWindow(self, _check_practice).open()
+
     def rest(self) -> None:
         for window in self.findChildren(ConnectionCheckWindow):
             window.reject()
@@ -97,6 +102,12 @@ def _check(cluster: str, on_progress: OnProgress) -> ConnectionReport:
     from hvgui.real_cluster.checking.real_check import check_connection  # noqa: PLC0415  on the worker thread
 
     return check_connection(cluster, on_progress)
+
+
+def _check_practice(on_progress: OnProgress) -> ConnectionReport:
+    from hvgui.real_cluster.checking.practice_check import check_practice_cluster  # noqa: PLC0415  as above
+
+    return check_practice_cluster(on_progress)
 
 
 def ask_for_cluster(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:
