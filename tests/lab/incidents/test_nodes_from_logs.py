@@ -214,7 +214,12 @@ def test_isolation_and_quarantine_are_states_of_one_loss() -> None:
     logs.add(1300, "A", 1672, "C", "3", "2026/11/02-02:21:40")
     logs.add(8500, "C", 1062, "CLUSTER")
     spans = [(span.state, span.ended_ns) for span in logs.incident().parts[0].spans]
-    assert spans == [(SpanState.ISOLATED, 1240e9), (SpanState.DOWN, 1300e9), (SpanState.QUARANTINED, 8500e9)]
+    assert spans == [
+        (SpanState.DOWN, 1000e9),
+        (SpanState.ISOLATED, 1240e9),
+        (SpanState.DOWN, 1300e9),
+        (SpanState.QUARANTINED, 8500e9),
+    ]
 
 
 def test_unknown_forms_are_listed_and_not_interpreted() -> None:

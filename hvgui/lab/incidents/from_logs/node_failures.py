@@ -171,8 +171,11 @@ class _NodeHistory:
         reports = {entry.sign: entry for entry in failure.evidence if _is_about(entry, self._node)}
         if Sign.ISOLATED in reports:
             failure.states = [(failure.began_ms, SpanState.ISOLATED)]
+            isolated_ms = reports[Sign.ISOLATED].time_ms
+            if failure.has_known_beginning and failure.began_ms < isolated_ms:
+                failure.states = [(failure.began_ms, absent), (isolated_ms, SpanState.ISOLATED)]
             ends = [
-                first_between(self.about[sign], reports[Sign.ISOLATED].time_ms, failure.ended_ms or NEVER_MS)
+                first_between(self.about[sign], isolated_ms, failure.ended_ms or NEVER_MS)
                 for sign in (Sign.NOT_ISOLATED, Sign.MONITORED)
             ]
             failure.states += sorted({(end.time_ms, absent) for end in ends if end is not None})[:1]

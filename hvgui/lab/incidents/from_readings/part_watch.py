@@ -113,13 +113,18 @@ class PartWatch:
             kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late
         )
         answered_ns = self.silent_since_ns.get(name)
+        # The cluster's wait for an isolated node only begins when it has missed the heartbeats.
+        unnoticed = state
+        if state is SpanState.ISOLATED:
+            unnoticed = SpanState.UNKNOWN
         if answered_ns is None or moment.is_late:
             absence.enter(state, moment.time_ns)
         elif moment.before_ns - answered_ns <= _NOTICED_WITHIN_NS:
-            absence.enter(state, answered_ns)
+            absence.enter(unnoticed, answered_ns)
             absence.evidence.append(read_at(answered_ns, f"{name} answered for the last time."))
         else:
-            absence.enter(state, moment.before_ns - _USUAL_HEARTBEAT_LIMIT_NS)
+            absence.enter(unnoticed, moment.before_ns - _USUAL_HEARTBEAT_LIMIT_NS)
+        absence.enter(state, moment.time_ns)
         self.absences[name] = absence
         self.courses.append(absence)
         return absence
