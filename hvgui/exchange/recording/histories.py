@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from operator import attrgetter
 
 import msgspec
 import numpy as np
@@ -65,6 +67,14 @@ class VmLoadHistory(msgspec.Struct, frozen=True, eq=False):
     """The owner in each row. Empty: unknown."""
 
 
+class NodeMemoryHistory(msgspec.Struct, frozen=True, eq=False):
+    """The memory of each VM that has had some on a node, with rows as in `LoadHistory`."""
+
+    time_ms: NDArray[np.int64]
+    vm_assigned_bytes: dict[str, LoadColumn]
+    """0 while the VM was elsewhere. NaN while the node didn't answer."""
+
+
 def graph_rows(samples: Iterable[Sample], gaps: Sequence[tuple[int, int]], max_rows: int) -> list[Sample]:
     """Return at most `max_rows` samples, with an empty one wherever the time between two is part of a gap."""
     measured = list(samples)
@@ -104,6 +114,13 @@ def with_only(vm_ids: Sequence[str], samples: Iterable[Sample]) -> Iterator[Samp
             kept = tuple(listed[place] for place in at)
         owners = tuple(sample.owners[place] for place in at)
         yield replace(sample, vms=kept, vm_loads=sample.vm_loads[:, at], owners=owners)
+
+
+def with_vms_on(node: str, samples: Iterable[Sample]) -> Iterator[Sample]:
+    """Yield the samples without the VMs that were on other nodes at that time."""
+    for (vms, owners), alike in groupby(samples, attrgetter("vms", "owners")):
+        there = [vm for vm, owner in zip(vms, owners, strict=True) if owner.casefold() == node.casefold()]
+        yield from with_only(there, alike)
 
 
 def columns_of(
@@ -154,3 +171,20 @@ def vm_load_history_of(vm_ids: Sequence[str], samples: Sequence[Sample]) -> VmLo
         loads[VM_IOPS],
         {vm: tuple(row.get(vm, "") for row in owners) for vm in vm_ids},
     )
+
+
+def node_memory_history_of(node: str, samples: Sequence[Sample]) -> NodeMemoryHistory:
+    """Return the columns of samples that only have the VMs of this node."""
+    history = load_history_of(samples)
+    # A silent node's VMs are recorded with their last known memory. Only the node's own sum tells that.
+    is_measured = np.zeros(len(samples), np.bool_)
+    for name, total_bytes in history.node_assigned_bytes.items():
+        if name.casefold() == node.casefold():
+            is_measured |= np.isfinite(total_bytes)
+    loads = columns_of([(sample.vms, sample.vm_loads) for sample in samples], VM_PRECISION.rows)
+    by_vm: dict[str, LoadColumn] = {}
+    for vm, column in loads[VM_ASSIGNED].items():
+        if (column > 0).any():
+            by_vm[vm] = np.nan_to_num(column)
+            by_vm[vm][~is_measured] = np.nan
+    return NodeMemoryHistory(history.time_ms, by_vm)

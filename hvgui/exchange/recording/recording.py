@@ -21,11 +21,14 @@ from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.histories import (
     LoadHistory,
+    NodeMemoryHistory,
     VmLoadHistory,
     graph_rows,
     load_history_of,
+    node_memory_history_of,
     vm_load_history_of,
     with_only,
+    with_vms_on,
 )
 from hvgui.exchange.recording.inventories import full_reading_in, utc_offset_in, with_past_of
 from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
@@ -280,6 +283,11 @@ class Recording:
         """Return the loads and the owners of some VMs in the same way."""
         samples = with_only(vm_ids, self.samples(self._table_for(from_ms, to_ms, max_rows), from_ms, to_ms))
         return vm_load_history_of(vm_ids, graph_rows(samples, self.gaps(from_ms, to_ms), max_rows))
+
+    def node_memory_history(self, node: str, from_ms: int, to_ms: int, max_rows: int) -> NodeMemoryHistory:
+        """Return a node's memory by VM in the same way."""
+        samples = with_vms_on(node, self.samples(self._table_for(from_ms, to_ms, max_rows), from_ms, to_ms))
+        return node_memory_history_of(node, graph_rows(samples, self.gaps(from_ms, to_ms), max_rows))
 
     def samples(self, table: RowKind, from_ms: int, to_ms: int, *, with_vms: bool = True) -> Iterator[Sample]:
         """Yield the loads in a span from one table.

@@ -19,6 +19,7 @@ from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.metric_panels import MetricsPanel
 from hvgui.gui.graphs.plot import ChartStyle, Drawing, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import colors
@@ -61,6 +62,7 @@ class HostMemoryPanel(MetricsPanel):
                 min_top=0.05,
             )
         )
+        self.overhead.setVisible(is_simulated())  # No reading measures it.
         shadow = (LineStyle(tr("Shadow page tables, 1 MB per VM"), ColorRole.THIRD, filled=True),)
         self.shadow = self.add_chart(ChartStyle(tr("Without SLAT"), Quantity.BYTES, shadow))
         self.kind.currentIndexChanged.connect(self.refresh_if_seen)

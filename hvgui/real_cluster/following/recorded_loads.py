@@ -68,14 +68,13 @@ def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
 
 
 def memory_on(past: RecordedPast, record: ClusterRecord, node: NodeId, from_ns: int, to_ns: int) -> MemoryByVm:
-    """Return the memory that the VMs which are on a node had there."""
-    vms = {vm.guid.lower(): vm.id for vm in record.vms if vm.owner == node}
-    history = past.recording.vm_load_history(list(vms), past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
-    name = next(each.name.casefold() for each in record.nodes if each.id == node)
+    """Return the memory that VMs had on a node, wherever they are now."""
+    name = next(each.name for each in record.nodes if each.id == node)
+    history = past.recording.node_memory_history(name, past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
+    vms = {vm.guid.lower(): vm.id for vm in record.vms if vm.guid.lower() in history.vm_assigned_bytes}
     assigned = np.zeros((len(history.time_ms), len(vms)))
     for column, guid in enumerate(vms):
-        is_there = [owner.casefold() == name for owner in history.node[guid]]
-        assigned[:, column] = np.where(is_there, np.nan_to_num(history.vm_assigned_bytes[guid]), 0.0)
+        assigned[:, column] = history.vm_assigned_bytes[guid]
     return MemoryByVm(_times_ns(past, history.time_ms) / NANOSECONDS, tuple(vms.values()), assigned)
 
 
