@@ -308,11 +308,20 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     return f"{rules.fact} of {names}" if names else rules.fact + _ALL_OF.get(rules.about, "")
 
 
+def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:
+    is_silent = gap.cause is GapCause.UNANSWERED and gap.topic in (Topic.NODE, Topic.NODE_STATES)
+    if not is_silent:
+        return "Wait for the next full reading."
+    is_any_up = any(node.is_up for node in cluster.nodes.values() if node.id in gap.nodes)
+    if gap.topic is Topic.NODE and not is_any_up:
+        return "The cluster has lost contact too. Check the power and the network there."
+    return "Check the network, WinRM and your rights there."
+
+
 def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     """Return a sentence on how to read or enter the fact."""
     if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
-        is_silent = gap.cause is GapCause.UNANSWERED and gap.topic in (Topic.NODE, Topic.NODE_STATES)
-        return "Check the network, WinRM and your rights there." if is_silent else "Wait for the next full reading."
+        return _remedy_while_following(cluster, gap)
     if gap.topic in _REMEDIES:
         return _REMEDIES[gap.topic]
     if _is_of_table(cluster, gap):

@@ -11,10 +11,13 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, PreloadedCall, soon
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -100,7 +103,8 @@ class GraphsTab(QWidget):
         if self._topic is GraphTopic.GLANCE:
             cluster = self._bridge.cluster
             shown = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)
-            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref), shown.memory_bytes if shown else 0)
+            whole_bytes = shown.memory_bytes if shown else 0
+            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref), whole_bytes, _memory_name(shown))
         made: dict[Kind, Callable[[], QWidget]] = {
             Kind.NODE: lambda: metric_panels.NodePanel(self._bridge, ref.node),
             Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),
@@ -109,6 +113,13 @@ class GraphsTab(QWidget):
             Kind.POOL: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
         }
         return made.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
+
+
+def _memory_name(shown: Node | VirtualMachine | None) -> str:
+    """Hyper-V only knows what a guest uses if it has Dynamic Memory."""
+    if isinstance(shown, VirtualMachine) and not is_simulated() and not shown.memory.settings.dynamic:
+        return "Assigned"
+    return "Used"
 
 
 def _glance(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:

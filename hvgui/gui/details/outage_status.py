@@ -320,7 +320,7 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
         yield words, back_ns
     isolated = [node.name for node in doubtful if node.isolated_since_ns is not None]
     if affected.stay_until_ns and (back_ns is None or len(isolated) > 1 or back_ns > min(affected.stay_until_ns)):
-        yield _isolation_wait(affected, listed(isolated), now_ns)
+        yield _isolation_wait(view, affected, listed(isolated))
     yield from _waits_of_vms(view, affected)
 
 
@@ -345,14 +345,20 @@ def _next_event(view: ClusterView, nodes: list[Node], *codes: str) -> int | None
     return min((one for one in times if one is not None and one > view.time_ns), default=None)
 
 
-def _isolation_wait(affected: AffectedVms, names: str, now_ns: int) -> _Wait:
+def _isolation_wait(view: ClusterView, affected: AffectedVms, names: str) -> _Wait:
     until_ns = min(affected.stay_until_ns)
+    wait = span(until_ns - view.time_ns)
+    if len(affected.vms) == 1:
+        # On a VM's page, "1 VM" would contradict the count on every other page.
+        name = view.cluster.vms[min(affected.vms)].name
+        text = tr("The cluster waits {span} for {names}, then fails over {vm}.", span=wait, names=names, vm=name)
+        return text, until_ns
     count = affected.stay_until_ns.count(until_ns)
     text = counted(
         count,
         "The cluster waits {span} for {names}, then fails over 1 VM.",
         "The cluster waits {span} for {names}, then fails over {count} VMs.",
-        span=span(until_ns - now_ns),
+        span=wait,
         names=names,
     )
     return text, until_ns

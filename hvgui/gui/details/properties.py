@@ -5,6 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
@@ -43,7 +44,7 @@ from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
 from hvgui.gui.model.labels.storage import mpio_rows, path_text
-from hvgui.gui.model.labels.vms import identity_rows, node_name, vm_status
+from hvgui.gui.model.labels.vms import identity_rows, is_last_known, node_name, vm_status
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.vm_facts import VM_FACTS
@@ -125,11 +126,19 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
     )
 
 
+def _assigned_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    if is_last_known(cluster, vm):
+        return tr("Unknown")
+    if not vm.assigned_bytes:
+        return tr("None")
+    return format_bytes(vm.assigned_bytes)
+
+
 def _memory(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     settings = vm.memory.settings
     rows = [
         (tr("Startup"), sourced(format_bytes(settings.startup_bytes), cluster, Input.VM_MEMORY, vm)),
-        (tr("Assigned"), format_bytes(vm.assigned_bytes) if vm.assigned_bytes else tr("None")),
+        (tr("Assigned"), _assigned_text(cluster, vm)),
         (tr("Dynamic memory"), _yes(settings.dynamic)),
     ]
     if settings.dynamic:
@@ -162,11 +171,6 @@ def _why_memory_stands(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[t
 
 
 def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
-    load = vm.load
-
-    def described(what: Input, curve: LoadCurve, usual: str) -> str:
-        return sourced(curve_text(curve, usual), cluster, what, vm)
-
     return (
         (tr("Virtual processors"), sourced(str(vm.vcpus), cluster, Input.VM_PROCESSORS, vm)),
         (
@@ -179,6 +183,20 @@ def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
             ),
         ),
         (tr("Processor compatibility"), _yes(vm.processor_compatibility)),
+        *_load_curves(cluster, vm),
+    )
+
+
+def _load_curves(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+    """On a followed cluster, these inputs of the simulation would pass for the present load."""
+    if not is_simulated():
+        return ()
+    load = vm.load
+
+    def described(what: Input, curve: LoadCurve, usual: str) -> str:
+        return sourced(curve_text(curve, usual), cluster, what, vm)
+
+    return (
         (tr("CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
         (tr("Memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
         (
@@ -285,25 +303,17 @@ def _features(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:
     )
 
 
+def _link_row(cluster: Cluster, link: Link) -> tuple[str, str]:
+    facts = (format_link_speed(link.bytes_per_second), link_state(cluster, link), link.address)
+    text = ", ".join(filter(None, facts))
+    return cluster.networks[link.network].name, sourced(text, cluster, Input.LINK_SPEED, link)
+
+
 def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
     """List a node's links, virtual switches and storage paths."""
     links = [link for link in cluster.links.values() if link.node == node.id]
     return (
-        (
-            tr("Links"),
-            tuple(
-                (
-                    cluster.networks[link.network].name,
-                    sourced(
-                        f"{format_link_speed(link.bytes_per_second)}, {link_state(link)}, {link.address}".rstrip(", "),
-                        cluster,
-                        Input.LINK_SPEED,
-                        link,
-                    ),
-                )
-                for link in links
-            ),
-        ),
+        (tr("Links"), tuple(_link_row(cluster, link) for link in links)),
         (
             tr("Virtual switches"),
             tuple(

@@ -24,6 +24,7 @@ from hvgui.gui.model.labels.following import last_known_text, silence_text
 from hvgui.gui.model.labels.network import (
     KIND_TEXTS,
     lacking_nodes,
+    link_look,
     link_state,
     network_state,
     role_of,
@@ -243,7 +244,7 @@ def _thing(cluster_view: ClusterView, ref: Ref) -> StateLine:
         case Kind.LINK:
             link = cluster.links[ref.link]
             speed = format_link_speed(link.bytes_per_second)
-            return _toned(link_state(link), "good" if link.up else "bad", tr("{speed}.", speed=speed))
+            return _toned(link_state(cluster, link), link_look(cluster, link)[1], tr("{speed}.", speed=speed))
         case _:
             return _group(cluster_view, ref)
 

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.network import lacking_nodes, link_state, switch_of
+from hvgui.gui.model.labels.network import lacking_nodes, link_look, link_state, switch_of
 from hvgui.gui.model.labels.sources import SourceMark, mark_of
 from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent, rate_or_dash
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, volume_text
@@ -225,7 +225,7 @@ def _net(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     if ref.kind is Kind.LINK:
         link = cluster.links[ref.link]
         return (
-            ValueTile(tr("State"), link_state(link), "good" if link.up else "bad"),
+            ValueTile(tr("State"), link_state(cluster, link), link_look(cluster, link)[1]),
             ValueTile(tr("Speed"), format_link_speed(link.bytes_per_second)),
             ValueTile(tr("Latency"), latency_text(link.latency_seconds)),
             ValueTile(tr("Address"), link.address or "–"),

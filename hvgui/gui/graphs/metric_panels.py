@@ -173,7 +173,11 @@ class SummaryGraphs(MetricsPanel):
     """Processor and memory of a VM or node side by side, for the Summary tab in a large window."""
 
     def __init__(
-        self, bridge: Bridge, series: Callable[[GraphHistory, float], tuple[Series, ...]], whole_bytes: int
+        self,
+        bridge: Bridge,
+        series: Callable[[GraphHistory, float], tuple[Series, ...]],
+        whole_bytes: int,
+        memory_name: str = "Used",
     ) -> None:
         """`series`: returns times, processor shares and memory in bytes since a moment. `whole_bytes`: the memory
         that the axis reaches at least, so that a node or VM that is half full looks it."""
@@ -183,7 +187,7 @@ class SummaryGraphs(MetricsPanel):
             control.hide()
         self._column.setDirection(QBoxLayout.Direction.LeftToRight)
         self._column.setSpacing(12)
-        busy, used = usual_lines("Used"), usual_lines("Used")
+        busy, used = usual_lines("Used"), usual_lines(memory_name)
         self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, min_top=1.0))
         self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, min_top=max(1e9, whole_bytes)))
 

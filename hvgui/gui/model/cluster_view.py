@@ -313,6 +313,7 @@ class ClusterView(QObject):
             self._new.vms.update(self.cluster.vms_on(node.id))
         if (node.unanswered_since_ns is not None) != (node.id in self._unanswered):
             self._unanswered ^= {node.id}
+            self._new.things = True  # The state of its links depends on it.
             self._haystacks.clear()
             self._new.vms.update(self.cluster.vms_on(node.id))
 

@@ -29,6 +29,9 @@ FOLLOWED_TEXTS = {
     # An isolated node. Nobody knows what its VMs do, and it may have been isolated before the first reading of that.
     "{vm} keeps running, unmonitored.": "{vm} is unmonitored, so the cluster can't tell whether it runs.",
     "Isolated, {minutes}:{seconds} left": "Isolated, up to {minutes}:{seconds} left",
+    "The cluster waits {span} for {names}, then fails over {vm}.": (
+        "The cluster waits up to {span} for {names}, then fails over {vm}."
+    ),
     "The cluster waits {span} for {names}, then fails over 1 VM.": (
         "The cluster waits up to {span} for {names}, then fails over 1 VM."
     ),

@@ -59,7 +59,9 @@ def state_text(cluster_view: ClusterView, ref: Ref) -> str:
             return short_node_text(cluster, ref.node)
         case Kind.LINK:
             link = cluster.links[ref.link]
-            return link_state(link) if not link.up or link.heartbeat_loss else format_link_speed(link.bytes_per_second)
+            if link_look(cluster, link)[1] == "good":
+                return format_link_speed(link.bytes_per_second)
+            return link_state(cluster, link)
         case Kind.CLUSTER:
             return badge_text(cluster) if cluster_view.standing.active else tr("Stopped")
         case _:
@@ -111,7 +113,7 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
             is_hot = is_overloaded(cluster, ref.node)
             return OVERLOADED_ICON if is_hot else node_look(as_shown(cluster, cluster.nodes[ref.node]))
         case Kind.LINK:
-            return link_look(cluster.links[ref.link])
+            return link_look(cluster, cluster.links[ref.link])
         case Kind.FOLDER | Kind.SEARCH:
             drawing = "folder" if ref.kind is Kind.FOLDER else "search"
             return (drawing, vms_tint(cluster_view, ref))

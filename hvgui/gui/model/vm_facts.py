@@ -55,7 +55,10 @@ def _addresses(view: ClusterView, vm: VirtualMachine) -> FactValue:
         return _unknown()
     if not vm.reported.addresses:
         return FactValue(tr("Not reported"), tint="muted")
-    return FactValue(", ".join(vm.reported.addresses))
+    addresses = ", ".join(vm.reported.addresses)
+    if is_last_known(view.cluster, vm):
+        return FactValue(tr("{addresses} (last known)", addresses=addresses), tint="muted")
+    return FactValue(addresses)
 
 
 def is_in_vlan(vm: VirtualMachine, vlan: int) -> bool:

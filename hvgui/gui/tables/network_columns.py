@@ -84,8 +84,8 @@ NETWORK_TABLE = TableKind(
 )
 
 
-def _link_tint(_view: ClusterView, link: Link) -> str:
-    tint = link_look(link)[1]
+def _link_tint(view: ClusterView, link: Link) -> str:
+    tint = link_look(view.cluster, link)[1]
     return "" if tint == "good" else tint
 
 
@@ -104,10 +104,10 @@ LINK_TABLE = TableKind(
             lambda view, link: node_name(view.cluster, link.node),
             16,
             order=name_key,
-            icon=lambda _, link: link_look(link),
+            icon=lambda view, link: link_look(view.cluster, link),
         ),
         Column("network", "Network", lambda view, link: view.cluster.networks[link.network].name, 16),
-        Column("state", "State", lambda _, link: link_state(link), 14, tint=_link_tint),
+        Column("state", "State", lambda view, link: link_state(view.cluster, link), 14, tint=_link_tint),
         Number("speed", "Speed", lambda _, link: link.bytes_per_second, 11, format_link_speed),
         Number("latency", "Latency", lambda _, link: link.latency_seconds, 9, latency_text),
         Column("address", "Address", lambda _, link: link.address, 16),

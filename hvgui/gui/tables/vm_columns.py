@@ -40,6 +40,12 @@ def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None
     return metric_value(getattr(view.sample, column, None), vm.id) if vm.state.holds_memory else None
 
 
+def _assigned_bytes(view: ClusterView, vm: VirtualMachine) -> float | None:
+    if is_last_known(view.cluster, vm):
+        return None
+    return vm.assigned_bytes or None
+
+
 def _demand(view: ClusterView, vm: VirtualMachine) -> float | None:
     return _sampled(view, vm, "vm_memory_demand_bytes")
 
@@ -129,7 +135,7 @@ VM_TABLE = TableKind(
             explanation="The task in progress, with its progress, or the reason why the virtual machine is waiting.",
         ),
         LiveNumber("cpu", "CPU usage", lambda view, vm: _sampled(view, vm, "vm_cpu_share"), 10, percent),
-        LiveNumber("assigned", "Assigned memory", lambda _, vm: vm.assigned_bytes or None, 15, format_bytes),
+        LiveNumber("assigned", "Assigned memory", _assigned_bytes, 15, format_bytes),
         LiveNumber(
             "demand",
             "Memory demand",

@@ -56,6 +56,7 @@ def with_reading(
     if record.gaps.is_partial:
         present = _with_measured_memory(present, reading)
     present = _with_witness(_without_rules_on_removed(present, record), reading.witness_is_online)
+    present = _with_witness_vote(present)
     gaps = tuple(_gaps(present, reading, by_name, new_vms, is_pool_stale=is_pool_stale))
     if record.gaps.last_known:
         # Old settings still hold, and the light reading knows better which nodes are silent and which VMs they have.
@@ -209,6 +210,15 @@ def _with_witness(record: ClusterRecord, is_online: bool | None) -> ClusterRecor
         return replace(record, quorum=replace(quorum, share_up=is_online))
     luns = tuple(replace(lun, up=is_online) if lun.id == quorum.witness_lun else lun for lun in record.luns)
     return replace(record, luns=luns)
+
+
+def _with_witness_vote(record: ClusterRecord) -> ClusterRecord:
+    """A light reading only has the votes of nodes. A dynamic witness has none beside an odd number of them."""
+    is_dynamic = record.profile.features.dynamic_quorum and record.profile.failures.dynamic_witness
+    node_votes = sum(node.is_member and node.has_vote for node in record.nodes)
+    if is_dynamic and node_votes > 1 and node_votes % 2 == 1:
+        return replace(record, quorum=replace(record.quorum, witness_votes=False))
+    return record
 
 
 def _gaps(

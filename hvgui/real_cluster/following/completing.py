@@ -37,7 +37,8 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
     nodes = _nodes(reading, before)
     answering = {node.name for node in nodes if node.silence is None and reading.cluster_answers}
     known = {vm.id: vm for vm in before.vms}
-    vms = [_vm(vm, known.pop(vm.id, None)) for vm in reading.vms]
+    silent = {node.name for node in nodes if node.silence is not None}
+    vms = [_vm(vm, known.pop(vm.id, None), is_silent=vm.node in silent) for vm in reading.vms]
     vms += [replace(vm, is_last_known=True) for vm in known.values() if vm.node not in answering]
     loads = MeasuredLoads.unknown(len(nodes), len(vms))
     for name in MeasuredLoads.__struct_fields__:
@@ -120,9 +121,12 @@ def _nodes(reading: LightReading, before: LightReading) -> tuple[NodeReading, ..
     return tuple(nodes)
 
 
-def _vm(vm: VmReading, last: VmReading | None) -> VmReading:
+def _vm(vm: VmReading, last: VmReading | None, *, is_silent: bool) -> VmReading:
     if last is None:
         return vm
     if vm.state is None:
         return replace(last, node=vm.node, is_last_known=True)
+    if is_silent and vm.addresses is None:
+        # Only its role was read. An address that stops answering is just what people look up now.
+        vm = replace(vm, addresses=last.addresses)
     return vm if vm.name else replace(vm, name=last.name)

@@ -94,7 +94,7 @@ def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnis
     assert vm_on_isolated_node(cluster, cluster.vms[VmId(2)]) == "On an isolated node"
     said = status_of(view, vm_ref(2))
     assert said is not None
-    assert " for NODE3, then fails over 1 VM." in said.words
+    assert f" for NODE3, then fails over {cluster.vms[VmId(2)].name}." in said.words
     band = status_of(view, node_ref(2))
     assert band is not None
     assert "node.clear-quarantine" in [way.command for way in band.ways]

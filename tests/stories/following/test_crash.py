@@ -1,5 +1,7 @@
 """A node of a followed cluster crashes: the window keeps what it knows, invents nothing, and leads to a lab."""
 
+from PySide6.QtWidgets import QLineEdit, QListView
+
 from drawn_text import drawn_text
 from followed_failures import FailingCluster
 from hvgui import Lab
@@ -7,6 +9,7 @@ from hvgui.gui.details.properties import properties
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.following.rehearsing import RehearsalPage
+from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.requests.nodes.failures import CrashNode
@@ -43,3 +46,40 @@ def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follo
     lab = Lab.open(followed.rehearsals[0])
     lab.run(seconds=60)
     assert lab.nodes[2].state == "isolated"
+
+
+def _rows(view, ref: Ref) -> dict[str, dict[str, str]]:
+    return {heading: dict(rows) for heading, rows in properties(view, ref)}
+
+
+def _first_found(followed, words: str) -> str:
+    run_command(followed.app, "edit.palette")
+    palette = visible_widget(followed.app, CommandPalette)
+    palette.findChild(QLineEdit).setText(words)
+    title = palette.findChild(QListView).model().entry(0).title
+    palette.hide()
+    return title
+
+
+def test_a_lost_vm_is_found_by_its_address_and_no_old_state_passes_for_the_present(follow):
+    followed = follow(SteppedSource(FailingCluster()))
+    view, vm = followed.panes.cluster_view, followed.cluster.vms[min(followed.cluster.vms_on(2))]
+    (address,) = vm.reported.addresses
+    followed.simulated.apply(CrashNode(2))
+    followed.read(40, every=10)
+
+    assert _first_found(followed, address) == f"Go to {vm.name}"
+    assert _first_found(followed, "Cancel drain") == "Node: Resume"
+    of_vm = _rows(view, vm_ref(vm.id))
+    assert of_vm["At a glance"]["IP addresses"] == f"{address} (last known)"
+    assert of_vm["Memory"]["Assigned"] == "Unknown"
+    assert "CPU usage" not in of_vm["Processor and guest"]
+    of_node = _rows(view, node_ref(2))
+    assert {"Unknown" in text for text in of_node["Links"].values()} == {True}
+    assert {"Up" in text for text in _rows(view, node_ref(1))["Links"].values()} == {True}
+    assert set(of_node["Storage paths"].values()) == {"Unknown", "Not read"}
+    assert of_node["Processor and memory"]["Virtual processors"].endswith("(last known)")
+
+    select_object(followed.app, vm_ref(vm.id))
+    followed.read()
+    assert f"then fails over {vm.name}." in drawn_text(followed.window)

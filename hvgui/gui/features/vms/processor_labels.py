@@ -63,6 +63,8 @@ def vcpu_text(cluster: Cluster, node: Node) -> str:
     """Describe how many virtual processors run on the logical ones, with the maximum."""
     guests = [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory]
     vcpus = sum(vm.vcpus for vm in guests)
+    if node.unanswered_since_ns is not None:
+        return tr("{vcpus} (last known)", vcpus=vcpus)
     return tr(
         "{vcpus} running, {ratio} per logical processor, maximum {most}",
         vcpus=vcpus,

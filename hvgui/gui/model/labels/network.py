@@ -9,6 +9,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NetworkId
 from hvgui.gui.model.objects import Ref, record_of
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 
 ROLE_TEXTS = {
@@ -31,19 +32,31 @@ def role_of(network: Network) -> str:
     return tr(ROLE_TEXTS[network.role])
 
 
-def link_state(link: Link) -> str:
+def _is_unread(cluster: Cluster, link: Link) -> bool:
+    """Links are only in full readings, so "up" says nothing once their node no longer answers."""
+    if is_simulated():
+        return False
+    node = cluster.nodes[link.node]
+    return not node.has_power or node.unanswered_since_ns is not None
+
+
+def link_state(cluster: Cluster, link: Link) -> str:
     """Return whether a link is up or down, or its share of lost heartbeats."""
     if not link.up:
         return tr("Down")
+    if _is_unread(cluster, link):
+        return tr("Unknown")
     if link.heartbeat_loss:
         return tr("Loses {share} of heartbeats", share=f"{link.heartbeat_loss:.0%}")
     return tr("Up")
 
 
-def link_look(link: Link) -> tuple[str, str]:
+def link_look(cluster: Cluster, link: Link) -> tuple[str, str]:
     """Return the name and tint of a link's icon."""
     if not link.up:
         return ("plug-off", "bad")
+    if _is_unread(cluster, link):
+        return ("plug-connected", "warning")
     return ("heartbeat", "warning") if link.heartbeat_loss else ("plug-connected", "good")
 
 

@@ -89,6 +89,8 @@ def access_text(access: Access) -> tuple[str, str]:
 
 def path_text(cluster: Cluster, node: NodeId, san: San) -> str:
     """Describe a node's path to a SAN: its speed, or why it is down. For the pool, describe the node's drives."""
+    if cluster.nodes[node].unanswered_since_ns is not None:
+        return tr("Unknown")
     if cluster.pool.is_san(san.id):
         return node_drives_text(cluster, node)[0]
     if not is_working(cluster, node):

@@ -28,6 +28,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "node.crash": ("crash", "failover", "fail node", "kill", "outage", "power failure", "blue screen"),
     "node.hang": ("hang", "freeze"),
     "node.drain": ("maintenance mode", "evacuate"),
+    "node.resume": ("cancel drain", "stop drain"),
     "pool.new-volume": ("Storage Spaces Direct", "S2D", "vSAN", "resiliency"),
     "pool.settings": ("repair speed", "resync"),
     "cluster.balance": ("load balancing", "DRS", "PRO tips", "Optimize Cluster", "rebalance"),

@@ -122,7 +122,7 @@ _OF_NETWORKS = {
     ),
     BadState.SWITCH_NOT_EXTERNAL: ConditionWording(
         "The virtual switch {parts} isn't external on {who}",
-        "It is on other nodes. VMs that run or fail over there have no network.",
+        "VMs that run or fail over there have no network. On other nodes, the switch is external.",
         "Bind the switch to its network adapters again.",
         Urgency.NOW,
         Each.PART,
