@@ -363,11 +363,7 @@ class NoticeBar(QFrame):
             self._lines = []
         if text not in self._lines:
             self._lines.append(text)
-        shown = self._lines[:_MAX_LINES]
-        more = len(self._lines) - len(shown)
-        if more:
-            shown = [*shown, counted(more, "and {count} similar message", "and {count} similar messages")]
-        self._text.setText("\n".join(shown))
+        self._write_lines()
         self._dress(tone)
         self._place()
         self.show()
@@ -376,6 +372,25 @@ class NoticeBar(QFrame):
             self._timer.start()
         else:
             self._timer.stop()
+
+    def withdraw(self, text: str) -> bool:
+        """Remove a message that no longer holds, and keep the others. Return whether it was still shown."""
+        if text not in self._lines:
+            return False
+        self._lines.remove(text)
+        if self._lines:
+            self._write_lines()
+            self._place()
+        else:
+            self.dismiss()
+        return True
+
+    def _write_lines(self) -> None:
+        shown = self._lines[:_MAX_LINES]
+        more = len(self._lines) - len(shown)
+        if more:
+            shown = [*shown, counted(more, "and {count} similar message", "and {count} similar messages")]
+        self._text.setText("\n".join(shown))
 
     def stay_above(self, widget: QWidget | None) -> None:
         """Keep clear of the tasks and events, which a notice is often about."""

@@ -65,3 +65,13 @@ def test_while_something_opens_only_cancel_is_offered(qtbot: QtBot) -> None:
     page.begin("our-cluster.json")
     assert not _button(page, "welcome open").isVisible()
     page.rest()
+
+
+def test_long_name_of_what_is_opened_is_not_cut_off(qtbot: QtBot) -> None:
+    page = OpeningPage()
+    qtbot.addWidget(page)
+    page.resize(1200, 700)
+    page.begin("Lab of a cluster with a long name at Tue 29 Dec, with its date and its time.hvlab")
+    page.show()
+    qtbot.waitUntil(lambda: page._title.height() >= page._title.heightForWidth(page._title.width()))
+    page.rest()

@@ -1,5 +1,6 @@
 """A node of a followed cluster crashes: the window keeps what it knows, invents nothing, and leads to a lab."""
 
+import pytest
 from PySide6.QtWidgets import QLineEdit, QListView
 
 from drawn_text import drawn_text
@@ -8,11 +9,12 @@ from hvgui import Lab
 from hvgui.gui.details.properties import properties
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
+from hvgui.gui.shell.following.notifications import Notifier
 from hvgui.gui.shell.following.rehearsing import RehearsalPage
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
-from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from stepped_source import SteppedSource
 from user_actions import press, run_command, select_object, visible_widget
 
@@ -83,3 +85,20 @@ def test_a_lost_vm_is_found_by_its_address_and_no_old_state_passes_for_the_prese
     select_object(followed.app, vm_ref(vm.id))
     followed.read()
     assert f"then fails over {vm.name}." in drawn_text(followed.window)
+
+
+@pytest.mark.thorough
+def test_notice_of_an_outage_stays_true_below_another_message(follow, monkeypatch):
+    followed = follow(SteppedSource(FailingCluster()))
+    monkeypatch.setattr(Notifier, "notify", Notifier._show_notice)
+    notice = followed.window.notice
+    followed.window.show_message("An earlier warning.", "warning")
+    followed.simulated.apply(CrashNode(2))
+    followed.read(40, every=10)
+    assert "unknown state" in notice.text
+    followed.read(330, every=15)
+    assert "unknown state" not in notice.text
+    assert "run again" in notice.text
+    followed.simulated.apply(PowerOnNode(2))
+    followed.read(300, every=15)
+    assert notice.text == "An earlier warning."

@@ -179,7 +179,7 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
         followed.simulated.apply(request(followed.node(name, simulated=True)))
         followed.read(600, every=30)
     followed.read(5)
-    assert notice.text.startswith("Another error.\n")
+    assert notice.text == "Another error."
 
     notice.dismiss()
     (notifier,) = followed.controls.findChildren(Notifier)

@@ -105,10 +105,12 @@ class Notifier(QObject):
         self._account_revision = self._bridge.account.revision()
         self._outage_key = ""
         """The outage of the last notification, if it was about one."""
-        self._notice_of_nodes = ""
-        """What the window's notice says about that outage. It follows the account, and goes when the nodes are back."""
-        self._notice_of_findings: tuple[str, set[str]] = ("", set())
-        """The same for critical findings, with their keys. It goes when Health has none of them anymore."""
+        self._last_line = ""
+        """What was last added to the window's notice, which also lists other messages."""
+        self._outage_line = ("", "")
+        """The line about an outage, and its key. It follows the account, and goes when the nodes are back."""
+        self._finding_lines: dict[str, set[str]] = {}
+        """The lines about critical findings, with their keys. Each goes when Health has none of them anymore."""
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
@@ -138,48 +140,47 @@ class Notifier(QObject):
                 self._withdraw_notice()
 
     def _tell_outages(self) -> None:
-        notice = self._window.notice
-        # A notice lists all open errors. One that has any other must stay.
-        has_others = notice.text not in ("", self._notice_of_nodes)
-        if news := self._news.of_outages(self._outages, self._bridge.present_ns):
-            self._withdraw_notice()
-            self._tell(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
-            self._outage_key = news[-1].key
-        elif notice.text and not has_others:
+        news = self._news.of_outages(self._outages, self._bridge.present_ns)
+        if not news:
             self._update_notice()
-        if not has_others:
-            self._notice_of_nodes = notice.text
+            return
+        self._withdraw_notice()
+        self._tell(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
+        self._outage_key = news[-1].key
+        self._outage_line = (self._last_line, self._outage_key)
 
     def _update_notice(self) -> None:
         """Keep an open notice from contradicting the account, without calling for attention again."""
-        outage = next((outage for outage in self._outages if outage.key == self._outage_key), None)
+        line, key = self._outage_line
+        outage = next((outage for outage in self._outages if outage.key == key), None)
         if outage is None:
             return
         text = incident_sentence(outage, clock_seconds)
-        if text not in self._window.notice.text:
-            self._withdraw_notice()
+        if text not in line and self._withdraw_notice():
             self._show_notice(self._title(), text)
+            self._outage_line = (self._last_line, key)
 
-    def _withdraw_notice(self) -> None:
-        if self._notice_of_nodes and self._window.notice.text == self._notice_of_nodes:
-            self._window.notice.dismiss()
+    def _withdraw_notice(self) -> bool:
+        line, _ = self._outage_line
+        self._outage_line = ("", "")
+        return self._window.notice.withdraw(line)
 
     def _look_for_findings(self, report: HealthReport) -> None:
-        if not self._bridge.is_in_past:
-            critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
-            notice, keys = self._window.notice, {finding.key for finding in critical}
-            said, said_keys = self._notice_of_findings
-            if said and notice.text == said and keys.isdisjoint(said_keys):
-                notice.dismiss()
-            has_others = bool(notice.text)
-            self._tell(text := self._news.of_findings(critical, self._bridge.time_ns))
-            if text and not has_others:
-                self._notice_of_findings = (notice.text, keys)
+        if self._bridge.is_in_past:
+            return
+        critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
+        keys = {finding.key for finding in critical}
+        for line, told_keys in list(self._finding_lines.items()):
+            if keys.isdisjoint(told_keys):
+                self._window.notice.withdraw(line)
+                del self._finding_lines[line]
+        if text := self._news.of_findings(critical, self._bridge.time_ns):
+            self._tell(text)
+            self._finding_lines[self._last_line] = keys
 
     def _tell(self, text: str) -> None:
-        if text:
-            self._outage_key = ""
-            self.notify(self._title(), text)
+        self._outage_key = ""
+        self.notify(self._title(), text)
 
     def _title(self) -> str:
         status = self._bridge.following
@@ -198,7 +199,8 @@ class Notifier(QObject):
             self._tray.showMessage(title, text, QSystemTrayIcon.MessageIcon.Critical)
 
     def _show_notice(self, title: str, text: str) -> None:
-        self._window.show_message(f"{title}, {time_of_day(self._bridge.present_ns)}: {text}", "bad")
+        self._last_line = f"{title}, {time_of_day(self._bridge.present_ns)}: {text}"
+        self._window.show_message(self._last_line, "bad")
 
     def _show_news(self) -> None:
         self._show_window()
