@@ -278,3 +278,15 @@ def test_only_further_changes_count_as_new(morning: Morning, monkeypatch: pytest
     morning.hear(monkeypatch, night_of(replace(changes, evidence=3 * changes.evidence)))
     morning.visit()
     assert morning.header.endswith(": 2 changes.")
+
+
+@pytest.mark.thorough
+def test_outage_that_a_lab_begins_in_has_no_moment_to_go_to(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    lab = Lab(two_vms())
+    lab.crash("NODE1")
+    lab.run(minutes=1)
+    detail = Morning(qtbot, furnished(lab.world.cluster.record())).visit().detail
+    assert detail.account.is_simulated
+    assert "before this lab began" in detail.go_to.toolTip()

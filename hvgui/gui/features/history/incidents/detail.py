@@ -132,9 +132,9 @@ class IncidentDetail(Panel):
     def _why_not_shown(self, account: IncidentAccount) -> str:
         following = self._view.bridge.following
         if following is None:
-            if account.is_simulated:
+            if account.is_simulated and not account.began_earlier:
                 return ""
-            return tr("Can't show that moment because it was on the real cluster, before this lab began.")
+            return tr("Can't show that moment because it was before this lab began.")
         if following.recorded_from_ns is None:
             return tr("Can't show that moment because the cluster isn't being recorded.")
         if account.began_ns < following.recorded_from_ns:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
@@ -21,6 +22,8 @@ _Index = QModelIndex | QPersistentModelIndex
 _ROOT = QModelIndex()
 _MARGIN, _TEXT_LEFT, _LINE_GAP = 10, 37, 5
 _SMALL_TEXT = 0.92
+_UNBROKEN = re.compile(r"\d+ \S+(?: \d+ \S+)?|\S+")
+"""A word, or numbers with their units: `1 min 40 s`."""
 _MEASURED_ENTRIES = 12
 """The newest entries decide on the height of all, so that the others needn't be worded."""
 
@@ -113,12 +116,11 @@ class HappenedList(QListView):
         text = self.rows.texts(row).line
         metrics = QFontMetricsF(self.small_font())
         width = self.viewport().width() - _TEXT_LEFT - _LINE_GAP
-        first = text
-        while metrics.horizontalAdvance(first) > width and " " in first:
-            first = first.rpartition(" ")[0]
-        if first == text:
-            return [text]
-        return [first, text.removeprefix(first).strip()]
+        if metrics.horizontalAdvance(text) > width:
+            for word in reversed(list(_UNBROKEN.finditer(text))):
+                if metrics.horizontalAdvance(text[: word.end()]) <= width:
+                    return [text[: word.end()], text[word.end() :].strip()]
+        return [text]
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
