@@ -87,9 +87,12 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         return FailureText(verdict.rating.value, tr("If {node} fails: stays offline", node=node), why)
     target, span = node_name(cluster, fate.node), format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
-    clauses = [reason_clause(cluster, reason) for reason in verdict.reasons[:_MAX_REASONS]]
+    certain = [reason for reason in verdict.reasons if reason.gap is None]
+    clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
+    doubt = _doubt_on_restart(cluster, vm, verdict)
     why_parts = (
+        doubt,
         tr("It has no network there.") if fate.is_cut_off else "",
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
         _low_on_memory(fate.node, outcome),
@@ -97,9 +100,20 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         tr("Simulated on a copy of the lab."),
     )
     title = tr("If {node} fails: restarts on {target} in {span}", node=node, target=target, span=span)
-    if is_lost:
+    if doubt:
+        title = tr("If {node} fails: its restart is unknown, and the cluster can't sustain the failure", node=node)
+    elif is_lost:
         title = tr("{restart}, but the cluster can't sustain it", restart=title)
     return FailureText(verdict.rating.value, title, " ".join(filter(None, why_parts)))
+
+
+def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:
+    """A second fault turns an unknown verdict into a no, which must not make this VM's restart certain."""
+    doubts = [reason for reason in verdict.reasons if reason.gap is not None]
+    if not doubts:
+        return ""
+    own = (reason for reason in doubts if reason.gap is not None and vm.id in reason.gap.vms)
+    return tr("It restarts in a trial, but {why}.", why=reason_clause(cluster, next(own, doubts[0])))
 
 
 def _verdict_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureVerdict:

@@ -113,6 +113,10 @@ class HostMemoryPanel(MetricsPanel):
             self.figures.setText(tr("{name} doesn't answer, so its available memory is unknown.", name=record.name))
             self.counter.setText("")
             return
+        if not record.has_power:
+            self.figures.setText(tr("{name} is down, so it has no memory for VMs.", name=record.name))
+            self.counter.setText("")
+            return
         free = max(0, cluster.free_bytes_on(self.node))
         ratio = overcommitment(cluster, self.node)
         tone = "Memory isn't overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."

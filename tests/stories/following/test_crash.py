@@ -7,6 +7,7 @@ from drawn_text import drawn_text
 from followed_failures import FailingCluster
 from hvgui import Lab
 from hvgui.gui.details.properties import properties
+from hvgui.gui.graphs.node_memory import HostMemoryPanel
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.following.notifications import Notifier
@@ -102,3 +103,15 @@ def test_notice_of_an_outage_stays_true_below_another_message(follow, monkeypatc
     followed.simulated.apply(PowerOnNode(2))
     followed.read(300, every=15)
     assert notice.text == "An earlier warning."
+
+
+@pytest.mark.thorough
+def test_no_vm_fits_on_a_node_that_is_down(follow):
+    followed = follow(SteppedSource(FailingCluster()))
+    followed.simulated.apply(CrashNode(2))
+    followed.read(300, every=30)
+    panel = HostMemoryPanel(followed.bridge, 2, followed.window)
+    panel.refresh()
+    assert panel.figures.text().endswith("is down, so it has no memory for VMs.")
+    assert not panel.counter.text()
+    assert panel.overhead.isHidden()

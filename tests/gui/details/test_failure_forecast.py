@@ -1,0 +1,27 @@
+"""The card on a VM's page that says what the failure of its node would do."""
+
+import json
+from pathlib import Path
+
+from hvgui import Lab
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.gui.details.failure_forecast import failure_forecast_of
+from hvgui.lab.what_if.trial import run_trial
+
+SOUND = Path(__file__).parents[2] / "data" / "inventories" / "sound.json"
+
+
+def test_second_fault_does_not_promise_the_restart_of_a_vm_with_an_iso_on_its_node(tmp_path: Path) -> None:
+    inventory = json.loads(SOUND.read_bytes())
+    inventory["vms"][0]["DvdDrives"] = [{"Path": r"\\HV2\iso\setup.iso"}]
+    inventory["hosts"][2]["Switches"][0]["SwitchType"] = "Private"
+    path = tmp_path / "two faults.json"
+    path.write_text(json.dumps(inventory), encoding="utf-8")
+    world = Lab.inventory(path).world
+    vm = next(vm for vm in world.cluster.vms.values() if vm.name == "DC1")
+
+    card = failure_forecast_of(world.cluster, vm, run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vm.owner,))))
+
+    assert card.tone == "bad"
+    assert card.verdict.startswith("If HV2 fails: its restart is unknown")
+    assert card.why.startswith("It restarts in a trial, but a file of DC1 is on a share inside the cluster.")
