@@ -87,7 +87,8 @@ def test_whole_table_replaces_the_one_in_the_guide(
     monkeypatch.setattr(speed, "PAGE", page)
     monkeypatch.setattr(speed, "unpack", lambda commit, _: Path(commit))
     monkeypatch.setattr(speed, "_python", lambda *_: "")
-    monkeypatch.setattr(speed, "run_job", lambda one, *_, **__: dict.fromkeys(("value", "hour", "lab"), seconds[one]))
+    figures = ("value", "hour", "lab", *speed.JOB_COMMANDS.values())
+    monkeypatch.setattr(speed, "run_job", lambda one, *_, **__: dict.fromkeys(figures, seconds[one]))
     speed.main(["--write", "--size", "full"])
     printed = capsys.readouterr().out
     assert "| Skip ahead by 1 h, 7 VMs (elapsed) | 7.00 s | 1.00 s | 7.00 | 5 times as fast | yes |" in printed
