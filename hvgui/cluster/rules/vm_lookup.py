@@ -48,7 +48,7 @@ def vm_reference(vms: Collection[VirtualMachine], vm: VirtualMachine) -> str:
 
 def namesake_labels(vms: Collection[VirtualMachine]) -> dict[VmId, str]:
     """Return a label such as `WEB (ID 3f2a)` for each VM whose name another one has too."""
-    counts = Counter(vm.name for vm in vms)
+    counts = Counter([vm.name for vm in vms])
     by_name: dict[str, list[VirtualMachine]] = {}
     for vm in vms:
         if counts[vm.name] > 1:

@@ -54,7 +54,7 @@ def test_balance_proposes_moves_only_if_they_matter() -> None:
     nearly_even = Lab.sample("medium-business-2")
     nearly_even.run(minutes=5)
     cluster = nearly_even.world.cluster
-    assert plan(cluster, usual_loads(cluster)).moves == ()
-    assert plan(cluster, usual_loads(cluster), Wish(most_moves=5)).moves
+    assert plan(cluster, usual_loads(cluster), Wish(skips_small_gains=True)).moves == ()
+    assert plan(cluster, usual_loads(cluster), Wish(most_moves=5, skips_small_gains=True)).moves
     uneven = Lab.sample("medium-business-3").world.cluster
-    assert plan(uneven, usual_loads(uneven)).moves
+    assert plan(uneven, usual_loads(uneven), Wish(skips_small_gains=True)).moves

@@ -353,7 +353,7 @@ class TimelineStrip(QWidget):
         if outages := self._outages_between(*span_ns):
             menu.addSeparator()
         for outage in outages:
-            action = menu.addAction(escape_mnemonic(tr("What happened: {title}", title=incident_title(outage))))
+            action = menu.addAction(tr("What happened: {title}", title=escape_mnemonic(incident_title(outage))))
             action.triggered.connect(partial(self._show_account, outage.key))
         menu.popup(event.globalPos())
 

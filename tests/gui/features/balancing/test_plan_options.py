@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
@@ -28,7 +29,7 @@ def form(qtbot: QtBot) -> Iterator[PlanOptionsForm]:
 
 
 def test_form_starts_with_the_planner_defaults(form: PlanOptionsForm) -> None:
-    assert form.question() == PlanOptions(Wish(), LoadBasis.USUAL)
+    assert form.question() == PlanOptions(Wish(skips_small_gains=True), LoadBasis.USUAL)
     assert form.said.text() == ""
     assert form.panel.isHidden()
     form.more.click()
@@ -55,7 +56,7 @@ def test_every_field_applies_and_signals_a_change(form: PlanOptionsForm, qtbot: 
         emptied=frozenset({NodeId(2)}),
         stay=frozenset({VmId(1)}),
     )
-    assert form.question() == PlanOptions(wish, LoadBasis.NOW)
+    assert form.question() == PlanOptions(replace(wish, skips_small_gains=True), LoadBasis.NOW)
     parts = ("maximum 3 migrations", "1 node to empty", "1 virtual machine not moved", "N-1 capacity not required")
     assert form.said.text() == ", ".join(parts)
     form.toggle_emptied(NodeId(2))
@@ -68,7 +69,7 @@ def test_fields_irrelevant_to_the_goal_are_disabled_with_a_reason(form: PlanOpti
     assert form.least.toolTip() == "Only available for the goal Fewest nodes."
     form.policy.value = Policy.PACK
     form.least.value = 1
-    assert form.question().wish == Wish(policy=Policy.PACK, least_nodes=1)
+    assert form.question().wish == Wish(policy=Policy.PACK, least_nodes=1, skips_small_gains=True)
     for field in (form.most, form.worth, form.covers):
         assert not field.isEnabled()
         assert field.toolTip() == "Only available for the goal Even load."
