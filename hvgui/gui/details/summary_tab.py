@@ -21,7 +21,6 @@ from hvgui.gui.model.labels.sources import SourcedText, marks_of
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
-from hvgui.gui.style.plain_tips import plain_tip
 from hvgui.gui.style.theme import set_tone, text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, spring, vbox
@@ -236,4 +235,4 @@ def _show_value(label: QLabel, value: str) -> None:
     if isinstance(value, TonedText) or label.property("tone"):
         set_tone(label, value.tone if isinstance(value, TonedText) else "")
     label.setAccessibleName(f"{label.property('caption')}: {value}")
-    label.setToolTip(plain_tip(value) if max(map(len, value.split()), default=0) > _LONGEST_WORD else "")
+    label.setToolTip(value if max(map(len, value.split()), default=0) > _LONGEST_WORD else "")

@@ -18,7 +18,6 @@ from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelInde
 from PySide6.QtGui import QColor, QStandardItemModel
 
 from hvgui.gui.style.icons import icon
-from hvgui.gui.style.plain_tips import plain_tip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Cell
@@ -254,7 +253,7 @@ class TableModel(QStandardItemModel):
     def _tip(self, index: Index, cell: Cell) -> str:
         tip = self.columns[index.column()].tip
         if tip is None:
-            return plain_tip(cell.text)
+            return cell.text
         return tip(self.world, self.record(self.row_at(index)))
 
     def cell(self, index: Index) -> Cell | None:

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtGui import QTextDocumentFragment
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
@@ -103,7 +102,7 @@ def test_every_fact_can_be_sorted_although_some_are_unknown(office_facts: Cluste
 def test_guests_text_stays_text_and_is_anonymized(office_facts: ClusterView, inventory: Path) -> None:
     table = table_of(office_facts, "name:erp")
     tip = table.index(0, COLUMNS.index("guest")).data(Qt.ItemDataRole.ToolTipRole)
-    assert QTextDocumentFragment.fromHtml(tip).toPlainText() == MARKUP
+    assert tip == MARKUP  # ApplicationStyle shows every tooltip as plain text.
     content, _ = anonymize_inventory(inventory)
     assert [word for word in (b"Secret", b"10.7.0", b"fd00::") if word in content] == []
     erp, _, sql, *_ = read_inventory(inventory, content=content).record.vms
