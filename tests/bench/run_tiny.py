@@ -61,7 +61,7 @@ RUNS = {
     "window_speed.py gaps article-lab": "all VMs",
     "window_speed.py tree article-lab": "every VM changed",
     "workloads.py {source} start 1": '"bare"',
-    "workloads.py {source} first_forecasts small-business": '"value"',
+    "workloads.py {source} first_forecasts todays-business": '"value"',
     "workloads.py {source} clicks article-lab give": '"note"',
 }
 """Each command, and words that it prints late in its run."""

@@ -104,6 +104,13 @@ def engine(whole: ClusterRecord) -> None:
     say(f"{'engine alone':58} {600 / (time.perf_counter() - began):,.0f} simulated seconds per second")
 
 
+class StandInWindow(QMainWindow):
+    """Has what the measured dialogs connect to."""
+
+    def open_menu_of(self, *_arguments: object) -> None:
+        """No menu is opened while measuring."""
+
+
 def window(whole: ClusterRecord) -> None:
     """What the dialogs and tables take."""
     application = QApplication.instance() or QApplication(sys.argv)
@@ -111,8 +118,8 @@ def window(whole: ClusterRecord) -> None:
     prepare(application)
     bridge = Bridge(StandInSession(whole))  # type: ignore[arg-type]  # same interface
     cluster_view = ClusterView(bridge)
-    parent = QMainWindow()
-    context = CommandContext(parent, parent)  # type: ignore[arg-type]  # no dialog here asks the window for anything
+    parent = StandInWindow()
+    context = CommandContext(parent, parent)  # type: ignore[arg-type]  # has what these dialogs use
     context.bridge, context.cluster_view = bridge, cluster_view
     table = RecordTable(DISK_TABLE, cluster_view)
     table.show_scope(lambda cluster_view: (disk_ref(0, disk.slot) for disk in cluster_view.cluster.vms[VmId(0)].disks))
