@@ -113,16 +113,24 @@ class MetricHistory:
 
     def take(self, time_seconds: float, columns: Sequence[Series]) -> None:
         """Add a sample with one column per object. It must be later than the last one."""
-        longest = max(map(len, columns))
+        block = self._block_of(columns)
+        for tier in self._tiers:
+            tier.take(time_seconds, block)
+        self._latest_seconds = time_seconds
+
+    def _block_of(self, columns: Sequence[Series]) -> Series:
+        """Return the columns at one length, and make room for new objects."""
+        lengths = set(map(len, columns))
+        if lengths == {self.objects}:
+            return np.array(columns, dtype=np.float64)
+        longest = max(lengths)
         if longest > self.objects:
             for tier in self._tiers:
                 tier.widen(longest)
         block = np.full((len(columns), self.objects), self._absent)
         for index, column in enumerate(columns):
             block[index, : len(column)] = column
-        for tier in self._tiers:
-            tier.take(time_seconds, block)
-        self._latest_seconds = time_seconds
+        return block
 
     def series(self, row_of_object: int, quantities: Sequence[int], since_seconds: float) -> tuple[Series, ...]:
         """Return times and quantities of one object, from the finest tier that reaches back to `since_seconds`.
@@ -426,17 +434,21 @@ class _Tier:
         if self._step <= 1.0:
             self.ring.push(time_seconds, block)
             return
-        if time_seconds >= self._until:
-            self._flush()
-            self._until = (np.floor(time_seconds / self._step) + 1) * self._step
-        self._sums += block
-        self._count += 1
+        if time_seconds < self._until:
+            self._sums += block
+            self._count += 1
+            return
+        self._push_average()
+        self._until = (time_seconds // self._step + 1) * self._step
+        self._sums = block.copy()
+        self._count = 1
 
-    def _flush(self) -> None:
-        if self._count:
-            self.ring.push(self._until - self._step / 2, self._sums / self._count)
-        self._sums[:] = 0.0
-        self._count = 0
+    def _push_average(self) -> None:
+        middle_seconds = self._until - self._step / 2
+        if self._count == 1:  # As in most steps while the clock skips ahead.
+            self.ring.push(middle_seconds, self._sums)
+        elif self._count:
+            self.ring.push(middle_seconds, self._sums / self._count)
 
     def widen(self, objects: int) -> None:
         self.ring.widen(objects)
@@ -472,6 +484,10 @@ class OwnerHistory:
 
     def take(self, time_seconds: float, owner_nodes: Series) -> None:
         """Add a sample's owners."""
+        while self._moves and self._moves[0].seconds < time_seconds - LONGEST_SECONDS:
+            self._moves.popleft()
+        if np.array_equal(owner_nodes, self._owners):
+            return
         owners = np.full(max(len(owner_nodes), len(self._owners)), _NONE, dtype=np.int64)
         before = owners.copy()
         owners[: len(owner_nodes)], before[: len(self._owners)] = owner_nodes, self._owners
@@ -480,8 +496,6 @@ class OwnerHistory:
         if len(moved) and len(self._owners):
             self._moves.append(_OwnerChanges(time_seconds, moved, before[moved]))
         self._owners = owners
-        while self._moves and self._moves[0].seconds < time_seconds - LONGEST_SECONDS:
-            self._moves.popleft()
 
     def forget_after(self, time_seconds: float) -> None:
         """Revert the moves after a moment, because the lab was rewound."""

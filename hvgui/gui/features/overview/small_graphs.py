@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import math
 from collections.abc import Iterable
 from concurrent.futures import Future
 
@@ -293,7 +294,10 @@ class ClusterTotals(QObject):
 
 def _sum_of_known(values: Series) -> float:
     """Return the sum of what was measured, or NaN if nothing was."""
-    return np.nan if len(values) and np.isnan(values).all() else float(np.nansum(values))
+    total = float(values.sum())
+    if not math.isnan(total) or np.isnan(values).all():
+        return total
+    return float(np.nansum(values))
 
 
 def _rates_of_passes(times_seconds: Series, tasks: Iterable[Task]) -> Series:
