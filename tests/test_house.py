@@ -286,6 +286,7 @@ def test_wheel_includes_resources_types_and_the_license(built: Path) -> None:
     assert any(name.endswith("licenses/LICENSE") for name in names)
 
 
+@pytest.mark.thorough
 def test_the_source_distribution_can_be_tested(built: Path) -> None:
     (sdist,) = built.glob("hvgui-*.tar.gz")
     root = f"hvgui-{hvgui.__version__}"

@@ -41,6 +41,7 @@ def test_old_path_leads_to_its_names(path: str) -> None:
     assert all(hasattr(before, name) for name in before.__all__)
 
 
+@pytest.mark.thorough
 def test_every_name_of_0_1_to_0_3_still_exists() -> None:
     """The list is closed: names that 0.4 or a later version adds don't go into it."""
     lines = (Path(__file__).parent / "data" / "released_names.txt").read_text(encoding="utf-8").splitlines()

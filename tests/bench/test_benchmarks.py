@@ -73,6 +73,7 @@ def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: 
     assert speed.line_cells(line, {line.job: old}, {line.job: new}, has_aim=True)[1:] == ["6.00 s", *cells]
 
 
+@pytest.mark.thorough
 def test_whole_table_replaces_the_one_in_the_guide(
     speed: ModuleType, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -92,6 +92,7 @@ def test_each_system_keeps_its_native_and_offscreen_plugins() -> None:
     assert not contents.is_included("PySide6\\opengl32sw.dll", "x", "win32")
 
 
+@pytest.mark.thorough
 def test_nothing_that_hvgui_imports_is_excluded() -> None:
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "hvgui").rglob("*.py")]
     imported = {name for text in sources for name in re.findall(r"^\s*(?:from|import) ([\w.]+)", text, re.MULTILINE)}
@@ -355,6 +356,7 @@ def run_install_script(stage: Path, home: Path) -> subprocess.CompletedProcess[s
     return subprocess.run([str(stage / "install.sh")], env=variables, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="its scripts are for Unix")
 def test_self_extracting_installer_installs_and_uninstalls(tmp_path: Path) -> None:
     """With a dummy program: check which files are installed, and which are left after uninstalling."""

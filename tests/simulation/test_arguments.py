@@ -96,6 +96,7 @@ def test_wrong_argument_is_caught_by_programs_for_earlier_releases() -> None:
     assert all(issubclass(WrongArgumentError, kind) for kind in (ValueError, TypeError, LabError))
 
 
+@pytest.mark.quick_cases("int64")
 @pytest.mark.parametrize("kind", [np.int64, np.uint8, np.float32, float, Decimal, np.array])
 def test_other_kinds_of_numbers_give_the_same_lab(kind: Any, tmp_path: Path) -> None:
     def lived(number: Any) -> Lab:

@@ -38,6 +38,7 @@ def test_record_and_id_mean_one_vm(lab: Lab, which: int) -> None:
         assert copy.figures.vm(reference)["memory_bytes"][-1] == 0
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "use",
     [

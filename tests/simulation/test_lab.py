@@ -284,6 +284,7 @@ def test_load_takes_a_scenario_whose_processor_has_the_cores_of_its_model(tmp_pa
         Lab.load(path)
 
 
+@pytest.mark.quick_cases("cut-link")
 @pytest.mark.parametrize("do", ["cut-link", "fail-san", "save", "crash-node", "drain-node"])
 def test_lab_saved_right_after_a_request_passes_verify(lab: Lab, do: str, tmp_path: Path) -> None:
     keys = {"cut-link": {"node": "NODE1", "network": lab.networks[0]}, "fail-san": {"san": lab.sans[0]}}

@@ -50,6 +50,7 @@ def test_tags_of_several_vms_are_changed(lab: Path) -> None:
         assert "database" not in vms[name].tags
 
 
+@pytest.mark.thorough
 def test_values_are_parsed_as_the_expected_type(lab: Path) -> None:
     """A list, a name that looks like a number, a number, and tables as in a scenario."""
     assert main(["ask", str(lab), "set-owners", "vm=SQL02", "possible_owners=HV01, HV02"]) == 0
@@ -66,6 +67,7 @@ def test_values_are_parsed_as_the_expected_type(lab: Path) -> None:
     assert after.vms["12"].vcpus == 3
 
 
+@pytest.mark.quick_cases("arguments5-where true or false is expected")
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [

@@ -86,6 +86,7 @@ def migration(source: SteppedSource) -> None:
         source.read(10)
 
 
+@pytest.mark.thorough
 def test_practice_prints_a_line_that_says_it_is_simulated(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "practice.hvrec"
     assert main(["follow", "--practice", "--seconds", "0", "--json", "--record", str(path)]) == 0

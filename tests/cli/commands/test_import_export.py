@@ -258,6 +258,7 @@ def check_lab(lab: Path, *, is_there: bool) -> None:
     assert verify(lab).agrees
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("ending", ["vhd", "vhdx"])
 def test_drive_without_sparse_files_gives_a_warning_and_dynamic_disks_fit(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, ending: str

@@ -75,6 +75,7 @@ def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, caps
     assert told(capsys, "plain.json")["summary"].startswith("It isn't known what happened")
 
 
+@pytest.mark.quick_cases("1d-1min")
 @pytest.mark.parametrize(
     ("earlier", "later"),
     [

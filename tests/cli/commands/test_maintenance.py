@@ -67,6 +67,7 @@ def test_plan_is_printed_and_saved_without_changing_the_lab(lab: str, tmp_path: 
     assert Path(lab).read_bytes() == before
 
 
+@pytest.mark.thorough
 def test_arguments_of_a_way_out_make_the_plan_fit(lab: str, capsys: Said) -> None:
     code, found = planned(capsys, lab, *QUICK, "--end", "00:20", "--nodes", "NODE2,node3")
     assert (code, found["fits_window"], [node["name"] for node in found["nodes"]]) == (1, False, ["NODE2", "NODE3"])

@@ -51,6 +51,7 @@ def test_pool_is_planned_on_the_fewest_nodes(export: Path, tmp_path: Path, capsy
     assert (pool["drives"], pool["reserve_bytes"], pool["usable_bytes"]) == (12, 0, 11_404_800_000_000)
 
 
+@pytest.mark.quick_cases("more5-has 1 to 64 nodes, not 99")
 @pytest.mark.parametrize(
     ("more", "words"),
     [
@@ -79,6 +80,7 @@ def test_unknown_headings_are_chosen_by_option(tmp_path: Path, capsys: pytest.Ca
     assert [(vm.name, vm.vcpus) for vm in record_of(out).vms] == [("A", 2), ("B", 3)]
 
 
+@pytest.mark.quick_cases("First,Second-more1-unknown")
 @pytest.mark.parametrize(
     ("headings", "more", "answer"),
     [

@@ -334,7 +334,7 @@ def overload_seconds(record: ClusterRecord, watch: LoadWatch | None, seconds: in
     return [LOOK_SECONDS * int(looks) for looks in (wanted_shares(record, watch, seconds) > limit).sum(axis=0)]
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(4))
 def test_balancing_shortens_overloads_on_every_node_under_random_load(seed: int) -> None:
     dice = Random(seed)

@@ -58,6 +58,7 @@ def test_every_plan_step_is_possible(seed: int) -> None:
         assert plan_of(record, Wish(policy=policy)) == made
 
 
+@pytest.mark.thorough
 @PATIENT
 @given(SEEDS)
 @example(815)  # separates two VMs, which costs balance

@@ -72,6 +72,7 @@ def running(lab: Lab) -> bool:
     return all(vm.state is VmState.RUNNING for vm in lab.world.cluster.vms.values())
 
 
+@pytest.mark.thorough
 def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     lab = saving(quiet())
     lab.until(59.0)
@@ -311,6 +312,7 @@ def test_savings_are_counted() -> None:
     assert saved > 0.4
 
 
+@pytest.mark.thorough
 def test_evicted_node_is_not_powered_on_again() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -338,6 +340,7 @@ def test_invalid_settings_are_refused(watch: LoadWatch, code: str) -> None:
     assert [problem.code for problem in outcome.problems] == [code]
 
 
+@pytest.mark.thorough
 def test_power_saving_waits_for_automatic_mode_and_says_so() -> None:
     lab = Lab(quiet())
     outcome = lab.ask(SetLoadWatch(replace(SAVING, mode=WatchMode.MANUAL)))

@@ -38,6 +38,7 @@ def best_by_brute_force(place: ChangingOwners) -> float:
     return min(found)
 
 
+@pytest.mark.thorough
 @settings(max_examples=40, deadline=None)
 @given(SMALL)
 def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:

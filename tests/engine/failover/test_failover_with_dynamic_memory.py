@@ -150,6 +150,7 @@ def test_waiting_state_survives_fork_and_checkpoint() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(6, 12), deadline=None)
 @given(
     st.lists(st.tuples(st.integers(50, 6000), st.integers(1, 6), st.integers(0, 2)), min_size=2, max_size=9),

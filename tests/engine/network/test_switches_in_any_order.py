@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -45,6 +46,7 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
 )
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(30, 60))
 @given(st.lists(st.tuples(REQUESTS, st.sampled_from((0.0, 1.0, 90.0))), min_size=4, max_size=25), st.booleans())
 def test_vms_run_only_where_their_switches_are(steps: list[tuple[Request, float]], is_for_clients: bool) -> None:

@@ -171,7 +171,7 @@ def test_invalid_choices_are_refused(choices: dict[str, Any], code: str) -> None
     assert [one.code for one in patch(**choices).check(failover_lab().world.cluster)] == [code]
 
 
-@pytest.mark.quick_cases("RepairWait.BEFORE_FAILBACK-last0")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("wait", "last"),
     [(RepairWait.BEFORE_FAILBACK, [REPAIRING, RETURNING]), (RepairWait.AFTER_FAILBACK, [RETURNING, REPAIRING])],
@@ -189,7 +189,7 @@ def test_each_node_has_its_storage_repair_and_the_plan_ends_healthy(wait: Repair
     assert vm_locations(lab) == before
 
 
-@pytest.mark.quick_cases("RepairWait.BEFORE_NEXT_DRAIN")
+@pytest.mark.thorough
 @pytest.mark.parametrize("wait", RepairWait)
 def test_no_volume_of_the_hyperconverged_sample_is_ever_offline(wait: RepairWait) -> None:
     lab = Lab(sample("hyperconverged"))

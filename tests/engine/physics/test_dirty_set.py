@@ -90,6 +90,7 @@ def test_walk_visits_every_page_once_starting_at_the_cursor(spans: DirtySet, cur
     assert shares(in_address_order(walk)) == shares(spans)
 
 
+@pytest.mark.thorough
 @given(dirty_sets(), st.floats(0, 1000), st.floats(0, 1))
 def test_sent_and_remaining_pages_add_up(spans: DirtySet, cursor: float, part: float) -> None:
     walk = walk_from(spans, cursor)

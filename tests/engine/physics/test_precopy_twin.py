@@ -142,6 +142,7 @@ def _largest_excess(off: Sequence[tuple[float, float]], writers: int) -> float:
     )
 
 
+@pytest.mark.thorough
 @settings(max_examples=80, deadline=None)
 @given(seed=st.integers(0, 2**32), habits=write_patterns(*WritePattern), **SHAPES)
 def test_random_writers_match_on_average(
@@ -179,6 +180,7 @@ def at_sixteen_positions(load: float, share: float, pattern: WritePattern) -> tu
     return by_model, by_twin
 
 
+@pytest.mark.quick_cases("0.2-0.5-WritePattern.CYCLIC")
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 @pytest.mark.parametrize(("load", "share"), [(0.2, 0.5), (0.5, 0.1), (0.6, 0.75), (0.8, 0.5), (2.0, 0.05)])
 def test_independent_twin_reaches_the_same_result(load: float, share: float, pattern: WritePattern) -> None:

@@ -82,7 +82,7 @@ def _modest_guest(number: int) -> VirtualMachine:
     return replace(dynamic_guest(number, minimum_mib=1024, owner=number % 3), load=Load(memory=demand))
 
 
-@pytest.mark.quick_cases("0-1")
+@pytest.mark.thorough
 @pytest.mark.parametrize(("seed", "vms"), [(0, 1), (1, 2), (2, 5), (3, 30)])
 def test_postponed_averages_of_memory_equal_immediate_ones(seed: int, vms: int) -> None:
     def lived(*, shortcuts: bool) -> tuple[list[object], int]:

@@ -61,13 +61,13 @@ def _compare(record: ClusterRecord, script: Script, every_seconds: int) -> float
     return jumping.skipped / len(jumping.samples)
 
 
-@pytest.mark.quick_cases("2")
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [*short_or_long((1, 2, 7), (0, 1, 2, 3, 5, 7)), POOL_SEEDS[0]])
 def test_labs_near_their_limits(seed: int) -> None:
     _compare(*drawn_lab(seed), every_seconds=23)
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "name", ["article-lab", "small-business", "todays-business", "hyperconverged", "inherited-cluster"]
 )

@@ -68,6 +68,7 @@ def test_restart_of_a_node_does_not_examine_the_vms_of_others() -> None:
     assert len(sink.tasks) <= calls["_check_access"] <= len(sink.tasks) + 3 * NODES
 
 
+@pytest.mark.thorough
 def test_restart_of_a_node_only_reads_the_disks_that_have_changed() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["_shares_by_lun"] <= VMS
@@ -93,6 +94,7 @@ def test_maintenance_needs_few_calls() -> None:
     assert calls.total() / len(sink.tasks) <= 1_650, "about 1,500 today"
 
 
+@pytest.mark.thorough
 def test_live_migration_needs_few_calls() -> None:
     record = generate_cluster(NODES, VMS, PROFILES["2022"], link_bytes_per_second=1.25e9)
     roomy = tuple(replace(node, memory_bytes=2 * node.memory_bytes) for node in record.nodes)

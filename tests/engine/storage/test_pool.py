@@ -226,6 +226,7 @@ def test_a_repair_is_suspended_while_its_node_is_away() -> None:
     assert {one.state for one in lab.world.cluster.operations.ended} == {TaskState.CANCELLED}
 
 
+@pytest.mark.thorough
 def test_rolling_maintenance_waits_for_repairs_between_nodes() -> None:
     lab = lab_of(2)
     lab.ask("patch-nodes", failback=False, offline=1800)
@@ -333,6 +334,7 @@ def test_saving_a_vm_to_the_pool_slows_a_migration_down() -> None:
     assert seconds[1] > seconds[0]
 
 
+@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(8))
 def test_repair_is_never_faster_than_links_and_drives_allow(seed: int) -> None:
     random = Random(seed)
@@ -369,7 +371,7 @@ def test_a_new_simulation_continues_a_repair() -> None:
     assert states(lab) == {Health.HEALTHY}
 
 
-@pytest.mark.quick_cases("2")
+@pytest.mark.thorough
 @pytest.mark.parametrize("number", range(4))
 def test_volumes_follow_the_rules_during_chaos_and_recover_afterward(number: int) -> None:
     outcome = chaos_run.run(number, chaos_run.HOUR, has_pool=True)

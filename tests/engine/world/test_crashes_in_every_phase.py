@@ -102,7 +102,7 @@ def phases(name: str) -> tuple[Lab, ...]:
     return tuple(reached)
 
 
-@pytest.mark.quick_cases("0-live migration")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", list(BEGUN))
 @pytest.mark.parametrize("dead", [NODE1, NODE2])
 def test_node_failure_or_isolation_in_each_phase(name: str, dead: NodeId) -> None:

@@ -105,7 +105,7 @@ def phases(name: str) -> list[float]:
     return found[:: max(1, -(-len(found) // 6))]
 
 
-@pytest.mark.quick_cases("live migration")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", list(BEGUN))
 def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
     dice = Random(name)

@@ -140,6 +140,7 @@ def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int)
     assert 0 < run.calls["by_site_and_crowd"] <= 0.6 * run.calls["_sites_for"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [6, 24])
 def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     """The large cluster has more VMs than fit into one step."""

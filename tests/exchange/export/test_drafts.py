@@ -61,6 +61,7 @@ def exported(into: Path) -> Path:
     return export_vm(plan_export(cluster, VmId(off), configuration_only=True), into)
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
     with export_in_progress(tmp_path) as process:

@@ -112,6 +112,7 @@ def test_a_copy_has_the_bytes_of_its_original(tmp_path: Path) -> None:
     assert (target / "Virtual Hard Disks" / "system0.vhd").read_bytes() != disks[0].read_bytes()
 
 
+@pytest.mark.thorough
 @given(
     st.integers(1, 400 * 2 * MIB).map(lambda size: size // 512 * 512 + 512),
     st.integers(0, 300 * MIB),

@@ -88,6 +88,7 @@ def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
     assert lab.sink.tasks
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
     assert QEMU is not None

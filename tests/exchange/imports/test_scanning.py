@@ -79,6 +79,7 @@ def test_configuration_only_export_keeps_disk_sizes(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("harm", "sentence"),
     [

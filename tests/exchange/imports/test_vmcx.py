@@ -84,6 +84,7 @@ def test_a_saved_vm_of_2016_has_its_memory_in_its_vmrs_file(tmp_path: Path) -> N
     assert found_in(folder).machine.saved_bytes == 300 * MIB
 
 
+@pytest.mark.quick_cases("2019-2304---0.0")
 @pytest.mark.parametrize(
     ("profile", "version", "refused", "changed", "kept"),
     [

@@ -89,7 +89,7 @@ def test_collector_is_compatible_with_powershell_2(later: str) -> None:
     assert not re.search(later, CODE, re.IGNORECASE)
 
 
-@pytest.mark.quick_cases("2025")
+@pytest.mark.thorough
 @pytest.mark.parametrize("profile", ["2016", "2025"])
 def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Features that older releases lack are queried only where they exist."""
@@ -167,6 +167,7 @@ def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None
     assert not {"samples", "history", "migrationEvents"} & set(json.loads(collected[1].read_bytes()))
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_collector_reads_slots_numa_nodes_and_only_the_system_of_a_guest(collected: tuple[str, Path]) -> None:
     record = read_inventory(collected[1]).record

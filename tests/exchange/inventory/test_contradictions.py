@@ -49,6 +49,7 @@ def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
     assert topic in [gap.topic for gap in gaps if gap.cause is not GapCause.NOT_ASKED]
 
 
+@pytest.mark.quick_cases("witness-failed")
 @pytest.mark.parametrize("kind", FAULTS)
 def test_fault_has_its_own_finding(kind: str) -> None:
     kinds = kinds_of(read(FAULTS[kind], has_pool=True))

@@ -50,6 +50,7 @@ def _warnings(imported: ImportedInventory) -> list[str]:
     return [finding.sentence for finding in imported.findings if finding.severity is Level.WARNING]
 
 
+@pytest.mark.quick_cases("Node Majority")
 @pytest.mark.parametrize("model", list(QuorumModel), ids=lambda one: one.value)
 def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumModel, tmp_path: Path) -> None:
     before = sample("small-business")
@@ -103,6 +104,7 @@ def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
     assert imported.record.heartbeat == HeartbeatSettings()
 
 
+@pytest.mark.quick_cases("quorum0-QuorumModel.NODE_MAJORITY-")
 @pytest.mark.parametrize(
     ("quorum", "model", "said"),
     [

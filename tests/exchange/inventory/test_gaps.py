@@ -163,6 +163,7 @@ ENTRIES: dict[str, Callable[[Cluster], list[Request]]] = {
 }
 
 
+@pytest.mark.quick_cases("without the quorum")
 @pytest.mark.parametrize("cut", ENTRIES)
 def test_gap_closes_when_the_fact_is_entered_even_as_it_was_assumed(cut: str, tmp_path: Path) -> None:
     cluster_of(CUTS[cut] | {"history": []}, tmp_path)

@@ -49,6 +49,7 @@ def test_details_are_read(tmp_path: Path) -> None:
     assert details(cluster)[0] == ((NumaNode(128 * GIB, 40),) * 2, True, False)
 
 
+@pytest.mark.thorough
 def test_realistic_inventory_is_sound_and_in_the_collectors_format(tmp_path: Path) -> None:
     assert without_a_row(realistic_inventory()) == set()
     health = Lab.load(write_realistic_inventory(tmp_path)).health()

@@ -121,6 +121,7 @@ def test_san_is_fast_enough_for_the_measured_traffic(tmp_path) -> None:
 # The history
 
 
+@pytest.mark.quick_cases("0-94")
 @pytest.mark.parametrize(
     ("offset_minutes", "hour"), [(0, SATURDAY_22), (120, SATURDAY_22 + 2), (-600, SATURDAY_22 + 14)]
 )

@@ -125,6 +125,7 @@ def labs_of(inventories, folder):
         yield Lab.open(lab).world.cluster
 
 
+@pytest.mark.thorough
 def test_reading_a_lab_again_keeps_a_silent_node_with_its_first_time(tmp_path, capsys):
     first = realistic_inventory()
     host_entry(first, "ASH")["VMHost"]["MemoryCapacity"] = 768 * GIB

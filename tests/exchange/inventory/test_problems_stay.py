@@ -57,6 +57,7 @@ def test_full_volume_and_its_old_checkpoint_are_facts(november: Lab) -> None:
     assert vm.disks[0].volume == november.volumes["CSV3"].id
 
 
+@pytest.mark.quick_cases("reopened")
 def test_vms_that_cannot_move_are_facts(november: Lab) -> None:
     for vm, why in (("APP07", "sql2019.iso"), ("LIC01", "clustered"), ("ERPSQL01", "memory")):
         for node in november.nodes.where(lambda node, vm=vm: node != november.vms[vm].node):  # type: ignore[misc]
@@ -92,6 +93,7 @@ def test_retired_drive_is_stated_although_all_volumes_are_healthy() -> None:
     assert titles(Lab.inventory(INVENTORIES / "december.json"), Aspect.POOL_DRIVES) == ["Drive 4 of HV02 has failed"]
 
 
+@pytest.mark.thorough
 def test_other_troubles_stay_too(tmp_path: Path) -> None:
     def troubled(sections: Any) -> None:
         sections["networks"][1]["State"] = "Partitioned"

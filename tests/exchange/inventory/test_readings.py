@@ -251,6 +251,7 @@ def test_new_reading_is_compared_with_the_last_one_before_it(tmp_path: Path) -> 
         assert (found.since.name[5:10], found.is_new, "older" in found.caveat) == (since, is_new, day == "04-01")
 
 
+@pytest.mark.thorough
 def test_year_series_are_merged_over_readings(tmp_path: Path) -> None:
     def history(start: str, values: str) -> Change:
         year = {"Series": "Volume.Size.Available", "Name": "CSV1", "Start": start, "StepSeconds": 86400}
@@ -267,6 +268,7 @@ def test_year_series_are_merged_over_readings(tmp_path: Path) -> None:
     assert lab.past_series("ClusterNode.Cpu.Usage", "HV01") == {}
 
 
+@pytest.mark.thorough
 def test_command_adds_all_files_or_none(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab, older = tmp_path / "lab.hvlab", variant(tmp_path, lambda one: one["nodes"][0].update(State=2), "2026-10-01")
     Lab.inventory(variant(tmp_path)).save(lab)

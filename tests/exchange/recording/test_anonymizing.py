@@ -93,6 +93,7 @@ def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     assert not secret.search(target.read_bytes())
 
 
+@pytest.mark.thorough
 def test_names_agree_between_full_readings_light_ones_and_happenings(source, tmp_path):
     target = tmp_path / "shared.hvrec"
     anonymize_recording(source, target)

@@ -215,6 +215,7 @@ def test_only_recorded_time_makes_readings_old(path, monkeypatch, pause_days):
         assert recording.happenings(0, START_MS + 2 * HOUR_MS)
 
 
+@pytest.mark.thorough
 def test_limit_of_size_shortens_the_detail_first(path):
     cluster, chance, max_bytes = MadeUpReadings(), random.Random(1), 1_400_000
     with RecordingWriter.open(path, cluster.origin, max_bytes) as recorder:

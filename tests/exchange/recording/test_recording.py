@@ -57,6 +57,7 @@ def restless_readings(count):
         )
 
 
+@pytest.mark.thorough
 def test_every_reading_comes_back_with_the_same_states(path):
     readings = list(restless_readings(260))
     with RecordingWriter.open(path, ReadingOrigin("C")) as recorder:
@@ -80,6 +81,7 @@ def test_no_field_of_a_reading_is_forgotten():
     ]
 
 
+@pytest.mark.thorough
 def test_loads_stay_with_their_vm_and_within_the_stated_error(path):
     readings = list(restless_readings(130))
     with RecordingWriter.open(path, ReadingOrigin("C")) as recorder:

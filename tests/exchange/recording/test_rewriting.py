@@ -47,6 +47,7 @@ def assert_whole(path):
         assert recording.notice == recording.about_old_loads == ""
 
 
+@pytest.mark.quick_cases("2-steps.hvrec")
 @pytest.mark.parametrize("name", FACTS)
 def test_old_recording_opens_unchanged_and_is_continued_after_a_backup(tmp_path, name):
     path = copied(tmp_path, name)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -53,6 +54,7 @@ def test_contents_link_to_every_test_by_category() -> None:
     assert "1 has warnings, 1 failed" in page.text
 
 
+@pytest.mark.thorough
 @given(st.text(max_size=40))
 def test_object_names_are_escaped(name: str) -> None:
     hostile = f"<script>alert('{name}')</script>\"&"

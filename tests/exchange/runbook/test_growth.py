@@ -38,6 +38,7 @@ def test_disk_is_expanded_and_never_shrunk(real: StandInCluster) -> None:
     assert (run.code, run.commands) == (0, [])
 
 
+@pytest.mark.thorough
 def test_volume_on_san_is_extended_after_its_lun(real: StandInCluster) -> None:
     record = record_of()
     size_bytes = record.volumes[0].size_bytes + 10 * GIB

@@ -75,7 +75,7 @@ def test_export_of_another_vm_is_refused(real: StandInCluster, rehearsal: Rehear
     assert "but ERP has the ID" in run.said
 
 
-@pytest.mark.quick_cases("leftover file")
+@pytest.mark.thorough
 @pytest.mark.parametrize("obstacle", OBSTACLES)
 def test_obstacle_is_named_before_the_first_change(obstacle: str, real: StandInCluster, rehearsal: Rehearsed) -> None:
     change, sentence = OBSTACLES[obstacle]

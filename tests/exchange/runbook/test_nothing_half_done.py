@@ -72,7 +72,7 @@ WHILE_OFF = {
 }
 
 
-@pytest.mark.quick_cases("controllers")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", WHILE_OFF)
 def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: StandInCluster) -> None:
     request, change, reason = WHILE_OFF[name]
@@ -85,6 +85,7 @@ def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: StandIn
         assert any(failure in line and reason in line for line in run.said.splitlines()), run.said
 
 
+@pytest.mark.thorough
 def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: StandInCluster) -> None:
     hardware = (AddController(RUNS), MORE, RemoveDisk(RUNS, (Controller.SCSI, 1, 0), True), RemoveController(RUNS))
     network = (AddSwitch("Lab", SwitchKind.PRIVATE), SetAdapter(RUNS, 0, "Lab"))
@@ -117,6 +118,7 @@ def test_step_checks_before_its_first_change(request_: Request, change: str, rea
     assert (run.code, run.commands, reason in run.said) == (1, [], True), run.said
 
 
+@pytest.mark.thorough
 def test_file_whose_path_the_lab_lacks_is_checked_too(real: StandInCluster) -> None:
     first, second, *others = record_of().vms
     second = replace(second, disks=(replace(second.disks[0], path=""),))
@@ -140,7 +142,7 @@ FAILURES = {
 }
 
 
-@pytest.mark.quick_cases("off", "new file")
+@pytest.mark.quick_cases("new file")
 @pytest.mark.parametrize("name", FAILURES)
 def test_failure_names_what_it_leaves_behind(name: str, real: StandInCluster) -> None:
     requests, command, expected = FAILURES[name]

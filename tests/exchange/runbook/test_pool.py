@@ -58,7 +58,7 @@ def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCl
     assert (made["FriendlyName"], layout(made)) == (NAME, layout(found.after["pool"]["virtualDisks"][-1]))
 
 
-@pytest.mark.quick_cases("name is taken")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("first", "commands", "sentence"),
     [
@@ -104,6 +104,7 @@ def test_step_does_what_the_lab_did_and_notices_a_command_without_effect(
     assert start(real, found, ignores=command).code == 1
 
 
+@pytest.mark.thorough
 def test_maintenance_waits_for_each_repair(night: Rehearsed, real: StandInCluster) -> None:
     check_powershell(PatchNodes().powershell(night.cluster), "2025")
     run = start(real, night, repairs=2)

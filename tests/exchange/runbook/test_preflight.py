@@ -94,6 +94,7 @@ def test_preview_with_file_finds_a_fault(night: Rehearsed, tmp_path: Path) -> No
     assert (ended.returncode, "failed (Faults): A cable is loose." in ended.stdout) == (1, True), ended
 
 
+@pytest.mark.quick_cases("Get-VM-Drains")
 @pytest.mark.parametrize(
     ("command", "subject"),
     [("Get-VM", "Drains"), ("Get-PhysicalDisk", "Pool"), ("Get-ClusterSharedVolumeState", "Volumes")],
@@ -119,6 +120,7 @@ def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(rea
     assert real.run(From=7, WhatIf=True).code == 0
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("system", "count"), [("Azure Stack HCI", 3), ("Windows Server 2025 Azure Edition", 0)])
 def test_what_azure_local_forbids_is_a_warning_in_lab_and_script(system: str, count: int, real: StandInCluster) -> None:
     nodes = tuple(replace(node, installation=replace(node.installation, system=system)) for node in record_of().nodes)
@@ -137,7 +139,7 @@ def test_constrained_language_is_named(night: Rehearsed, real: StandInCluster) -
     assert real.do(constrained, night.script).startswith("Nothing was run: application control restricts PowerShell")
 
 
-@pytest.mark.quick_cases("later")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("schedule", "said"),
     [
@@ -153,7 +155,7 @@ def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Reh
     assert said in start(real, night, role, WhatIf=True).said
 
 
-@pytest.mark.quick_cases("slow drive")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("first", "ignored", "said"),
     [

@@ -127,7 +127,7 @@ def test_every_request_that_can_be_a_step_has_a_case() -> None:
     assert not missing, "Add a case to tests/harness/runbooks/runbook_cases.py."
 
 
-@pytest.mark.quick_cases("create-*")
+@pytest.mark.quick_cases("create-lun-2025")
 @pytest.mark.parametrize("case", MANUAL_CASES, ids=_name)
 def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real: StandInCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)

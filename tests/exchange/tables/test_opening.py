@@ -89,6 +89,7 @@ def test_too_many_vms_are_refused_from_the_first_rows(
     assert 0 < work["cells"] < (3_000 if kind == "xlsx" else 4_500), "the table has 10,000"
 
 
+@pytest.mark.quick_cases("False-headings0-xlsx")
 @every_kind
 @pytest.mark.parametrize("has_limit", [False, True])
 def test_too_many_rows_are_refused_with_only_the_headings_read(

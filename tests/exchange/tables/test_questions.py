@@ -121,6 +121,7 @@ LOOK_SMALLER: dict[str, tuple[Content, str]] = {
 }
 
 
+@pytest.mark.quick_cases("target size")
 @pytest.mark.parametrize("kind", LOOK_SMALLER)
 def test_one_question_stands_between_a_guess_and_yes(tmp_path: Path, kind: str) -> None:
     content, answer = LOOK_SMALLER[kind]
@@ -130,6 +131,7 @@ def test_one_question_stands_between_a_guess_and_yes(tmp_path: Path, kind: str) 
     assert sized(tmp_path, content, answer).n_minus_1 == ("unknown" if kind == "unquoted comma" else "no")
 
 
+@pytest.mark.quick_cases("12 identical servers-12-2-8-100")
 @pytest.mark.parametrize(
     ("note", "count", "vcpus", "memory_gb", "disk_gb"),
     [
@@ -218,6 +220,7 @@ ARE_LARGER: dict[str, Content] = {
 }
 
 
+@pytest.mark.quick_cases("quantity")
 @pytest.mark.parametrize("kind", ARE_LARGER)
 def test_larger_reading_is_taken_where_the_table_is_clear(tmp_path: Path, kind: str) -> None:
     sizing = sized(tmp_path, ARE_LARGER[kind])
@@ -238,6 +241,7 @@ MAY_BE_HOSTS = {
 }
 
 
+@pytest.mark.quick_cases("Get-VMHost")
 @pytest.mark.parametrize("kind", MAY_BE_HOSTS)
 def test_rows_that_may_not_be_vms_get_no_yes_until_confirmed(tmp_path: Path, kind: str) -> None:
     sizing = sized(tmp_path, MAY_BE_HOSTS[kind])
@@ -267,6 +271,7 @@ MORE_DISKS: dict[str, tuple[Content, str]] = {
 }
 
 
+@pytest.mark.quick_cases("TB or GB")
 @pytest.mark.parametrize("kind", MORE_DISKS)
 def test_doubt_about_disks_concerns_only_the_storage(tmp_path: Path, kind: str) -> None:
     content, answer = MORE_DISKS[kind]

@@ -81,6 +81,7 @@ def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     assert not check_disk(path)
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(12, 25), deadline=None)
 @given(st.lists(st.integers(0, 10**6), min_size=1, max_size=4), st.sampled_from([VhdType.FIXED, VhdType.DYNAMIC]))
 def test_chain_returns_the_latest_write(
@@ -236,6 +237,7 @@ def test_cancel_leaves_no_files(tmp_path: Path) -> None:
 # Real sizes
 
 
+@pytest.mark.thorough
 def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
     """Small enough for a file system without sparse files, or for a backup that fills the holes."""
     path, copy = tmp_path / "big.vhd", tmp_path / "copy.vhd"

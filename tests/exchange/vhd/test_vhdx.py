@@ -151,6 +151,7 @@ def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     assert files[-1].read_buffer(SIZE) == whole
 
 
+@pytest.mark.thorough
 def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
     layers = [writes(6), writes(7), writes(8)]
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, layers[0])
@@ -237,6 +238,7 @@ def damage_both_copies(first: int, second: int, data: bytes) -> Callable[[Path],
     return harm
 
 
+@pytest.mark.quick_cases("harm-header-it has no header")
 @pytest.mark.parametrize(
     ("harm", "where", "sentence"),
     [

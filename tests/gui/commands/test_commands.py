@@ -59,6 +59,7 @@ def test_ids_and_shortcuts_are_unique_and_icons_exist() -> None:
         assert sum(bool(way) for way in (command.request, command.run, command.choices)) == 1, command.id
 
 
+@pytest.mark.thorough
 def test_every_request_can_be_made_from_the_window(window: MainWindow, office_bridge: Bridge) -> None:
     """Each request type of the catalogue is built by a command, or by a dialog that a command opens."""
     by_dialog = {"live-migrate", "quick-migrate", "move", "set-load", "set-clients", "set-link-speed"}
@@ -141,6 +142,7 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     assert set(REQUEST_TYPES) == built | by_dialog
 
 
+@pytest.mark.thorough
 def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) -> None:
     running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
     _choose(window, running)
@@ -157,6 +159,7 @@ def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) 
     assert "Select a virtual machine first." in window.registry.actions["vm.start"].toolTip()
 
 
+@pytest.mark.thorough
 def test_command_on_several_vms_names_those_it_skips_first(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession, qtbot: QtBot
 ) -> None:
@@ -173,6 +176,7 @@ def test_command_on_several_vms_names_those_it_skips_first(
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
 
 
+@pytest.mark.thorough
 def test_destructive_command_asks_and_can_be_canceled(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -184,12 +188,14 @@ def test_destructive_command_asks_and_can_be_canceled(
     assert stand_in.submitted == []
 
 
+@pytest.mark.thorough
 def test_node_crash_confirmation_names_affected_vms(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, node_ref(0))
     made = plan(BY_ID["node.crash"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
     assert "will fail" in str(made.warnings[0])
 
 
+@pytest.mark.thorough
 def test_target_submenu_shows_ratings_and_reasons(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -257,6 +263,7 @@ def test_fuzzy_search_matches_word_prefixes() -> None:
     assert score("", texts[0]) == 0.0
 
 
+@pytest.mark.thorough
 def test_the_palette_lists_every_command_and_the_targets(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     found = entries(window.registry)
@@ -265,6 +272,7 @@ def test_the_palette_lists_every_command_and_the_targets(window: MainWindow, off
     assert all(entry.reason for entry in found if entry.command.id == "vm.shut-down")
 
 
+@pytest.mark.thorough
 def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
     _choose(window, vm_ref(0), vm_ref(1))
     stand_in.remove(VmId(0))
@@ -274,6 +282,7 @@ def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge,
     assert window.context.vms() == (VmId(1),)
 
 
+@pytest.mark.thorough
 def test_confirmation_button_promises_no_further_dialog(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
@@ -319,6 +328,7 @@ def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow,
     assert not any(isinstance(model.entry(row), ObjectEntry) for row in range(model.rowCount()))
 
 
+@pytest.mark.thorough
 def test_visible_list_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp_path: Path) -> None:
     panes = window.panes
     assert panes is not None
@@ -342,6 +352,7 @@ def test_visible_list_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp
     assert names[0] == names[1][::-1]
 
 
+@pytest.mark.thorough
 def test_palette_ranks_substring_matches_before_scattered_letters(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, Ref(Kind.CLUSTER))
     model = PaletteModel(entries(window.registry), window.context.cluster_view)
@@ -451,6 +462,7 @@ def test_palette_asks_for_the_object_and_says_what_is_not_possible(
     assert not palette.isVisible()
 
 
+@pytest.mark.thorough
 def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     wishes: list[object] = []
 
@@ -477,6 +489,7 @@ def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindo
     assert len(wishes) == 1
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("release", "is_offered"), [("2008 R2", True), ("2022", False)])
 def test_comparisons_and_processors_of_2008_are_only_offered_there(
     window: MainWindow, office_bridge: Bridge, monkeypatch: pytest.MonkeyPatch, release: str, is_offered: bool

@@ -231,6 +231,7 @@ def _verdicts(window: MainWindow) -> dict[str, bool]:
     return {one.id: window.registry.checker.verdict(one).enabled for one in COMMANDS}
 
 
+@pytest.mark.thorough
 def test_change_is_noticed_while_other_vms_keep_changing(
     qtbot: QtBot, window: MainWindow, session: StandInSession
 ) -> None:

@@ -125,6 +125,7 @@ def test_second_command_completes_the_first_dialog_for_its_own_vm(paced: MainWin
     ]
 
 
+@pytest.mark.thorough
 def test_command_given_twice_opens_one_window(qtbot: QtBot, paced: MainWindow) -> None:
     for _ in range(2):
         paced.registry.give(BY_ID["vm.settings"], "failover")
@@ -164,6 +165,7 @@ def test_lab_is_closed_while_a_dialog_is_built(paced: MainWindow, command: str) 
     assert not _shown(paced)
 
 
+@pytest.mark.thorough
 def test_settings_keep_the_old_page_until_the_new_one_is_complete(qtbot: QtBot, paced: MainWindow) -> None:
     paced.registry.give(BY_ID["vm.settings"], "clients")
     finish_assemblies()
@@ -203,6 +205,7 @@ def test_large_cluster_rates_the_same_targets_in_steps(
     qtbot.waitUntil(lambda: form.choices.target == whole.choices.target)
 
 
+@pytest.mark.thorough
 def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, guids, rated, rate = paced.context.cluster, Guids(), [], HostRatings._rated
     draft = CopyChoices((cluster.vms[VM],), ("COPY",))
@@ -216,6 +219,7 @@ def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, mon
     assert planning.plan == whole.plan
 
 
+@pytest.mark.thorough
 def test_graph_waits_for_preloading(qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Pacing, "is_preloading", True)
     paced.panes.details.open_tab("graphs")
@@ -246,6 +250,7 @@ def test_cards_of_a_new_summary_come_later_and_have_the_latest_values(qtbot: QtB
     qtbot.waitUntil(lambda: owners() == [cluster.nodes[other.owner].name])
 
 
+@pytest.mark.thorough
 def test_first_frame_draws_only_some_small_cards(
     qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -273,6 +278,7 @@ def test_large_overview_is_laid_out_in_a_later_turn(
     qtbot.waitUntil(lambda: len(cards.placed.cards) == 3)
 
 
+@pytest.mark.thorough
 def test_table_of_vms_is_not_sorted_again_for_a_change_of_a_node(
     paced: MainWindow, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -308,12 +314,14 @@ def test_tick_examines_only_the_oldest_of_thousands_of_futures(office_bridge: Br
     assert told == futures
 
 
+@pytest.mark.thorough
 def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow) -> None:
     page = FormPage("", "", "test", (text("name", "&Name", ""),))
     assert not page["name"].control.testAttribute(Qt.WidgetAttribute.WA_WState_Polished)
     assert page.form.labelForField(page["name"]).minimumSizeHint().height() == page["name"].sizeHint().height()
 
 
+@pytest.mark.thorough
 def test_rows_are_laid_out_once_and_a_move_creates_no_items(
     paced: MainWindow, office_bridge: Bridge, stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -334,6 +342,7 @@ def test_rows_are_laid_out_once_and_a_move_creates_no_items(
     assert model.ref_at(model.index_of(tree_key(vm_ref(VM), on_node=True)).parent()) == node_ref((vm.owner + 1) % 3)
 
 
+@pytest.mark.thorough
 def test_shortcuts_follow_the_selection_at_once_and_other_commands_soon(qtbot: QtBot, paced: MainWindow) -> None:
     actions = paced.registry.actions
     on_vms = [one for one in actions.values() if one.isEnabled() and one.command.on and one.command.id[:3] == "vm."]
@@ -360,6 +369,7 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
     assert calls == [1]
 
 
+@pytest.mark.thorough
 def test_summary_is_built_without_selectable_labels_until_the_pointer_arrives(paced: MainWindow) -> None:
     values = [one for one in paced.panes.details.tabs.currentWidget().findChildren(QLabel) if one.property("caption")]
     selectable = Qt.TextInteractionFlag.TextSelectableByMouse

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.extra.numpy import arrays
@@ -12,6 +13,7 @@ from hvgui.gui.graphs.ring_buffers import decimate
 LINES = arrays(np.float64, st.integers(0, 400), elements=st.floats(-1e9, 1e9))
 
 
+@pytest.mark.thorough
 @given(LINES, st.integers(1, 60))
 def test_each_pixel_column_keeps_its_minimum_and_maximum(values: np.ndarray, columns: int) -> None:
     times = np.arange(len(values), dtype=float)

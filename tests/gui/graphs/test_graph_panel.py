@@ -182,6 +182,7 @@ def corner_of(panel: GraphPanel) -> str:
     return canvas.grab().toImage().pixelColor(canvas.width() - 3, canvas.height() - 12).name()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("ending", "begins"), [("png", b"\x89PNG"), ("svg", b"<?xml"), ("csv", b"\xef\xbb\xbfchart,line")]
 )

@@ -80,6 +80,7 @@ def _choose_folder(window: MainWindow, title: str) -> None:
     QTest.keyClick(line, Qt.Key.Key_Return)
 
 
+@pytest.mark.thorough
 def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     qtbot: QtBot, window: MainWindow, stand_in: StandInSession
 ) -> None:
@@ -105,6 +106,7 @@ def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     assert stand_in.submitted == []  # none of this affects the cluster
 
 
+@pytest.mark.thorough
 def test_folder_needs_a_name_that_is_free_where_it_is(folders: Folders) -> None:
     first = folders.add_folder("Web")
     assert folders.why_not("", Ref(Kind.FOLDER))
@@ -149,6 +151,7 @@ def test_folders_are_dragged_into_folders_and_never_into_themselves(window: Main
     assert _below(window, outer) == [window.context.cluster.vms[VmId(0)].name]
 
 
+@pytest.mark.thorough
 def test_saved_search_shows_the_vms_that_match_now(
     qtbot: QtBot, window: MainWindow, view: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -222,6 +225,7 @@ def test_vms_in_a_folder_stay_below_their_nodes(window: MainWindow, folders: Fol
     assert len(_below(window, node_ref(0))) == len(cluster.vms_on(NodeId(0)))
 
 
+@pytest.mark.thorough
 def test_menu_of_a_folder_has_its_commands(window: MainWindow, folders: Folders) -> None:
     assert window.panes is not None
     window.panes.reveal(folders.add_folder("Web"))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import IncidentCause
@@ -40,6 +41,7 @@ def test_hundreds_of_incidents_stay_seen() -> None:
     assert list(filter(visit("ours.hvrec").is_new, accounts)) == accounts[-1:]
 
 
+@pytest.mark.thorough
 def test_damaged_setting_counts_as_no_look() -> None:
     remember("incidents/looks", '{"a": 1')
     assert visit("ours.hvrec").time_ns is None

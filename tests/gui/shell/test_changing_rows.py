@@ -173,7 +173,7 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
             QApplication.processEvents()
 
 
-@pytest.mark.quick_cases("False")
+@pytest.mark.thorough
 @pytest.mark.parametrize("in_tree", [True, False])
 def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, stand_in: StandInSession, in_tree: bool) -> None:
     changes, first = Changes(window, stand_in, 0), stand_in.cluster.vms[VmId(0)]
@@ -198,6 +198,7 @@ def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, stand_in: S
     assert max(kept) < 100
 
 
+@pytest.mark.thorough
 def test_items_that_indexes_point_to_are_never_deleted_and_do_not_pile_up(window: MainWindow) -> None:
     model, line = window.panes.model, window.panes.inventory.line
     seen = {}

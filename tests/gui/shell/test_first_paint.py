@@ -137,6 +137,7 @@ def test_pages_of_health_and_capacity_are_not_built_with_the_lab(window: MainWin
     assert [window.findChild(kind)._page for kind in (HealthTab, CapacityTab)] == [None, None]
 
 
+@pytest.mark.thorough
 def test_quorum_tab_is_built_when_it_is_opened_and_has_its_own_help(window: MainWindow) -> None:
     details = window.panes.details
     assert details.findChild(QuorumTab) is None
@@ -145,6 +146,7 @@ def test_quorum_tab_is_built_when_it_is_opened_and_has_its_own_help(window: Main
     assert topic_of_page(details.shown_tab, Kind.CLUSTER) == "quorum"
 
 
+@pytest.mark.thorough
 def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_before(window: MainWindow) -> None:
     panes = window.panes
     assert panes.details.findChild(EventArea) is None

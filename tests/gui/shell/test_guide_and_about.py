@@ -196,6 +196,7 @@ def test_only_the_current_part_is_expanded_until_another_is_clicked(qtbot: QtBot
     assert text.toPlainText().startswith("Quorum")
 
 
+@pytest.mark.thorough
 def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> None:
     search, text, pages = guide.findChild(QLineEdit), guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert search is not None and text is not None and pages is not None

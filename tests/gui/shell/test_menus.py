@@ -104,6 +104,7 @@ def test_every_command_has_a_menu_location() -> None:
         assert all(BY_ID[one].is_global or kind in BY_ID[one].on for one in commands_in(layout)), kind
 
 
+@pytest.mark.thorough
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
         "[Connect...] / [Live migrate...] [Quick migrate...] / [Add disk...] [Dynamic Memory...] "
@@ -145,6 +146,7 @@ def _written_reasons(menu: QMenu) -> list[str]:
     return [row.reason for row in menu.findChildren(ReasonRow)]
 
 
+@pytest.mark.thorough
 def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
     assert not any(
         "because it is off" in reason for reason in _written_reasons(_menu(window, _vm(window, VmState.OFF)))
@@ -161,6 +163,7 @@ def test_other_reasons_are_written_below_their_entries(window: MainWindow) -> No
     assert any("Can't evict" in reason for reason in _written_reasons(_menu(window, node_ref(0))))
 
 
+@pytest.mark.thorough
 def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWindow, stand_in: StandInSession) -> None:
     running, off, pair = _vm(window), _vm(window, VmState.OFF), {"vm.start", "vm.shut-down"}
     assert _ids(_menu(window, running)) & pair == {"vm.shut-down"}
@@ -172,6 +175,7 @@ def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWi
     assert "node.drain" in _ids(menu), "a node that was only paused can still be drained"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("office", ["2008 R2"], indirect=True)
 def test_unsupported_commands_are_hidden_and_found_with_their_required_release(window: MainWindow) -> None:
     assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "cluster.affinity-rules", "vm.resiliency"})
@@ -225,6 +229,7 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         assert first.command.id + (f"#{first.page.id}" if first.page else "") == wanted, typed
 
 
+@pytest.mark.thorough
 def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)
     window.services.show_palette()

@@ -56,6 +56,7 @@ def _migration(vm: VirtualMachine, phase: Phase = Phase.COPYING) -> Task:
     return Task(TaskId(0), TaskKind.LIVE_MIGRATION, vm.id, vm.owner, target, TaskState.RUNNING, phase, 0, 0)
 
 
+@pytest.mark.thorough
 def test_header_names_what_is_selected_in_the_tree(window: MainWindow, page: ObjectPage, office_bridge: Bridge) -> None:
     vm = _of_state(office_bridge, VmState.RUNNING)
     _reveal(window, vm_ref(vm.id))
@@ -88,6 +89,7 @@ def test_button_shows_the_one_of_two_opposites_that_applies(
     assert button.isEnabled()
 
 
+@pytest.mark.thorough
 def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, office_bridge: Bridge) -> None:
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.OFF).id))
     button = _button(page, "vm.live-migrate-ask")
@@ -95,6 +97,7 @@ def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, offi
     assert "is off" in button.toolTip()
 
 
+@pytest.mark.thorough
 def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -107,6 +110,7 @@ def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
     assert window.context.refs == (node_ref(0),)
 
 
+@pytest.mark.thorough
 def test_narrow_header_moves_buttons_into_the_more_menu(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
@@ -121,6 +125,7 @@ def test_narrow_header_moves_buttons_into_the_more_menu(
     assert not row.more.isHidden()
 
 
+@pytest.mark.thorough
 def test_band_shows_a_migration_and_then_its_result_until_something_else_is_selected(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -152,6 +157,7 @@ def test_band_shows_a_migration_and_then_its_result_until_something_else_is_sele
     assert page.band.text == ""
 
 
+@pytest.mark.thorough
 def test_band_of_a_paused_node_offers_to_resume_it(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -203,6 +209,7 @@ def test_enter_in_the_tree_moves_focus_to_the_page(qtbot: QtBot, window: MainWin
     assert window.focusWidget() is panes.details.tables["vms"]
 
 
+@pytest.mark.thorough
 def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.RUNNING).id))
     assert window.panes is not None
@@ -254,6 +261,7 @@ def test_filter_of_the_tree_leaves_the_page_of_a_vm_alone(window: MainWindow, of
     assert panes.inventory.tree.refs() == (vm_ref(vm.id),)
 
 
+@pytest.mark.thorough
 def test_filter_of_the_tree_leaves_the_tables_alone(window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes = window.panes
@@ -280,6 +288,7 @@ def test_no_text_is_cut_off_whatever_is_selected(
         assert cut_texts(window) == []
 
 
+@pytest.mark.thorough
 def test_name_of_200_characters_wraps_and_pushes_nothing_away(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
@@ -297,6 +306,7 @@ def test_name_of_200_characters_wraps_and_pushes_nothing_away(
     assert not window.panes.page.header.commands.more.visibleRegion().isEmpty()
 
 
+@pytest.mark.thorough
 def test_shift_f10_opens_the_menu_of_the_selected_object(window: MainWindow, office_bridge: Bridge) -> None:
     panes = window.panes
     assert panes is not None
@@ -309,6 +319,7 @@ def test_shift_f10_opens_the_menu_of_the_selected_object(window: MainWindow, off
     menu.close()
 
 
+@pytest.mark.thorough
 def test_space_is_left_to_the_clock_after_a_click_and_after_the_page_has_changed(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
@@ -319,6 +330,7 @@ def test_space_is_left_to_the_clock_after_a_click_and_after_the_page_has_changed
     assert not any(button.focusPolicy() & Qt.FocusPolicy.ClickFocus for button in (*commands.buttons, commands.more))
 
 
+@pytest.mark.thorough
 def test_summary_keeps_its_graphs_in_a_low_window(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:

@@ -109,6 +109,7 @@ def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, exp
     dialogs[0].close()
 
 
+@pytest.mark.thorough
 def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Application) -> None:
     app.open_first("article-lab")
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)

@@ -98,6 +98,7 @@ def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: Tree
     assert inventory.new_vm.isVisible()
 
 
+@pytest.mark.thorough
 def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
     qtbot: QtBot, window: MainWindow, inventory: TreePane, stand_in: StandInSession
 ) -> None:
@@ -173,6 +174,7 @@ def _right_click(inventory: TreePane, place: QPoint) -> None:
     QApplication.sendEvent(tree.viewport(), QContextMenuEvent(wanted, place, tree.viewport().mapToGlobal(place), none))
 
 
+@pytest.mark.thorough
 def test_menu_belongs_to_the_row_that_was_clicked(
     window: MainWindow, inventory: TreePane, office_bridge: Bridge
 ) -> None:
@@ -189,6 +191,7 @@ def test_menu_belongs_to_the_row_that_was_clicked(
     assert window.context.refs == (Ref(Kind.CLUSTER),)
 
 
+@pytest.mark.thorough
 def test_menu_of_a_selected_row_is_not_that_of_a_row_in_a_table(window: MainWindow, inventory: TreePane) -> None:
     assert window.panes is not None
     window.panes.reveal(node_ref(1))
@@ -215,6 +218,7 @@ def test_long_states_of_nodes_have_short_words_in_the_tree(
     assert _state(inventory, node_ref(1)) == ("Waiting for quorum", "warning")
 
 
+@pytest.mark.thorough
 def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreePane) -> None:
     top = inventory.tree.y()
     assert 32 <= top <= 44
@@ -238,6 +242,7 @@ def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(invento
     assert calls < model.vms_shown
 
 
+@pytest.mark.thorough
 def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane) -> None:
     model, dropped = inventory._model, []
     model.vms_dropped.connect(lambda vms, node: dropped.append((vms, node)))

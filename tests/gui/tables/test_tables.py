@@ -157,6 +157,7 @@ def test_states_have_text_and_an_icon(
     assert office_facts.states[VmState.CRITICAL] == 1
 
 
+@pytest.mark.quick_cases("CLUSTER")
 @pytest.mark.parametrize("ref", ONE_OF_EACH, ids=[ref.kind.name for ref in ONE_OF_EACH])
 def test_every_kind_of_object_has_a_header_and_properties(office_facts: ClusterView, ref: Ref) -> None:
     shown = tiles(office_facts, ref)

@@ -157,6 +157,7 @@ def test_after_a_night_of_chaos_everything_runs() -> None:
     assert lost == []
 
 
+@pytest.mark.quick_cases("article-experiment")
 @pytest.mark.parametrize(
     "path", [one for one in SHIPPED[::5] if one.stem != "power-saving"], ids=lambda path: path.stem
 )

@@ -79,6 +79,7 @@ def do_something(lab: DrivenLab) -> None:
     assert any(lab.ask(kind(vm.id)).accepted for vm in lab.record().vms for kind in (PauseVm, ResumeVm))
 
 
+@pytest.mark.thorough
 def test_later_generation_shows_every_command_without_simulating(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -161,6 +162,7 @@ def test_commands_after_deleting_an_old_branch_count_as_new(tmp_path: Path) -> N
         assert schema.older_commands(connection) == connection.execute("SELECT max(number) FROM command").fetchone()[0]
 
 
+@pytest.mark.thorough
 def test_rehearsal_and_ask_store_their_moments(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "lab.hvlab"
     assert cli.main(["rehearse", str(LABS.parent / "start_by_priority.toml"), "--lab", str(path)]) == 0

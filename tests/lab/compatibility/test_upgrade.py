@@ -93,6 +93,7 @@ def version(path: Path) -> int:
         return int(connection.execute("PRAGMA user_version").fetchone()[0])
 
 
+@pytest.mark.thorough
 def test_old_lab_is_upgraded_and_backed_up(path: Path) -> None:
     session = Session.open(path)
     assert not session.is_read_only
@@ -128,6 +129,7 @@ def test_reading_does_not_modify_the_lab(path: Path) -> None:
     assert path.read_bytes() == before
 
 
+@pytest.mark.thorough
 def test_lab_open_elsewhere_is_read_in_memory(path: Path) -> None:
     lock = LabLock.taken(path)
     assert lock is not None
@@ -159,6 +161,7 @@ def test_invalid_lab_is_left_unchanged(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["old.hvlab"]
 
 
+@pytest.mark.thorough
 def test_readable_part_of_a_damaged_lab_is_recovered_with_its_past(path: Path, tmp_path: Path) -> None:
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("UPDATE event SET message = x'ff' WHERE serial = 1")

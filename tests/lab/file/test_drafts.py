@@ -124,6 +124,7 @@ def test_incomplete_draft_does_not_replace_the_lab(lab: Path) -> None:
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
+@pytest.mark.thorough
 def test_lab_that_is_open_is_not_overwritten(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     session = Session.open(lab)
     for words in (("new", "--force"), ("inventory", str(INVENTORY), "--force", "-o"), REHEARSED, BALANCED):

@@ -67,6 +67,7 @@ def test_own_log_is_applied(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["lab.hvlab"]
 
 
+@pytest.mark.thorough
 def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "MAX_LOG_BYTES", 20_000)
     session = Session.open(path)

@@ -211,6 +211,7 @@ def test_impossible_command(path: Path) -> None:
     assert "can't have been accepted" in refusal(path)
 
 
+@pytest.mark.thorough
 def test_decompression_bomb_checkpoint(path: Path) -> None:
     bomb = zlib.compress(bytes(50_000_000), 9)
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:

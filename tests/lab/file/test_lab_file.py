@@ -132,6 +132,7 @@ def test_lab_has_only_one_writer(path: Path) -> None:
     again.release()
 
 
+@pytest.mark.thorough
 def test_lab_continues_in_memory_when_the_disk_is_full(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
@@ -317,6 +318,7 @@ def thinned(moments: Iterable[tuple[int, float]]) -> list[SavedStateMark]:
     return kept
 
 
+@pytest.mark.thorough
 @given(st.lists(st.tuples(st.integers(0, 3_600), st.floats(0.0, 0.25)), min_size=1, max_size=300))
 def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]]) -> None:
     """The first and the newest two are kept. Gaps in time and in work are bounded by age."""

@@ -41,6 +41,7 @@ def chunk_of(samples: list[MetricsSample]) -> metric_chunks.VmChunk:
     return chunk
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 40), st.integers(1, 150), st.integers(0, 2**32 - 1))
 def test_vm_metrics_round_trip_at_their_stored_resolution(rows: int, vms: int, seed: int) -> None:
@@ -73,6 +74,7 @@ def test_metric_that_was_not_recorded_is_unknown() -> None:
     assert np.isnan(figures[1:]).all()
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 30), st.integers(0, 31), st.integers(1, 100))
 def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
@@ -147,6 +149,7 @@ def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path)
     assert main_line.time_ns[-1] >= 570 * NANOSECONDS
 
 
+@pytest.mark.thorough
 def test_version_2_lab_gets_storage_for_vm_metrics(bench: Callable[..., Any], tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)

@@ -29,6 +29,7 @@ def session(tmp_path: Path) -> Iterator[Session]:
     session.close()
 
 
+@pytest.mark.thorough
 def test_session_plan_matches_the_plan_of_its_world(session: Session) -> None:
     session.start()
     world = new_world(sample("small-business"), seed=7)
@@ -40,6 +41,7 @@ def test_session_plan_matches_the_plan_of_its_world(session: Session) -> None:
     assert session.plan_fraction is None
 
 
+@pytest.mark.thorough
 def test_plan_uses_the_present_state_and_changes_nothing(session: Session) -> None:
     session.start()
     first = session.plan(Wish(emptied=frozenset({NodeId(0)}))).result(PATIENCE_SECONDS)

@@ -83,6 +83,7 @@ node = "N1"
 """
 
 
+@pytest.mark.thorough
 def test_a_scenario_runs_on_every_platform(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "night.toml"
     path.write_text(SCENARIO)

@@ -96,7 +96,7 @@ def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
     return small_record(tuple(small_vm(vm, node, gigabytes=size) for vm, (node, size) in enumerate(sizes)), nodes)
 
 
-@pytest.mark.quick_cases("small-business-HV01-HV03")
+@pytest.mark.thorough
 @pytest.mark.parametrize(("name", "node", "full"), [(MEDIUM, "HOST1", "HOST2"), (SMALL, "HV01", "HV03")])
 def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, full: str) -> None:
     lab = Lab.sample(name)
@@ -213,6 +213,7 @@ def test_best_node_for_several_migrations_keeps_a_class_apart() -> None:
     assert HostRatings(lab.world.cluster).ranked(lab.world.cluster.vms[lab.vms["DC01"].id]) == [2, 1]
 
 
+@pytest.mark.thorough
 def test_plan_does_not_work_against_the_cluster_balancer() -> None:
     lab = _drained(MEDIUM, "HOST1")
     lab.resume_node("HOST1")
@@ -312,6 +313,7 @@ def test_host_rating_says_when_n_minus_1_was_not_checked(monkeypatch: pytest.Mon
     assert not any(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
 
 
+@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(12))
 def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: int) -> None:
     """Without a planned overcommitment, the platform's own limits on virtual processors decide."""
@@ -372,6 +374,7 @@ def test_n_minus_1_is_unknown_rather_than_slow(monkeypatch: pytest.MonkeyPatch) 
     assert lab.what_if(crashes_only=True).assessment.n_minus_1 == "no"
 
 
+@pytest.mark.thorough
 def test_8000_vms_are_assessed_without_placing_any(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(n_minus_1, "MAX_PLACED", 0)
     assert assess(Cluster(sample("todays-maximum"))).n_minus_1 == "yes"

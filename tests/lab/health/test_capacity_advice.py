@@ -30,6 +30,7 @@ def _without_auto_start(read: dict[str, Any]) -> dict[str, Any]:
     return read
 
 
+@pytest.mark.quick_cases("no auto start")
 @pytest.mark.parametrize(
     "read",
     [
@@ -51,6 +52,7 @@ def test_room_is_counted_once_every_obstacle_is_accepted(read: dict[str, Any], t
     assert after.answer.sentence.startswith("The cluster can't safely lose N1 today. Apart from the accepted")
 
 
+@pytest.mark.thorough
 def test_every_option_counts_the_room_beside_an_accepted_risk(tmp_path: Path) -> None:
     lab = Lab(imported(_without_auto_start(inventory(vm(0), vm(1, "N2"))), tmp_path).record)
     lab.accept_risk("no-restart:vm0")

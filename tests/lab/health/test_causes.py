@@ -74,6 +74,7 @@ CAUSES: dict[str, tuple[str, Spoil]] = {
 }
 
 
+@pytest.mark.quick_cases("one-owner")
 @pytest.mark.parametrize("kind", CAUSES)
 def test_cause_is_one_finding_that_its_fix_removes(kind: str) -> None:
     world, (severity, spoil) = new_world(_sound()), CAUSES[kind]
@@ -92,6 +93,7 @@ def test_failed_node_is_one_critical_finding_that_powering_on_removes() -> None:
     assert try_fix(world, finding).is_fixed
 
 
+@pytest.mark.thorough
 def test_powering_on_does_not_report_the_moment_in_which_a_volume_changes_hands() -> None:
     world = new_world(sample("medium-business-3"))
     carry_out(world, [CrashNode(NodeId(1))])

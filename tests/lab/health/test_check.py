@@ -66,6 +66,7 @@ def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() ->
     assert report.cards[0].detail == "2 of 5 nodes can fail safely"
 
 
+@pytest.mark.thorough
 def test_first_look_has_the_same_causes_and_promises_nothing() -> None:
     assert _serious(first_look(Cluster(_record("november")))) == NINE
     sound = first_look(Cluster(sample("hyperconverged")))
@@ -87,6 +88,7 @@ def test_nine_problems_are_gone_after_their_fixes() -> None:
     assert (after.rating_in_lab, after.rating) == (Rating.GOOD, Rating.BAD)
 
 
+@pytest.mark.thorough
 def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:
     world = new_world(_record("november"))
     state = saved_world.snapshot(world)
@@ -106,6 +108,7 @@ def test_sound_cluster_has_no_critical_finding(name: str) -> None:
     assert check_health(new_world(sample(name))).count(HealthSeverity.CRITICAL) == 0
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "key", "consequence"),
     [
@@ -124,6 +127,7 @@ def _apply(world: World, request: AcceptRisk) -> None:
     assert run.apply(world, request, Silent()).accepted
 
 
+@pytest.mark.thorough
 def test_accepted_risk_stays_in_the_next_reading_until_it_is_reopened() -> None:
     world, iso = new_world(_record("november")), _found(_november(), "local-iso:app07")
     _apply(world, accept(iso, "Until Monday"))

@@ -255,6 +255,7 @@ def test_every_bad_state_has_a_finding(folder: Path) -> None:
     ) >= len(BadState)
 
 
+@pytest.mark.quick_cases("SAN paths-change")
 @pytest.mark.parametrize(
     ("words", "change"),
     [

@@ -65,6 +65,7 @@ CAUSES: dict[str, tuple[str, Callable[[Json], object]]] = {
 }
 
 
+@pytest.mark.quick_cases("witness-inside")
 @pytest.mark.parametrize("key", CAUSES)
 def test_cause_is_one_finding(key: str, read: Read) -> None:
     severity, spoil = CAUSES[key]
@@ -133,7 +134,7 @@ def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> Non
     assert titles == ["SQL1 fits on no other node"]
 
 
-@pytest.mark.quick_cases("True")
+@pytest.mark.thorough
 @pytest.mark.parametrize("is_read", [True, False])
 def test_fix_only_promises_a_restart_if_all_vms_were_read(is_read: bool, read: Read) -> None:
     def spoil(content: Json) -> None:

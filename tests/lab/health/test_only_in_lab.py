@@ -52,6 +52,7 @@ def _gone(lab: Lab) -> list[str]:
     return [finding.key for finding in lab.health().only_in_lab]
 
 
+@pytest.mark.thorough
 def test_command_and_report_tell_the_fix_of_a_saved_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab, key = _fixed(tmp_path)
     lab.save(tmp_path / "fixed.hvlab")
@@ -66,6 +67,7 @@ def test_command_and_report_tell_the_fix_of_a_saved_lab(tmp_path: Path, capsys: 
         assert answer["verdict"] in text and answer["only_in_lab"][0]["title"] in text
 
 
+@pytest.mark.thorough
 def test_first_look_tells_it_and_an_accepted_risk_does_not_count(tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)
     assert [finding.key for finding in first_look(lab.world.cluster).only_in_lab] == [key]
@@ -85,6 +87,7 @@ def test_later_reading_says_whether_the_real_cluster_still_has_a_finding(tmp_pat
     assert (key, True) in [(real.key, real.is_later) for real in sound.health().only_in_lab]
 
 
+@pytest.mark.thorough
 def test_value_that_is_entered_for_an_unread_one_is_no_fix(tmp_path: Path) -> None:
     lab = Lab.inventory(_file(tmp_path, priority=2000, MemoryStartup=None, MemoryAssigned=None))
     unread = [finding.key for finding in lab.health().findings if finding.key.startswith("not-read")]
@@ -93,6 +96,7 @@ def test_value_that_is_entered_for_an_unread_one_is_no_fix(tmp_path: Path) -> No
     assert _gone(lab) == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("as_read", [ClusterAsRead(), ClusterAsRead(b"damaged")])
 def test_stored_findings_stand_in_for_the_cluster_as_it_was_read(as_read: ClusterAsRead, tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)

@@ -63,6 +63,7 @@ def test_verdict_and_findings_agree(names: list[str]) -> None:
     assert wrong == []
 
 
+@pytest.mark.thorough
 def test_doubt_of_a_missing_iso_ends_with_its_fix(tmp_path: Path) -> None:
     lab = lab_of(spoiled("a missing ISO"), tmp_path)
     health = lab.health()

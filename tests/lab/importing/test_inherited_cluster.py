@@ -40,6 +40,7 @@ def test_sample_is_the_newer_reading_with_the_older_one_calibrated_and_with_find
     assert any("Predictive Failure" in finding.sentence for finding in loaded.findings)
 
 
+@pytest.mark.thorough
 def test_its_problems_are_found() -> None:
     said = " ".join(finding.title for finding in first_look(Cluster(load_sample("inherited-cluster").record)).findings)
     problems = ("Files is", "checkpoint", "ERP-DB", "Predictive", "ISO", "no witness", "lacks the update")

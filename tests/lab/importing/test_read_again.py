@@ -117,6 +117,7 @@ def test_settings_that_were_read_win_even_if_they_are_the_defaults(tmp_path: Pat
     assert with_lab_settings(read, _with_own_settings(read)).vms == read.vms
 
 
+@pytest.mark.quick_cases("Old-New-New")
 @pytest.mark.parametrize(
     ("in_lab", "read_later", "expected"),
     [("Old", "New", "New"), ("Old", "", ""), ("Old\nMine", "New", "New\nMine"), ("Mine", "Old", "Old\nMine")],

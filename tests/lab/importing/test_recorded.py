@@ -114,6 +114,7 @@ def test_measured_migrations_calibrate_and_logged_ones_count_once(days, imported
     assert [each.seconds for each in merged] == [21.0] + [20.0] * (len(past.migrations) - 1)
 
 
+@pytest.mark.thorough
 def test_only_the_newest_measured_migrations_calibrate(days, imported, monkeypatch):
     monkeypatch.setattr("hvgui.lab.importing.recorded.MAX_MEASURED_MIGRATIONS", 12)
     newest = import_inventory(days[0]).record.past_migrations.migrations
@@ -125,6 +126,7 @@ def test_command_for_labs_says_that_a_recording_is_none(days, capsys):
     assert "office.hvrec is a recording, not a lab" in capsys.readouterr().err
 
 
+@pytest.mark.thorough
 def test_last_moment_has_its_states_and_a_silent_node_makes_the_verdict_unknown(tmp_path, capsys):
     path, cluster = tmp_path / "office.hvrec", MadeUpReadings()
     record(path, cluster, 10_000)
@@ -140,6 +142,7 @@ def test_last_moment_has_its_states_and_a_silent_node_makes_the_verdict_unknown(
     assert json.loads(capsys.readouterr().out)["cards"][0]["rating"] == "unknown"
 
 
+@pytest.mark.thorough
 def test_commands_say_that_a_practice_recording_is_simulated_and_that_it_is_damaged(tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("hvgui.lab.capacity.options.MAX_VMS_OF_NIGHT", 0)
     path, cluster = tmp_path / "practice.hvrec", MadeUpReadings()

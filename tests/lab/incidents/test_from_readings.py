@@ -67,6 +67,7 @@ def edited(recording, folder, *statements):
     return recorded_incidents(copy).happened
 
 
+@pytest.mark.thorough
 def test_one_account_grows_from_unmonitored_to_the_cause(logged_night):
     night = logged_night
     night.simulated.apply(CrashNode(VICTIM))
@@ -159,6 +160,7 @@ def test_silent_node_is_a_blind_spot_and_its_later_crash_isnt_dated_back(night):
     assert night.outage.began_ns == pytest.approx(crashed_ns, abs=2e9 * READING_SECONDS)
 
 
+@pytest.mark.thorough
 def test_unmonitored_vm_whose_uptime_goes_on_isnt_called_down(night):
     night.simulated.silence(night.victim)
     night.simulated.apply(CrashClusterService(VICTIM))
@@ -265,6 +267,7 @@ def test_account_is_only_told_again_after_a_change(night):
     assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
 
 
+@pytest.mark.quick_cases("1")
 @pytest.mark.parametrize("seed", [*range(len(KINDS)), 69])
 def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
     assert recording_mistakes(seed, tmp_path) == []

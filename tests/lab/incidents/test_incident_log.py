@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.vms import VmState
@@ -83,6 +85,7 @@ def _check_whole(opening: Opening) -> None:
     assert set(outage.waiting.values()) == {0}
 
 
+@pytest.mark.thorough
 def test_large_outage_keeps_its_cause_in_the_past_and_after_reopening(tmp_path: Path) -> None:
     session = Session.new(sample("r2-maximum"), path=tmp_path / "large.hvlab")
     try:

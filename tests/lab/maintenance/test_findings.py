@@ -401,6 +401,7 @@ def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_pa
     assert "4 VMs have no disk load in the lab" in of_kind(forecast, FindingKind.NOTE)[-1].text
 
 
+@pytest.mark.quick_cases("2008 R2-2-values0")
 @pytest.mark.parametrize(
     ("release", "nodes", "values"), [("2008 R2", 2, {}), ("2008 R2", 3, {}), ("2019", 2, {"is_upgrade": True})]
 )

@@ -26,6 +26,7 @@ def saved(logs: Logs, folder: Path, **sections: Any) -> Path:
     return folder / "c.json"
 
 
+@pytest.mark.thorough
 def test_forecast_knows_nothing_of_the_night_itself_but_learns_from_the_one_before(tmp_path: Path) -> None:
     quick, slow = (Lab.load(saved(Logs().night(install=install), tmp_path)).compare_last_night() for install in (9, 50))
     assert quick.forecast_seconds == slow.forecast_seconds

@@ -38,7 +38,7 @@ SOON = MaintenanceChoices(start_ns=10 * MINUTE_NS)
 TINY = small_record((guest(0, 0), guest(1, 1)), 3, PROFILES["2022"])
 
 
-@pytest.mark.quick_cases("generated-5-values4")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "seed", "values"),
     [
@@ -102,6 +102,7 @@ def test_defaults_come_near_a_published_run() -> None:
     assert 15 <= night.seconds / 60 / 6 <= 30
 
 
+@pytest.mark.thorough
 def test_seeds_give_a_range_and_only_then_a_yes() -> None:
     first = plan_maintenance(new_world(TINY, 7), SOON, stages=())
     assert (first.answer, first.rating, first.end_range_ns) == ("unknown", Rating.UNKNOWN, None)
@@ -123,6 +124,7 @@ def test_canceled_plan_keeps_its_results() -> None:
         plan_maintenance(world, SOON, watch=lambda *_: False)
 
 
+@pytest.mark.thorough
 def test_executor_gives_the_same_forecast() -> None:
     with ThreadPoolExecutor(1) as executor:
         mapped = plan_maintenance(new_world(TINY, 1), SOON, executor, runs=3)
@@ -176,6 +178,7 @@ def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monk
         session.plan_maintenance(SOON).answer.result(0)
 
 
+@pytest.mark.thorough
 def test_newer_plan_cancels_the_older_and_reuses_its_start(
     in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -53,6 +53,7 @@ def way(finding: NightFinding, label: str) -> WayOut:
     return next(one for one in finding.ways_out if one.label == label)
 
 
+@pytest.mark.thorough
 def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     record = cluster_with(2, 2, 2, 4, 2, 2)
     forecast = planned(record)
@@ -74,6 +75,7 @@ def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     assert other.text.startswith("If another node fails while NODE1 is down, its VMs restart on the remaining nodes.")
 
 
+@pytest.mark.thorough
 def test_night_with_a_failure_says_so_and_leads_back() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     forecast = planned(record)
@@ -94,6 +96,7 @@ def test_failure_that_cannot_happen_is_refused(pair: tuple[int, ...]) -> None:
         planned(cluster_with(2, 2, 2), nodes=(0, 1), also_fails=pair)
 
 
+@pytest.mark.thorough
 def test_vm_that_cannot_move_stays_off_with_its_node() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     record = replace(record, vms=(*record.vms[:4], replace(record.vms[4], highly_available=False)))

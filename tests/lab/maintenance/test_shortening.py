@@ -66,12 +66,14 @@ def test_each_shortcut_saves_what_planning_again_shows() -> None:
     assert forecast.shortcuts[0].saved_seconds > forecast.shortcuts[1].saved_seconds
 
 
+@pytest.mark.thorough
 def test_migration_settings_are_offered_if_they_help_and_the_network_has_them() -> None:
     forecast = planned(evenly(3, 9, gigabits=25, gigabytes=2))
     assert any(one.way.choices.simultaneous_migrations for one in forecast.shortcuts)
     assert "igrating with SMB" in everything_said(forecast)
 
 
+@pytest.mark.thorough
 def test_two_at_once_names_that_nothing_can_be_lost() -> None:
     forecast = planned(evenly(4, 1))
     assert min(one.nodes or 0 for one in forecast.can_lose) == 1
@@ -87,6 +89,7 @@ def test_old_release_is_not_offered_settings_and_is_told_why_two_cannot_go() -> 
     assert any(one.startswith("Taking two nodes at once doesn't work.") for one in forecast.tried_in_vain)
 
 
+@pytest.mark.thorough
 def test_shortcut_that_interrupts_a_vm_is_not_offered() -> None:
     record = evenly(5, 1)
     pair = replace(record.vms[0], possible_owners=(record.nodes[0].id, record.nodes[1].id))
@@ -103,6 +106,7 @@ def _with_long_repairs() -> ClusterRecord:
     return replace(record, vms=vms, pool=replace(record.pool, repair_speed=RepairSpeed.VERY_LOW))
 
 
+@pytest.mark.thorough
 def test_pool_is_offered_a_higher_repair_speed_and_never_two_nodes() -> None:
     record = _with_long_repairs()
     forecast = planned(record, nodes=(0, 1), restart_seconds=1800.0)

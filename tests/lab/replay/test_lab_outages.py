@@ -110,6 +110,7 @@ WINNERS = {
 }
 
 
+@pytest.mark.quick_cases("PrecautionKind.ANTI_AFFINITY")
 @pytest.mark.parametrize("kind", PrecautionKind)
 def test_each_change_wins_somewhere_and_the_lab_gives_what_was_promised(lab, kind):
     record, nodes, gain, price = WINNERS[kind]

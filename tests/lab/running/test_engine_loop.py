@@ -54,6 +54,7 @@ def flat_out(record: ClusterRecord, seconds: float, *requests: Request) -> list[
     return told.events
 
 
+@pytest.mark.quick_cases("17.3")
 @pytest.mark.parametrize("speed", [1.0, 17.3, 1_000.0, AS_FAST_AS_POSSIBLE])
 def test_results_are_the_same_at_any_speed(bench: Callable[..., Bench], record: ClusterRecord, speed: float) -> None:
     one = bench(reading=5e-4)

@@ -238,6 +238,7 @@ def test_a_rehearsal_makes_all_of_its_requests_or_none(lab: Lab) -> None:
     assert lab.awaited(lab.rehearse(1.0, PauseVm(VmId(1)))).problems[0].code == "too-late"
 
 
+@pytest.mark.quick_cases("pause")
 @pytest.mark.parametrize("way", ["pause", "play", "step", "skip", "request", "undo"])
 def test_whatever_ends_the_skip_cancels_a_rehearsal(lab: Lab, way: str) -> None:
     assert lab.submit(PauseVm(VmId(0))).accepted
@@ -502,6 +503,7 @@ def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> N
     assert saved_world.snapshot(restore_world(read_lab(path), path)) == undone
 
 
+@pytest.mark.thorough
 def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
     """Every branch replays bit for bit, whichever servers it has. See `_agrees`."""
     lab.play_until(65)

@@ -151,6 +151,7 @@ def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Pat
     assert main_line.vms_memory_bytes[after].min() > off.vms_memory_bytes[late].max()
 
 
+@pytest.mark.thorough
 def test_metrics_of_a_new_server_start_when_it_is_added_and_others_have_no_gap(
     bench: Callable[..., Any], path: Path
 ) -> None:

@@ -44,6 +44,7 @@ def read(folder: Path, text: str) -> Path:
     return path
 
 
+@pytest.mark.thorough
 def test_automatic_balancing_moves_vms_and_replays_identically(tmp_path: Path) -> None:
     lab = tmp_path / "watched.hvlab"
     story = read_scenario(read(tmp_path, WATCHED.format(mode="automatic", limit=0.5)))

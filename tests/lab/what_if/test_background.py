@@ -151,6 +151,7 @@ def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch:
         background._timed_trial(cases_of(world.cluster)[0])
 
 
+@pytest.mark.thorough
 def test_newer_study_cancels_the_previous_one(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     first, second = session.study(cases), session.study(cases[:2])
@@ -208,6 +209,7 @@ def test_killed_worker_loses_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
     beside.close()
 
 
+@pytest.mark.thorough
 @pytest.mark.usefixtures("held")
 def test_lab_is_closed_during_a_study(session: Session, record: ClusterRecord) -> None:
     running = session.study(cases_of(Cluster(record), 2))

@@ -125,6 +125,7 @@ def test_pool_without_reserve_has_no_room_for_a_repair() -> None:
     assert _statement(lab, Aspect.POOL_RESERVE).rating is Rating.BAD
 
 
+@pytest.mark.quick_cases("Resiliency.FOUR_COPIES-True")
 @pytest.mark.parametrize(("resiliency", "survives"), [(Resiliency.FOUR_COPIES, True), (TWO_WAY, False)])
 def test_rack_counts_with_its_drives(resiliency: Resiliency, survives: bool) -> None:
     record = _record(4, resiliency)
@@ -160,6 +161,7 @@ def test_volume_counts_as_offline_even_if_a_joining_node_brings_it_back() -> Non
     assert (report.survives, lab.assess().n_minus_1) == (0, "no")
 
 
+@pytest.mark.thorough
 def test_report_shows_the_pool() -> None:
     lab = _repairing(THREE_WAY)
     lab.create_volume("R&D", "10 GB", "two-way mirror")

@@ -112,6 +112,7 @@ def test_vm_without_room_stays_down_with_a_reason() -> None:
     assert "can't sustain the failure of any one node" in report.conclusion
 
 
+@pytest.mark.thorough
 def test_node_off_to_save_power_boots_for_vms_without_room() -> None:
     vms = (replace(small_vm(number, number, gigabytes=12), load=Load(cpu=LoadCurve(level=0.05))) for number in range(5))
     watch = LoadWatch(WatchMode.AUTOMATIC, window_seconds=60, power=PowerSaving(is_on=True))

@@ -81,6 +81,7 @@ def test_an_unknown_cause_only_gets_what_holds_either_way(watch):
     assert not watcher.advice(watcher.outage(IncidentCause.CRASH)).sentence
 
 
+@pytest.mark.thorough
 def test_nothing_is_promised_when_the_unknown_cause_matters(watch):
     """With the usual wait, the VMs of a cut-off node would have continued. Those of a failed one wouldn't."""
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=30)))
@@ -105,6 +106,7 @@ def test_an_opened_recording_is_replayed_and_stays_as_it_is(watch):
     assert watcher.session.path.read_bytes() == recorded
 
 
+@pytest.mark.thorough
 def test_the_cluster_in_a_gap_isnt_known(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=0))).do(10)
     in_gap_ns = watcher.session._present_ns() + 600 * 10**9

@@ -45,6 +45,7 @@ def test_what_makes_another_cluster(changes, difference):
     assert identity(**changes).difference_from(identity()) == difference
 
 
+@pytest.mark.thorough
 def test_each_finds_its_own_file_and_a_named_file_is_refused(tmp_path):
     usual = tmp_path / "CLUSTER1.hvrec"
 

@@ -64,6 +64,7 @@ def test_each_fact_is_true_or_marked_through_random_failures(seed, tmp_path):
     follow_failures(seed, 60, tmp_path)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("fate", "state"), [(NodeFate.FAILED, VmState.CRITICAL), (NodeFate.CUT_OFF, VmState.PAUSED_CRITICAL)]
 )
@@ -105,6 +106,7 @@ def test_a_lab_of_a_cluster_without_quorum_has_none(followed):
     assert not quorum_status(run_until(lab_of(followed), 300)).active
 
 
+@pytest.mark.thorough
 def test_commands_and_programs_choose_the_fate_too(followed, tmp_path, capsys):
     followed.simulated.apply(CrashNode(2))
     followed.read(10)

@@ -81,6 +81,7 @@ def error_of(outcome):
     return abs(outcome.forecast.seconds / ((outcome.time_ms - outcome.started_ms) / 1000) - 1.0)
 
 
+@pytest.mark.thorough
 def test_nothing_of_the_result_enters_a_forecast(follow):
     def otherwise(reading):
         (job,) = reading.jobs
@@ -102,6 +103,7 @@ def test_nothing_of_the_result_enters_a_forecast(follow):
     assert 0.05 < error_of(outcomes[0]) < 0.3
 
 
+@pytest.mark.thorough
 def test_work_without_a_reading_shortly_before_it_has_no_forecast(follow):
     simulated = SimulatedCluster(practice_record())
     earlier = follow(None, simulated)
@@ -213,6 +215,7 @@ def test_without_a_recording_a_full_reading_keeps_the_results(follow):
     assert len(followed.record.past_migrations.migrations) == 1
 
 
+@pytest.mark.thorough
 def test_the_past_has_the_forecast_and_only_what_was_measured_by_then(follow, tmp_path):
     followed = follow(tmp_path / "practice.hvrec")
     followed.migrate("SQL01")

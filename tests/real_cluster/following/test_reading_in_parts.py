@@ -125,6 +125,7 @@ def test_cluster_whose_nodes_list_no_vms_is_not_shown_empty(connect) -> None:
     assert {len(update.record.vms) for update in followed.updates} == {len(RECORD.vms)}
 
 
+@pytest.mark.thorough
 def test_recorded_settings_are_shown_but_not_trusted_until_they_are_read_again(connect, tmp_path: Path) -> None:
     earlier = connect(is_slow=False)
     earlier.read()

@@ -91,6 +91,7 @@ def test_loads_are_those_of_the_simulation_although_counters_wrap(cluster: Scrip
         np.testing.assert_allclose(getattr(reading.loads, name), expected, 0.02, tolerance, err_msg=name)
 
 
+@pytest.mark.thorough
 def test_drain_is_never_an_outage_and_each_job_has_its_true_times_and_one_blackout(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.simulated.apply(DrainNode(HV02))

@@ -70,6 +70,7 @@ def test_checkpoint_file_that_another_vm_builds_on_is_neither_merged_nor_discard
             lab.ask(request, vm="FILES", snapshot=snapshot)
 
 
+@pytest.mark.quick_cases("same file")
 @pytest.mark.parametrize("way", WAYS)
 def test_written_inventory_still_tells_who_needs_a_file(way: str, tmp_path: Path) -> None:
     lab = lab_in_which("WIKI", way, "ERP", tmp_path)

@@ -36,6 +36,7 @@ def _codes(cluster, source: int, to: int) -> set[str]:
     return {problem.code for problem in request.check(cluster)}
 
 
+@pytest.mark.quick_cases("420-True")
 @pytest.mark.parametrize(("seconds", "is_fault"), [(90, False), (420, True)])
 def test_wrong_clock_is_named_in_migrations_stars_and_the_night(seconds: int, is_fault: bool, tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=3, flaws=())

@@ -125,6 +125,7 @@ def test_no_failed_query_lets_a_broken_condition_pass(name: str, tmp_path: Path)
     assert passing == []
 
 
+@pytest.mark.quick_cases("M3")
 @pytest.mark.parametrize("name", ["M3", "M6", "M9", "M13", "M15", "M17", "M18", "M19", "M20", "M21", "M23", "M23 time"])
 def test_drain_has_the_warning_too(name: str, tmp_path: Path) -> None:
     cluster = cluster_of(CASES[name].inventory(), tmp_path)

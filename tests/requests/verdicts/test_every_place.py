@@ -78,6 +78,7 @@ def test_commands_give_the_same_verdict_and_exit_code(
     assert verdicts[0] == verdicts[1] == verdicts[2]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("without", [0, 1])
 def test_only_the_node_that_was_read_without_a_vote_can_fail(without: int, tmp_path: Path) -> None:
     inventory = _two_nodes(State="Failed")
@@ -90,6 +91,7 @@ def test_only_the_node_that_was_read_without_a_vote_can_fail(without: int, tmp_p
     assert list(disagreements(lab)) == []
 
 
+@pytest.mark.thorough
 def test_no_node_of_two_is_safe_if_the_reading_does_not_tell_which_has_the_vote(tmp_path: Path) -> None:
     lab = lab_of(_two_nodes(State="Failed"), tmp_path)
     assert {verdict.value.answer for verdict in FailureVerdicts(lab.world.cluster).of_each_node} == {"no", "unknown"}
@@ -140,6 +142,7 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
         assert ("the memory of N2" in brief.sentence) is not is_read
 
 
+@pytest.mark.thorough
 def test_places_give_the_same_load_beside_a_vm_that_is_not_clustered(tmp_path: Path) -> None:
     assert list(disagreements(lab_of(drawn_inventory(458), tmp_path))) == []
 
@@ -149,6 +152,7 @@ def test_validate_reports_a_certain_loss_of_quorum_although_no_vm_was_read(tmp_p
     assert list(disagreements(lab)) == []
 
 
+@pytest.mark.thorough
 def test_capacity_gives_a_no_with_its_load_although_another_fact_is_unread(tmp_path: Path) -> None:
     lab = lab_of(dict(with_less_knowledge(drawn_inventory(4)))["Get-ClusterQuorum"], tmp_path)
     assert list(disagreements(lab)) == []

@@ -21,6 +21,7 @@ def test_obstacle_gets_no_yes(name: str) -> None:
     assert not answers_with(name).yes
 
 
+@pytest.mark.quick_cases("one node with the volume-Get-ClusterSharedVolumeState")
 @pytest.mark.parametrize(
     ("bad_value", "query"),
     [

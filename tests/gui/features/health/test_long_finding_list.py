@@ -5,6 +5,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
 from pytestqt.qtbot import QtBot
@@ -22,6 +23,7 @@ def of_vm(kind: str, number: int) -> HealthFinding:
     return HealthFinding(key, HealthSeverity.CRITICAL, key, "", (vm,), fix, vms_affected=1, is_new=number == 1)
 
 
+@pytest.mark.thorough
 def test_same_fault_on_further_vms_is_folded_and_new_ones_are_marked(qtbot: QtBot) -> None:
     findings = (*(of_vm("iso", number) for number in range(29)), of_vm("owner", 0))
     report = replace(first_look(Cluster(small_record())), findings=findings)

@@ -26,6 +26,7 @@ def three_nodes() -> Cluster:
     return Cluster(small_record(tuple(small_vm(number, number) for number in range(3)), 3))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("outcome", "rating", "sentence"),
     [
@@ -69,6 +70,7 @@ def test_all_choices_together_are_the_scenarios_of_the_command_line() -> None:
     assert tuple(scenarios_of(ScenarioKind.ANY, cluster, 10)) == cases_of(cluster, 2)
 
 
+@pytest.mark.thorough
 def test_worst_site_has_the_color_of_its_card() -> None:
     world = Lab.sample("medium-business").world
     card = next(card for card in first_look(world.cluster).cards if card.key == "site")

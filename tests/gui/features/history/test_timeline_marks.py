@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -127,6 +128,7 @@ def _letters(words: str) -> int:
     return 6 * len(words)
 
 
+@pytest.mark.thorough
 @given(st.lists(st.tuples(st.integers(0, 100), st.sampled_from(Level)), max_size=60))
 def test_every_mark_is_in_one_group_and_groups_do_not_touch(moments: list[tuple[int, Level]]) -> None:
     marks, scale = Marks(), TimeScale(0, 100 * S, 500)

@@ -251,6 +251,7 @@ def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     assert not network.isEnabled()
 
 
+@pytest.mark.thorough
 def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -300,6 +301,7 @@ def test_long_value_is_not_cut_off(context: OpenDialogs) -> None:
     assert tile.minimumWidth() == wide, "it does not jump about"
 
 
+@pytest.mark.thorough
 def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackout(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.buttons.main.click()
@@ -313,6 +315,7 @@ def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackou
     assert "Can't cancel" in dialog.buttons.reason.text()
 
 
+@pytest.mark.thorough
 def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.buttons.main.click()
@@ -339,6 +342,7 @@ def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDial
     ]
 
 
+@pytest.mark.thorough
 def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -358,6 +362,7 @@ def test_refusal_shows_its_message(context: OpenDialogs) -> None:
     assert dialog.buttons.cancel.text() == "Close"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("how", ["cancelled", "failed"])
 def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> None:
     dialog = context.open()
@@ -398,6 +403,7 @@ def test_the_engine_crashes_while_the_dialog_is_open(context: OpenDialogs) -> No
     assert _verdict(dialog) == ("The engine stopped; the lab is as of its last commit.", "bad")
 
 
+@pytest.mark.quick_cases("False")
 @pytest.mark.parametrize("is_running", [False, True])
 def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context = OpenDialogs(qtbot)
@@ -427,6 +433,7 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
     assert dialog.buttons.main.isEnabled()
 
 
+@pytest.mark.thorough
 def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -499,6 +506,7 @@ def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: 
     assert not [request for request, _ in context.session.asked if isinstance(request, CancelMigration)]
 
 
+@pytest.mark.thorough
 def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     dialog.resize(780, 700)

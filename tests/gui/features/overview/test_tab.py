@@ -42,6 +42,7 @@ def _cluster(*vms: VirtualMachine, nodes: int = 3) -> Cluster:
     return Cluster(small_record(vms, nodes))
 
 
+@pytest.mark.thorough
 def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     tabs, cluster = window.panes.details.tabs, window.context.cluster
@@ -54,7 +55,7 @@ def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWind
     assert tiles_of(tab.cards) == dict.fromkeys(cluster.vms_on(NodeId(1)), 1)
 
 
-@pytest.mark.quick_cases("VM")
+@pytest.mark.thorough
 @pytest.mark.parametrize("ref", [vm_ref(0), node_ref(1), Ref(Kind.VOLUME, 0)], ids=lambda ref: ref.kind.name)
 def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, tab: OverviewTab, ref: Ref) -> None:
     point = point_of(tab.cards, ref)
@@ -67,6 +68,7 @@ def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, ta
     assert window.registry.actions["vm.live-migrate-ask"].isEnabled() is (ref.kind is Kind.VM)
 
 
+@pytest.mark.thorough
 def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     window.panes.inventory.line.setText("sql")
@@ -75,6 +77,7 @@ def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: Overvi
     assert lit == {"SQL01", "SQL02"}
 
 
+@pytest.mark.thorough
 def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     qtbot.waitUntil(lambda: not tab.verdicts.is_stale, timeout=20_000)

@@ -42,7 +42,7 @@ def _migration(vm: VirtualMachine, kind: TaskKind, phase: Phase) -> Task:
     return Task(TaskId(0), kind, vm.id, vm.owner, target, TaskState.RUNNING, phase, 0, 0)
 
 
-@pytest.mark.quick_cases("VmState.CRITICAL")
+@pytest.mark.thorough
 @pytest.mark.parametrize("state", VmState)
 def test_screen_of_every_state_can_be_painted(
     qtbot: QtBot, window: MainWindow, vm: VirtualMachine, stand_in: StandInSession, state: VmState
@@ -81,6 +81,7 @@ def test_screen_freezes_in_a_blackout_and_is_lost_in_a_quick_migration(
     assert (screen.kind, screen.is_frozen) == (shown, is_frozen)
 
 
+@pytest.mark.thorough
 def test_frozen_screen_keeps_its_picture(window: MainWindow, vm: VirtualMachine, stand_in: StandInSession) -> None:
     console = _console(window, vm)
     before = console.picture.desktop
@@ -95,7 +96,7 @@ def test_frozen_screen_keeps_its_picture(window: MainWindow, vm: VirtualMachine,
     assert console.migration.cancel.toolTip().startswith("This migration can't be canceled")
 
 
-@pytest.mark.quick_cases("TaskKind.QUICK_MIGRATION")
+@pytest.mark.thorough
 @pytest.mark.parametrize("kind", [TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE])
 def test_passes_are_shown_only_for_a_live_migration(
     window: MainWindow, vm: VirtualMachine, stand_in: StandInSession, kind: TaskKind
@@ -126,6 +127,7 @@ def test_ctrl_alt_del_signs_in_until_the_guest_stops(
     assert not console.sign_in.isEnabled()
 
 
+@pytest.mark.thorough
 def test_video_says_how_often_it_was_interrupted(
     qtbot: QtBot, window: MainWindow, vm: VirtualMachine, stand_in: StandInSession
 ) -> None:
@@ -145,6 +147,7 @@ def test_video_says_how_often_it_was_interrupted(
     assert not console.picture.grab().isNull()
 
 
+@pytest.mark.thorough
 def test_migrate_button_and_ctrl_m_open_the_dialog_for_the_vm_of_the_console(
     window: MainWindow, vm: VirtualMachine
 ) -> None:
@@ -158,6 +161,7 @@ def test_migrate_button_and_ctrl_m_open_the_dialog_for_the_vm_of_the_console(
         dialog.close()
 
 
+@pytest.mark.thorough
 def test_console_opens_once_per_vm_and_closes_with_the_lab(window: MainWindow, vm: VirtualMachine) -> None:
     first = _console(window, vm)
     assert _console(window, vm) is first

@@ -36,6 +36,7 @@ def test_pattern_generates_names() -> None:
     assert names_of("WEB09", 3, taken={"web10"}) == ("WEB09", "WEB11", "WEB12")
 
 
+@pytest.mark.thorough
 @given(st.integers(1, 60), st.sets(st.integers(1, 90)))
 def test_the_first_number_is_the_lowest_that_is_free(count: int, taken: set[int]) -> None:
     names = {f"web{number:02d}" for number in taken}
@@ -72,6 +73,7 @@ def test_copies_are_planned_one_after_another() -> None:
     assert "no-room" in {one.code for one in too_many.blockers}
 
 
+@pytest.mark.quick_cases("article-lab-TEST01")
 @pytest.mark.parametrize(("name", "original"), [("article-lab", "TEST01"), ("todays-business", "DC01")])
 def test_planned_copies_match_the_engine_and_the_first_gets_the_best_rating(name: str, original: str) -> None:
     lab = Lab(sample(name))

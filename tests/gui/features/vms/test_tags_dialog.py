@@ -54,6 +54,7 @@ def test_tags_that_only_some_vms_have_are_partially_checked(dialog: PageDialog) 
     assert dialog.windowTitle() == "Tags of 2 virtual machines"
 
 
+@pytest.mark.thorough
 def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: PageDialog, stand_in: StandInSession) -> None:
     _click(qtbot, dialog, "web")
     _click(qtbot, dialog, "sales")
