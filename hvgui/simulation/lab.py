@@ -569,9 +569,11 @@ class Lab(Verbs, Questions):
         from hvgui.lab.batch import dated_incidents  # noqa: PLC0415  it brings recordings and reports along
 
         if self._told.recording is None:
-            recorded, happened = None, self.what_happened()
+            recorded = None
+            happened = self.what_happened()
         else:
-            recorded, happened = dated_incidents.recorded_incidents(self._told.recording), self._simulated_account()
+            recorded = dated_incidents.recorded_incidents(self._told.recording)
+            happened = self._simulated_account()
         return incident_records(dated_incidents.incidents_of_lab(self.world.cluster, happened), recorded, since, kind)
 
     def what_happened(self) -> WhatHappened:

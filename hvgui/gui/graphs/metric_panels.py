@@ -187,7 +187,8 @@ class SummaryGraphs(MetricsPanel):
             control.hide()
         self._column.setDirection(QBoxLayout.Direction.LeftToRight)
         self._column.setSpacing(12)
-        busy, used = usual_lines("Used"), usual_lines(memory_name)
+        busy = usual_lines("Used")
+        used = usual_lines(memory_name)
         self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, min_top=1.0))
         self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, min_top=max(1e9, whole_bytes)))
 

@@ -13,7 +13,8 @@ from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
 
 def start_window(lab: Path, speed: float, replay_end_ns: int | None = None) -> bool:
     """Start hvgui again with a lab that plays at this speed. Return whether that has worked."""
-    process, variables = QProcess(), QProcessEnvironment.systemEnvironment()
+    process = QProcess()
+    variables = QProcessEnvironment.systemEnvironment()
     variables.insert(SPEED_VARIABLE, str(speed))
     if replay_end_ns is not None:
         variables.insert(REPLAY_END_VARIABLE, str(replay_end_ns))

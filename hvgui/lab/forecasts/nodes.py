@@ -347,9 +347,12 @@ class _Notes(Silent):
 
 def milestones(world: World, on_progress: Callable[[float], None] = lambda _: None) -> Milestones:
     """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
-    fork, notes, began = world.fork(), _Notes(), time.process_time()
+    fork = world.fork()
+    notes = _Notes()
+    began = time.process_time()
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
-    restarts, recovered_ns = has_restarts(fork), None
+    restarts = has_restarts(fork)
+    recovered_ns = None
     end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
     while (draining or restarts or fork.returns or nodes_wait(fork)) and fork.now_ns < end_ns:
         used = time.process_time() - began

@@ -140,7 +140,8 @@ class MaintenanceChart(PaintedChart):
         """The chart of a large cluster takes several turns. The one before is shown meanwhile."""
         chart = None
         measure = measure_in(self.font())
-        width, line = max(_MIN_WIDTH, self.width()), round(QFontMetricsF(self.font()).height())
+        width = max(_MIN_WIDTH, self.width())
+        line = round(QFontMetricsF(self.font()).height())
         if self._comparison is not None:
             chart = last_night_chart(self._comparison, width, measure, line)
         elif self._forecast is not None:
