@@ -8,7 +8,6 @@ With names such as `quorum`, only the scenes with those pictures are played.
 from __future__ import annotations
 
 import argparse
-import contextlib
 import sys
 import tempfile
 from functools import partial
@@ -26,19 +25,13 @@ from PySide6.QtCore import QEvent, QSettings
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cli.window import draw_off_screen
-from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import GIB
-from hvgui.exchange.export.plan import plan_export
-from hvgui.exchange.export.writing import export_vm
 from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
-from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling import Pacing
@@ -64,8 +57,6 @@ class GuideScene(Scene):
         "migrating",
         "result",
         "memory",
-        "add-disk",
-        "import",
         "plan",
         "maintenance",
         "health",
@@ -93,8 +84,6 @@ class GuideScene(Scene):
         self._settle(300)
         self._take("window", window)
         self._migrate(session)
-        self._take_add_disk(session)
-        self._take_import()
         self._take_memory()
         self._take_plan()
         self._take_maintenance()
@@ -137,50 +126,6 @@ class GuideScene(Scene):
         dialog.form.buffer.value = 50
         self._settle(2500)
         self._take("memory", dialog)
-        dialog.close()
-
-    def _take_add_disk(self, session: Session) -> None:
-        """Show the dialog while the guest formats the disk."""
-        assert self._app.window.panes is not None  # noqa: S101
-        self._app.window.panes.reveal(vm_ref(_VM))
-        session.set_speed(30.0)
-        session.play()
-        self._settle(5000)
-        session.pause()
-        session.set_speed(2.0)
-        self._app.window.registry.actions["vm.add-disk"].trigger()
-        dialog = self._app.window.findChild(AddDiskDialog)
-        assert dialog is not None  # noqa: S101
-        dialog.resize(960, 648)
-        dialog.form["disk kind"].value = DiskKind.FIXED
-        dialog.form["disk size"].value = 1000 * GIB
-        self._wait(lambda: dialog.job.forecast.is_current)
-        self._settle(600)
-        self._take("add-disk", dialog)
-        dialog.close()
-
-    def _take_import(self) -> None:
-        """An export of TEST01 is imported, and its files are half copied."""
-        bridge, window = self._app.bridge, self._app.window
-        assert bridge is not None  # noqa: S101
-        vm = next(one.id for one in bridge.cluster.vms.values() if one.name == "TEST01")
-        (self._folder / "Exports").mkdir()
-        export_vm(plan_export(bridge.cluster, vm), self._folder / "Exports")
-        # At a higher speed, the graph's history would have few points.
-        bridge.session.set_speed(30.0)
-        bridge.session.play()
-        until_ns = bridge.time_ns + 120_000_000_000
-        self._wait(lambda: bridge.time_ns > until_ns)
-        bridge.session.set_speed(5.0)
-        with contextlib.chdir(self._folder):  # so that the picture shows no temporary folder
-            window.services.import_vm(str(Path("Exports", "TEST01")), None)
-            dialog = window.findChild(ImportDialog)
-            assert dialog is not None  # noqa: S101
-            dialog.resize(960, 648)
-            self._wait(lambda: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
-        bridge.session.pause()
-        self._settle(600)
-        self._take("import", dialog)
         dialog.close()
 
     def _take_plan(self) -> None:

@@ -29,7 +29,7 @@ _MENU_SECONDS, _READING_SECONDS = 1.0, 1.5
 class FourDialogsScene(Scene):
     """Viewers that can't play it show the middle of the migration."""
 
-    PICTURES = ("four-dialogs",)
+    PICTURES = ("four-dialogs", "add-disk", "import")
 
     def play(self) -> None:
         """Record the scene and write the file."""
@@ -47,9 +47,9 @@ class FourDialogsScene(Scene):
         assert isinstance(add_disk, AddDiskDialog)  # noqa: S101  the command's dialog
         add_disk.form["disk kind"].value = DiskKind.FIXED
         add_disk.form["disk size"].value = 1000 * GIB
-        self._record_job(add_disk)
+        self._record_job(add_disk, "add-disk")
 
-        self._record_job(self._right_click("APP03", "file.import-vm"))
+        self._record_job(self._right_click("APP03", "file.import-vm"), "import")
         self._record_demand(self._right_click("APP01", "vm.memory"))
 
         write_png(self._into / "four-dialogs.png", still, self._frames)
@@ -76,15 +76,16 @@ class FourDialogsScene(Scene):
         self._panes.inventory.tree.scrollToTop()
         return dialog
 
-    def _record_job(self, dialog: JobDialog[Any]) -> None:
-        """Show the forecast, the work and its result."""
+    def _record_job(self, dialog: JobDialog[Any], picture: str = "") -> None:
+        """Show the forecast, the work and its result. The forecast is also saved as `picture`."""
         job = dialog.job
         self._record_forecast(dialog)
         self._wait(lambda: job.forecast.is_current and dialog.buttons.main.isEnabled())
+        if picture:
+            self._take(picture, dialog)
         dialog.buttons.main.click()
-        self._wait(lambda: job.forecast.held_span_ns is not None)
-        begin_ns, end_ns = job.forecast.held_span_ns or (0, 0)
-        step_seconds = in_seconds(end_ns - begin_ns) / _FRAMES_PER_JOB
+        self._wait(lambda: job.began_ns is not None and job.expected_end_ns() is not None)
+        step_seconds = in_seconds(job.expected_end_ns() - job.began_ns) / _FRAMES_PER_JOB
         while not job.phase.is_over:
             self._record_step(dialog, step_seconds)
         self._record_result(dialog)
