@@ -94,7 +94,8 @@ def _worked_out(recording: Recording, from_ms: int, to_ms: int) -> Iterator[Stat
         _from_happenings(recording, from_ms, min(to_ms, detail_ms - 1), gap_ends_ms),
         _around_trouble(recording, detail_ms, to_ms),
     )
-    comparer, last_ms = StateComparer(), from_ms - 1
+    comparer = StateComparer()
+    last_ms = from_ms - 1
     for reading, before_ms in readings:
         passed_gaps = gaps[bisect_right(gap_ends_ms, last_ms) : bisect_right(gap_ends_ms, reading.time_ms)]
         since_ms = max(before_ms, last_ms, from_ms)

@@ -10,7 +10,9 @@ import unicodedata
 from collections.abc import Callable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
-SVG_WIDTH, SVG_FONT_PIXELS, SVG_LINE_PIXELS = 820, 12, 15
+SVG_WIDTH = 820
+SVG_FONT_PIXELS = 12
+SVG_LINE_PIXELS = 15
 
 Measure = Callable[[str, bool], float]
 """Returns the width of a text in pixels, in the normal or the bold font."""
@@ -88,7 +90,8 @@ def hatching(box: ChartBox, spacing: float) -> Iterator[tuple[Point, Point]]:
     """Generate rising diagonals inside a box."""
     for number in range(1, int((box.width + box.height) / spacing) + 1):
         reach = number * spacing
-        down, across = min(reach, box.height), min(reach, box.width)
+        down = min(reach, box.height)
+        across = min(reach, box.width)
         yield (box.x + reach - down, box.y + down), (box.x + across, box.y + reach - across)
 
 
@@ -140,7 +143,8 @@ class MarkDrawing:
 
     def _elided(self, name: str, room: float) -> str:
         """Shorten a name in the middle, since the names of nodes usually differ at their end."""
-        shown, kept = name, min(len(name), int(room / 2))
+        shown = name
+        kept = min(len(name), int(room / 2))
         while kept > 1 and self._measure(shown, True) > room:
             kept -= 1
             shown = f"{name[: kept // 2]}…{name[kept // 2 - kept :]}"

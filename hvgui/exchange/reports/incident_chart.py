@@ -48,11 +48,15 @@ _LOOKS = {
     SpanState.MOVING: _StateLook("starting", "accent"),
     SpanState.UNKNOWN: _StateLook("base", "muted"),
 }
-_INSET, _PADDING, _INDENT = 2.0, 6.0, 14.0
+_INSET = 2.0
+_PADDING = 6.0
+_INDENT = 14.0
 _MIN_BAR_WIDTH = 3.0
 _MIN_LENGTH_NS = 20 * NANOSECONDS
 _TICK_SECONDS = (5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200)
-_SHARE_BEFORE, _MIN_SHARE_AFTER, _MAX_SHARE_AFTER = 0.07, 0.1, 0.45
+_SHARE_BEFORE = 0.07
+_MIN_SHARE_AFTER = 0.1
+_MAX_SHARE_AFTER = 0.45
 _MAX_TITLE_SHARE = 0.28
 _MAX_STRETCH = 2
 """A node that returns much later than its VMs would squeeze their bars. This limits the axis for it."""

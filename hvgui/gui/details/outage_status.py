@@ -144,7 +144,9 @@ def _is_in_doubt(node: Node) -> bool:
 
 def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     """Return the outage that affects an object, or None if there is none or it already has a result."""
-    cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
+    cluster = view.cluster
+    incidents = view.incidents
+    outage = view.incidents.log.outage
     has_quorum = bool(view.standing.active)
     doubtful = [node for node in cluster.nodes.values() if _is_in_doubt(node)]
     if outage is None or not (doubtful or _may_go_on(view, outage)):
@@ -154,7 +156,8 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     repairs = incidents.of_outage(repairs_of, outage)
     affected = incidents.of_outage(_affected, outage)
     waiting = _waiting_vms(view, outage)
-    if ref.kind is Kind.EVENTS or (has_quorum and not (affected.vms or waiting or doubtful)):
+    is_settled = has_quorum and not (affected.vms or waiting or doubtful)
+    if ref.kind is Kind.EVENTS or is_settled:
         return None
     nodes = {*affected.owners, *(node.id for node in doubtful)}
     if ref.kind is Kind.VM:
@@ -225,7 +228,8 @@ def _with_quorum(
     is_timed = bool(affected.restarting) or any(until_ns is not None for _, until_ns in waits)
     is_waiting = is_timed or any(node.is_starting or _is_in_doubt(node) for node in view.cluster.nodes.values())
     rating, icon = Rating.WARNING, ALERT
-    if affected.pending or affected.made_room or affected.fail_at_ns or (affected.unavailable and not is_waiting):
+    is_stuck = bool(affected.unavailable) and not is_waiting
+    if affected.pending or affected.made_room or affected.fail_at_ns or is_stuck:
         rating, icon = Rating.BAD, "circle-x"
     ways = repairs.ways[:_MAX_REPAIRS]
     if is_waiting:
@@ -432,7 +436,9 @@ def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, words: _Outage
 
 def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     """Return the result of the last outage that affected an object, unless it was dismissed."""
-    cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
+    cluster = view.cluster
+    incidents = view.incidents
+    outage = view.incidents.log.outage
     if outage is None or incidents.is_closed(outage):
         return None
     told = view.bridge.account.of(outage)
@@ -447,7 +453,8 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     coming, back_ns = _return_wait(view, outage)
     coming = coming or _outside_text(cluster, outage)
     are_all_back = told.account.has_all_vms and told.recoveries.keys() <= {VmRecovery.RESTARTED, VmRecovery.RESUMED}
-    is_good = are_all_back and not (lost or repairs.still or coming or no_network)
+    has_damage_left = bool(lost or repairs.still or coming or no_network)
+    is_good = are_all_back and not has_damage_left
     text = joined(effect, no_network, doubt_text(told.account), repairs.still, coming)
     ways = repairs.ways[:_MAX_REPAIRS]
     if back_ns is not None:

@@ -52,22 +52,25 @@ class DatedIncidents:
         """Return the moment that a user names. It counts back from the end of the file. Raises LabError."""
         text = text.strip()
         # A bare number could be an hour, a year or a duration.
-        for parse in (self._dated_ns, self._ago_ns, self._last_shown_ns) if not text.isdigit() else ():
-            with suppress(ValueError, OverflowError):
-                return parse(text)
+        if not text.isdigit():
+            for parse in (self._dated_ns, self._ago_ns, self._last_shown_ns):
+                with suppress(ValueError, OverflowError):
+                    return parse(text)
         if self.clock.calendar.first_day is None:
             raise LabError(f"'{text}' isn't a time of this lab, which has no dates. Use 00:30 or 12h.")
         raise LabError(f"'{text}' isn't a time. Use a format such as 2026-11-28T22:00, 22:00 or 12h.")
 
     def _dated_ns(self, text: str) -> int:
-        wanted, time_ns = datetime.fromisoformat(text), self.happened.ended_ns
+        wanted = datetime.fromisoformat(text)
+        time_ns = self.happened.ended_ns
         # The second step corrects for clocks that were set in between.
         for _ in range(2):
             shown = self.moment(time_ns)
             if shown is None:
                 raise ValueError("the lab has no dates")
             if wanted.tzinfo is None or shown.tzinfo is None:
-                wanted, shown = wanted.replace(tzinfo=None), shown.replace(tzinfo=None)
+                wanted = wanted.replace(tzinfo=None)
+                shown = shown.replace(tzinfo=None)
             time_ns += (wanted - shown) // timedelta(microseconds=1) * 1000
         return time_ns
 
@@ -75,10 +78,13 @@ class DatedIncidents:
         return self.happened.ended_ns - nanoseconds(parse_duration(text))
 
     def _last_shown_ns(self, text: str) -> int:
-        calendar, end_ns = self.clock.calendar, self.clock.local_ns(self.happened.ended_ns)
+        calendar = self.clock.calendar
+        end_ns = self.clock.local_ns(self.happened.ended_ns)
         period_ns, seconds = WEEK_NS, 0
         if time_of_day := _TIME_OF_DAY.fullmatch(text):
-            period_ns, text, seconds = DAY_NS, time_of_day[1], int(time_of_day[2] or 0)
+            period_ns = DAY_NS
+            text = time_of_day[1]
+            seconds = int(time_of_day[2] or 0)
         earliest_ns = end_ns - period_ns + 1
         if calendar.first_day is None:
             earliest_ns = max(0, earliest_ns)
@@ -104,7 +110,8 @@ def recorded_incidents(path: Path) -> DatedIncidents:
 def _of_recording(recording: Recording) -> DatedIncidents:
     full = with_earlier_nodes(recording.full_reading_at(recording.last_ms), recording)
     cluster = Cluster(read_inventory(recording.path, content=full.inventory).record)
-    clocks, first_ms = recording.clock_history(), recording.first_ms
+    clocks = recording.clock_history()
+    first_ms = recording.first_ms
     zero_ms = first_ms - (first_ms + clocks.latest.shift_ms) % DAY_MS
 
     def moment(time_ns: int) -> datetime:

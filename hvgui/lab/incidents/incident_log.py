@@ -80,7 +80,8 @@ class IncidentLog:
     @classmethod
     def at(cls, cluster: Cluster, now_ns: int, events: Iterable[Event], ended: Iterable[Task]) -> IncidentLog:
         """Return the incidents of a moment, from the events and finished tasks up to it."""
-        log, tasks = cls(), tuple(ended)
+        log = cls()
+        tasks = tuple(ended)
         log.take(cluster, events, tasks)
         # A lab can begin in the middle of an incident, and the first event of a long one may be too far back.
         if cluster.maintenance.present is not None and (log.maintenance is None or log.maintenance.ending):

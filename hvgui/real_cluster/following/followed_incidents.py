@@ -72,7 +72,8 @@ class FollowedIncidents:
         if are_logs_due:
             evidence = evidence._replace(excerpts=logs.excerpts())
             self._logs_revision, self._logs_told_ms = logs.revision, now_ms
-        self._untold, self._told_ms = _UntoldEvidence([], [], None), now_ms
+        self._untold = _UntoldEvidence([], [], None)
+        self._told_ms = now_ms
         self._coming = self._thread.submit(self._teller.told, evidence, record, self._read_ms, now_ms)
         return self._coming
 

@@ -72,7 +72,8 @@ class ReadingsAccount:
         watch, logged = self.watch, self._logged
         if watch.first_ns is None:
             return logged
-        read_ns, now_ns = watch.in_ns(read_ms), watch.in_ns(now_ms)
+        read_ns = watch.in_ns(read_ms)
+        now_ns = watch.in_ns(now_ms)
         began_ns = watch.first_ns
         if logged.sources:
             began_ns = min(began_ns, logged.began_ns)
@@ -102,7 +103,8 @@ class ReadingsAccount:
         read = [*read_outages(self.watch, vms, read_ns), *read_drains(self.watch, vms, read_ns)]
         matches, only_logged = matched(read, self._logged.incidents)
         incidents = [unseen_account(told, self.watch.read_again_ns(told.began_ns)) for told in only_logged]
-        unseen_before, self._unseen = self._unseen, {told.key: told.began_ns for told in only_logged}
+        unseen_before = self._unseen
+        self._unseen = {told.key: told.began_ns for told in only_logged}
         absorbed = {key: began_ns for key, began_ns in unseen_before.items() if key not in self._unseen}
         for match in matches:
             told = replace(merged_account(match), key=self._first_key(match.read, absorbed))

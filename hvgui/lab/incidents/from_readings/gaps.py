@@ -38,7 +38,8 @@ def within(spots: Sequence[BlindSpot], began_ns: int, ended_ns: int) -> list[Bli
     """Return the parts of blind spots that lie in a time."""
     parts = []
     for spot in spots:
-        from_ns, to_ns = max(spot.began_ns, began_ns), min(spot.ended_ns, ended_ns)
+        from_ns = max(spot.began_ns, began_ns)
+        to_ns = min(spot.ended_ns, ended_ns)
         if from_ns < to_ns:
             parts.append(replace(spot, began_ns=from_ns, ended_ns=to_ns))
     return parts

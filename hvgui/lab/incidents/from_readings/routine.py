@@ -76,5 +76,6 @@ def _changed_object(change: SeenChange) -> IncidentPart | None:
 
 def _sentence(change: SeenChange) -> str:
     """An anonymized recording has no sentences of its own."""
-    name = change.vm_name or change.vm or change.volume or change.node or "the cluster"
+    vm_name = change.vm_name or change.vm
+    name = vm_name or change.volume or change.node or "the cluster"
     return change.sentence or CHANGE_SENTENCES[change.change].format(name=name)

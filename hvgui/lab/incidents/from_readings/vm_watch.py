@@ -66,8 +66,9 @@ class VmStopWatch:
     def _lose_with_node(self, vm: VmSighting, absence: ReadPart) -> bool:
         """Return whether the VM was running."""
         is_silent = absence.name in self._parts.silent_since_ns
-        ended = self._ended.get(vm.vm)
-        if is_silent and ended and vm.vm not in self._open and (ended[-1].ended_ns or 0) > absence.began_ns:
+        ended = self._ended.get(vm.vm, [])
+        has_just_ended = bool(ended) and (ended[-1].ended_ns or 0) > absence.began_ns
+        if is_silent and has_just_ended and vm.vm not in self._open:
             # Only its role said that it ran again, because the cluster hadn't missed the node yet.
             self._open[vm.vm] = ended.pop()
             self._open[vm.vm].ended_ns = None

@@ -116,7 +116,8 @@ class ReadingsWatch:
             self.vms.remove(guid, moment)
 
     def _moment(self, changes: StateChanges) -> ReadMoment:
-        time_ns, before_ns = self.in_ns(changes.time_ms), self.in_ns(changes.before_ms)
+        time_ns = self.in_ns(changes.time_ms)
+        before_ns = self.in_ns(changes.before_ms)
         is_late = False
         unread, self._unread = self._unread, None
         if unread is not None:

@@ -20,7 +20,9 @@ from hvgui.gui.style.translate import tr
 
 _Index = QModelIndex | QPersistentModelIndex
 _ROOT = QModelIndex()
-_MARGIN, _TEXT_LEFT, _LINE_GAP = 10, 37, 5
+_MARGIN = 10
+_TEXT_LEFT = 37
+_LINE_GAP = 5
 _SMALL_TEXT = 0.92
 _UNBROKEN = re.compile(r"\d+ \S+(?: \d+ \S+)?|\S+")
 """A word, or numbers with their units: `1 min 40 s`."""
