@@ -90,8 +90,7 @@ def _is_right_or_unknown(night: SeededNight, part: IncidentPart) -> bool:
     if part.cause is IncidentCause.UNKNOWN:
         return part.kind is not IncidentPartKind.NODE or part.name in night.absent_nodes
     if part.cause is IncidentCause.CUT_OFF:
-        # Either side of a partition can lose it, or both.
-        return IncidentCause.CUT_OFF in night.causes.values() and part.name in night.nodes_outside
+        return night.was_cut_off(part.name)
     return part.cause is night.causes.get(part.name)
 
 

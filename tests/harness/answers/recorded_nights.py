@@ -52,7 +52,9 @@ def _mistakes(night: SeededNight, happened: WhatHappened) -> Iterator[str]:
         for vm in incident.vms:
             told.setdefault(vm.name, []).append(vm)
         for part in incident.parts:
-            allowed = (IncidentCause.UNKNOWN, night.causes.get(part.name))
+            allowed = [IncidentCause.UNKNOWN, night.causes.get(part.name)]
+            if night.was_cut_off(part.name):
+                allowed.append(IncidentCause.CUT_OFF)
             if part.kind is IncidentPartKind.NODE and part.cause not in allowed:
                 yield f"{part.name} is told with {part.cause.value}"
     if told.keys() != night.outages.keys():

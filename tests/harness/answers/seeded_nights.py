@@ -76,6 +76,10 @@ class SeededNight(SimulatedCluster):
     def is_over(self) -> bool:
         return not self._plan and (is_quiet(self.world) or self.seconds > _LONGEST_SECONDS)
 
+    def was_cut_off(self, node_name: str) -> bool:
+        """Either side of a partition can lose it, or both."""
+        return IncidentCause.CUT_OFF in self.causes.values() and node_name in self.nodes_outside
+
     def advance(self, seconds: float) -> None:
         """Let time pass, with the failures and repairs that are due."""
         until_seconds = self.seconds + seconds

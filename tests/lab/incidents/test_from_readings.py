@@ -15,6 +15,7 @@ from hvgui.cluster.results.incident import (
     IncidentKind,
     SpanState,
     VmRecovery,
+    WorkEnding,
 )
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
@@ -26,7 +27,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from recorded_nights import recording_mistakes
+from recorded_nights import recorded_night, recording_mistakes
 from seeded_nights import KINDS
 
 OF_VERSION_1 = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
@@ -268,6 +269,12 @@ def test_account_is_only_told_again_after_a_change(night):
 
 
 @pytest.mark.quick_cases("1")
-@pytest.mark.parametrize("seed", [*range(len(KINDS)), 69])
+@pytest.mark.parametrize("seed", [*range(len(KINDS)), 69, 5028, 5146, 5470])
 def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
     assert recording_mistakes(seed, tmp_path) == []
+
+
+@pytest.mark.thorough
+def test_drain_of_the_last_node_that_only_saved_its_vms_isnt_complete(tmp_path):
+    _, happened, _ = recorded_night(5028, tmp_path)
+    assert [told.ending for told in happened.incidents if told.kind is IncidentKind.DRAIN] == [WorkEnding.INTERRUPTED]

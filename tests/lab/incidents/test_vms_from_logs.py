@@ -230,3 +230,14 @@ def _jumble(chance: Random) -> WrittenLogs:
             fields = chance.choices(("", " ", "{9}", "-1", ",,", "²", "9" * 5000, node), k=chance.randrange(9))
         logs.add(chance.randrange(chance.choice((300, 9000))), chance.choice("ABC"), number, *fields)
     return logs
+
+
+@pytest.mark.parametrize(("started_on", "isolated_until_ns"), [("B", 1250e9), ("C", 1400e9)])
+def test_isolation_without_a_logged_end_lasts_until_a_failover(started_on: str, isolated_until_ns: float) -> None:
+    logs = WrittenLogs()
+    logs.add(1000, "A B", 1673, "C")
+    logs.add(1000, "A B", 1681, "C", "SQL")
+    logs.vm(1250, started_on, 18500, "SQL")
+    logs.add(1400, "C", 1062, "CLUSTER")
+    spans = logs.incident().parts[0].spans
+    assert [span.ended_ns for span in spans if span.state is SpanState.ISOLATED] == [isolated_until_ns]

@@ -58,6 +58,8 @@ def _failures(logs: JoinedLogs, cluster: Cluster | None) -> list[LoggedFailure]:
     absences = FailureIndex(nodes)
     volumes = shared_failures.volume_failures(logs, absences)
     vms = VmTracer(logs, cluster, nodes, volumes).trace()
+    for node in nodes:
+        node.end_isolation_at_failover()
     for volume in volumes:
         volume.cause = shared_failures.volume_cause(volume, absences)
     shared = [*volumes, *shared_failures.witness_failures(logs), *shared_failures.network_failures(logs)]

@@ -92,6 +92,15 @@ class LoggedFailure:
         """Return the time of its first sign."""
         return self.first_signs[0].time_ms
 
+    def end_isolation_at_failover(self) -> None:
+        """If no event ends a node's isolation, the start of its VMs elsewhere shows that the wait was over."""
+        if not self.states or self.states[-1][1] is not SpanState.ISOLATED:
+            return
+        moved = [stop for stop in self.interruptions if stop.came_back_on not in ("", self.name)]
+        starts_ms = [stop.ended_ms for stop in moved if stop.ended_ms is not None]
+        if starts_ms and self.states[-1][0] < min(starts_ms) and self.lasts_until(min(starts_ms)):
+            self.states.append((min(starts_ms), SpanState.DOWN))
+
     def lasts_until(self, time_ms: int) -> bool:
         """Return whether no end before a moment is known."""
         return self.ended_ms is None or time_ms <= self.ended_ms

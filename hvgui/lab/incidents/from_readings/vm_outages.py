@@ -10,10 +10,11 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, VmOutage, VmRecovery
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.exchange.recording.state_changes import has_new_uptime
-from hvgui.lab.incidents.from_readings.courses import ReadVmStop
+from hvgui.lab.incidents.from_readings.courses import ReadPart, ReadVmStop
 
 _AUTOMATIC_START_NS = 300 * NANOSECONDS
 """A VM that is off for a shorter time may still be waiting for its turn to start."""
+_AT_ONCE_NS = 30 * NANOSECONDS
 _SAVED = (VmState.SAVING, VmState.SAVED, VmState.RESTORING)
 _STOPPED = (VmState.CRITICAL, VmState.OFF, VmState.STOPPING, VmState.STARTING)
 
@@ -26,13 +27,26 @@ def is_interruption(course: ReadVmStop) -> bool:
     if not course.stopped_first:
         return absence.is_confirmed or course.is_confirmed or _has_restarted(course)
     if not absence.is_confirmed:
-        return False
+        return _has_returned_with(course, absence)
     # Somebody may have shut it down just before. It only belongs to the node's restart if it comes back with the node.
     if not course.seen_states.isdisjoint(_SAVED):
         return True
     if course.ended_ns is None:
         return False
     return absence.ended_ns is None or course.ended_ns - absence.ended_ns <= _AUTOMATIC_START_NS
+
+
+def _has_returned_with(course: ReadVmStop, absence: ReadPart) -> bool:
+    """Return whether a stopped VM was starting as soon as its node answered again.
+
+    No cluster is left to report that its last node is down. This tells such a restart from a lost connection.
+    """
+    if absence.ended_ns is None or course.has_moved:
+        return False
+    starts_ns = [time_ns for time_ns, state in course.states if state is SpanState.STARTING]
+    if course.ended_ns is not None:
+        starts_ns.append(course.ended_ns)
+    return bool(starts_ns) and 0 <= starts_ns[0] - absence.ended_ns <= _AT_ONCE_NS
 
 
 def vm_outages(courses: Iterable[ReadVmStop], vms: Mapping[str, VirtualMachine], now_ns: int) -> tuple[VmOutage, ...]:

@@ -61,7 +61,9 @@ class VmStopWatch:
         absence.was_emptied = is_orderly and (was_paused or (has_moved_vms and not absence.began_earlier))
         drain = self._parts.last_drains.get(absence.name)
         if absence.was_emptied and drain is not None and drain.ending is WorkEnding.INTERRUPTED:
-            drain.ending = WorkEnding.COMPLETED  # The restart has followed it before the next reading.
+            has_stopped_vms = any(course.absence is absence for course in self._open.values())
+            if has_moved_vms or not has_stopped_vms:
+                drain.ending = WorkEnding.COMPLETED  # The restart has followed it before the next reading.
 
     def _lose_with_node(self, vm: VmSighting, absence: ReadPart) -> bool:
         """Return whether the VM was running."""
