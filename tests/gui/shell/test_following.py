@@ -44,7 +44,7 @@ def _outage(minute: int, *nodes: int, vms: int = 0) -> IncidentAccount:
         parts=tuple(
             IncidentPart(kind=IncidentPartKind.NODE, name=f"N{node}", node=node, spans=spans) for node in nodes
         ),
-        vms=(VmOutage(name="VM", recovery=VmRecovery.WAITING, down_seconds=None, spans=spans),) * vms,
+        vms=(VmOutage(name="VM", recovery=VmRecovery.WAITING, down_seconds=None, spans=spans, ran_on="N0"),) * vms,
     )
 
 
@@ -62,6 +62,13 @@ def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
     assert news.of_outages([_outage(10, 0, 2)], 12 * MINUTE_NS), "A further node is news."
     assert news.of_outages([_outage(10, 0, 2), _outage(21, vms=1)], 21 * MINUTE_NS) == [_outage(21, vms=1)]
     assert news.of_outages([_outage(30, 0)], 30 * MINUTE_NS)
+
+
+@pytest.mark.parametrize(("node", "is_news"), [(0, False), (1, True)])
+def test_node_is_no_news_after_the_failure_of_its_own_vms(node: int, is_news: bool) -> None:
+    news = News()
+    assert news.of_outages([_outage(10, vms=2)], 10 * MINUTE_NS)
+    assert bool(news.of_outages([_outage(10, node, vms=2)], 11 * MINUTE_NS)) is is_news
 
 
 def test_finding_is_only_new_again_after_it_has_been_gone_for_long() -> None:

@@ -115,3 +115,26 @@ def test_no_vm_fits_on_a_node_that_is_down(follow):
     assert panel.figures.text().endswith("is down, so it has no memory for VMs.")
     assert not panel.counter.text()
     assert panel.overhead.isHidden()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("fate", "told"), [("crashes", ["dropped out"]), ("stays silent", ["answer"]), ("answers", [])]
+)
+def test_silence_of_a_node_is_only_told_if_it_lasts_and_is_no_outage(qtbot, follow, fate, told):
+    followed = follow(Lab.new(nodes=3, vms=6).world.cluster.record())
+    health = followed.panes.cluster_view.health
+    followed.read(10)
+    followed.simulated.silence("NODE3")
+    followed.read(10)
+    health.check_again()
+    qtbot.waitUntil(lambda: not health.is_outdated)
+    assert "not-read:nodes" in {finding.key for finding in health.report.open_findings}
+    if fate == "crashes":
+        followed.simulated.apply(CrashNode(2))
+    elif fate == "answers":
+        followed.simulated.answer_again("NODE3")
+    for _ in range(5):
+        followed.read(30, every=15)
+    assert len(followed.notifications) == len(told), followed.notifications
+    assert all(words in followed.notifications[0] for words in told)

@@ -92,7 +92,8 @@ def test_window_and_replay_equal_the_simulation_after_a_migration_a_drain_a_sile
     assert lost and simulated.apply(CrashNode(HV01)).accepted
     read_until(lambda: truth.nodes[HV01].state is NodeState.DOWN and all(truth.vms[vm].is_running for vm in lost), 20)
     assert not followed.cluster.vms_on(followed.node("HV01"))
-    assert any(text.startswith("PRACTICE: HV01 dropped out ") for text in followed.notifications)
+    (notification,) = (text for text in followed.notifications if "HV01" in text)
+    assert notification.startswith("PRACTICE: HV01 dropped out ")
     assert scripted.troubles == []
 
     recording = followed.session.path

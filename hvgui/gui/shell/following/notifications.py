@@ -24,6 +24,8 @@ if TYPE_CHECKING:
 
 _CONSEQUENCES_NS = 2 * MINUTE_NS
 """What fails or becomes critical this soon after a node counts as its consequence."""
+_UNDECIDED_NS = 2 * MINUTE_NS
+"""A node that crashes is only silent at first. The cluster and its account can take so long to tell the outage."""
 _FORGOTTEN_NS = 60 * MINUTE_NS
 """A finding that comes and goes with the load is only new again after it has been gone for so long."""
 
@@ -38,6 +40,9 @@ class News:
         """The failed nodes of each outage that was reported, by its key."""
         self._absent: set[NodeId | None] = set()
         """The nodes that were reported, and haven't come back."""
+        self._up: set[NodeId] = set()
+        self._missed_ns: dict[NodeId, int] = {}
+        """Since when each node that was up hasn't been, or hasn't answered."""
         self._failed_ns = -_CONSEQUENCES_NS
         self._critical_ns: dict[str, int] | None = None
         """When each critical finding was last seen, by its key. None until the first look."""
@@ -50,16 +55,36 @@ class News:
             if not (outage.nodes or outage.vms) or _last_failure_ns(outage) < self._since_ns:
                 continue
             if outage.key not in self._told_nodes or not self._told_nodes[outage.key].issuperset(outage.nodes):
+                if not self._only_names_its_node(outage):
+                    news.append(outage)
                 self._told_nodes.setdefault(outage.key, set()).update(outage.nodes)
                 self._absent.update(part.node for part in outage.parts if _is_absent_node(part))
                 self._failed_ns = now_ns
-                news.append(outage)
             changes_ns = (vm.spans[-1].began_ns for vm in outage.vms if vm.spans)
             self._failed_ns = max(self._failed_ns, max(changes_ns, default=0))
         return news
 
-    def note_nodes_up(self, nodes: set[NodeId]) -> bool:
+    def _only_names_its_node(self, outage: IncidentAccount) -> bool:
+        """A reading can show that VMs have stopped before it shows that their node has."""
+        if outage.key not in self._told_nodes or len(outage.nodes) != 1:
+            return False
+        are_its_vms = all(vm.ran_on in outage.nodes for vm in outage.vms)
+        return are_its_vms and _last_failure_ns(outage) - outage.began_ns < MINUTE_NS
+
+    def awaits_outage(self, now_ns: int) -> bool:
+        """Return whether new findings have to wait, because they may belong to an outage that isn't told yet."""
+        if self._critical_ns is None:
+            return False
+        missed_ns = (since_ns for node, since_ns in self._missed_ns.items() if node not in self._absent)
+        return any(now_ns - since_ns < _UNDECIDED_NS for since_ns in missed_ns)
+
+    def note_nodes_up(self, nodes: set[NodeId], now_ns: int) -> bool:
         """Let findings on these nodes be news again. Return whether the last absent node is among them."""
+        for node in self._up - nodes:
+            self._missed_ns[node] = now_ns
+        for node in nodes - self._up:
+            self._missed_ns.pop(node, None)
+        self._up = nodes
         had_absent = bool(self._absent)
         self._absent -= nodes
         return had_absent and not self._absent
@@ -111,6 +136,10 @@ class Notifier(QObject):
         """The line about an outage, and its key. It follows the account, and goes when the nodes are back."""
         self._finding_lines: dict[str, set[str]] = {}
         """The lines about critical findings, with their keys. Each goes when Health has none of them anymore."""
+        self._waiting_findings: list[HealthFinding] | None = None
+        """The critical ones of the last look, until it's clear whether an outage explains them."""
+        self._nodes_up_at_look: set[NodeId] = set()
+        self._news.note_nodes_up(self._nodes_up(), self._bridge.present_ns)
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
@@ -135,9 +164,16 @@ class Notifier(QObject):
             self._account_revision = revision
             self._tell_outages()
         if not self._bridge.is_in_past:
-            nodes = self._bridge.cluster.nodes.values()
-            if self._news.note_nodes_up({node.id for node in nodes if node.is_up and node.unanswered_since_ns is None}):
+            nodes_up = self._nodes_up()
+            if self._news.note_nodes_up(nodes_up, self._bridge.present_ns):
                 self._withdraw_notice()
+            if nodes_up - self._nodes_up_at_look:
+                self._waiting_findings = None  # A node is back, so only the next look tells what is left of them.
+            self._tell_findings()
+
+    def _nodes_up(self) -> set[NodeId]:
+        nodes = self._bridge.cluster.nodes.values()
+        return {node.id for node in nodes if node.is_up and node.unanswered_since_ns is None}
 
     def _tell_outages(self) -> None:
         news = self._news.of_outages(self._outages, self._bridge.present_ns)
@@ -174,9 +210,18 @@ class Notifier(QObject):
             if keys.isdisjoint(told_keys):
                 self._window.notice.withdraw(line)
                 del self._finding_lines[line]
+        self._waiting_findings = critical
+        self._nodes_up_at_look = self._nodes_up()
+        self._tell_findings()
+
+    def _tell_findings(self) -> None:
+        critical = self._waiting_findings
+        if critical is None or self._news.awaits_outage(self._bridge.present_ns):
+            return
+        self._waiting_findings = None
         if text := self._news.of_findings(critical, self._bridge.time_ns):
             self._tell(text)
-            self._finding_lines[self._last_line] = keys
+            self._finding_lines[self._last_line] = {finding.key for finding in critical}
 
     def _tell(self, text: str) -> None:
         self._outage_key = ""
