@@ -49,6 +49,19 @@ def without_floods(excerpt: LogExcerpt) -> LogExcerpt:
     return replace(excerpt, events=tuple(reversed(kept)), from_ms=min(from_ms, excerpt.until_ms), is_cut=True)
 
 
+def excerpts_until(excerpts: Iterable[LogExcerpt], time_ms: int) -> list[LogExcerpt]:
+    """Return what had been logged at a moment of the reader's clock."""
+    earlier = []
+    for excerpt in excerpts:
+        until_ms = time_ms + (excerpt.clock_ahead_ms or 0)
+        if excerpt.until_ms <= until_ms:
+            earlier.append(excerpt)
+        elif excerpt.from_ms <= until_ms:
+            events = tuple(event for event in excerpt.events if event.time_ms <= until_ms)
+            earlier.append(replace(excerpt, until_ms=until_ms, events=events, last_record_id=0))
+    return earlier
+
+
 def packed_excerpts(excerpts: Sequence[LogExcerpt]) -> bytes:
     """Return excerpts as a lab keeps them."""
     if not excerpts:

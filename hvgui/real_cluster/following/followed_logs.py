@@ -25,9 +25,13 @@ class FollowedLogs:
         self._unrecorded: dict[tuple[str, WindowsLog], tuple[LogExcerpt, ...]] = {}
         self._read_ms = 0
         self._all_recorded_ms = 0
+        self._excerpts = self._all_known()
 
     def excerpts(self) -> tuple[LogExcerpt, ...]:
-        """Return all that is known. The reader's clock is the recording's."""
+        """Return all that is known. The reader's clock is the recording's. Any thread may ask for this."""
+        return self._excerpts
+
+    def _all_known(self) -> tuple[LogExcerpt, ...]:
         return tuple(excerpt for of_log in self._known.values() for excerpt in of_log)
 
     def take(self, reading: LogReading) -> LogReading:
@@ -42,6 +46,7 @@ class FollowedLogs:
             else:
                 self._unrecorded[excerpt.key] = waiting
             self._keep(excerpt)
+        self._excerpts = self._all_known()
         if reading.time_ms - self._all_recorded_ms >= QUIET_RECORD_MS:
             due += self.take_unrecorded().excerpts
         return LogReading(reading.time_ms, tuple(due))

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes, ClusterRecord
 from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.joined_logs import excerpts_until
 from hvgui.cluster.records.tasks import EndedTask
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -47,7 +48,7 @@ from hvgui.exchange.recording.source import (
 from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.forecasts.forecast_pool import Work
 from hvgui.lab.importing.ongoing_failure import NodeFate
-from hvgui.lab.importing.recorded import import_full_reading
+from hvgui.lab.importing.recorded import import_full_reading, with_recorded_logs
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import (
     FigureHistory,
@@ -114,7 +115,7 @@ class FollowedSession(ClusterSession):
         """Called on the session's thread after each light reading has been recorded."""
         self.on_end: Callable[[], object] = lambda: None
         self.logs = FollowedLogs()
-        """What is known of Windows' logs. Only the session's thread may use it."""
+        """What is known of Windows' logs. Only the session's thread may change it."""
         self._source, self._place, self._listener = source, recording, listener
         self._status = FollowingStatus(name, source is not None and source.origin.is_practice, source is None)
         self._inbox: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
@@ -623,7 +624,13 @@ class FollowedSession(ClusterSession):
         """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""
         record, time_ns = self._shown
         local_ns = self._status.local_time.at(time_ns)
-        return self._on(self._reader, partial(record_for_lab, record, time_ns, fates, local_ns))
+        clock = self.follower.clock
+
+        def with_logs() -> ClusterRecord:
+            excerpts = excerpts_until(self.logs.excerpts(), clock.in_ms(time_ns))
+            return record_for_lab(with_recorded_logs(record, excerpts, clock.history), time_ns, fates, local_ns)
+
+        return self._on(self._reader, with_logs)
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return nothing, because only readings say where a real cluster puts its VMs."""

@@ -7,6 +7,8 @@ from math import inf
 
 import pytest
 
+from followed_night import VICTIM, FollowedNight
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.readings import LogReading
@@ -14,11 +16,13 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.importing.recorded import read_recording
+from hvgui.lab.incidents.imported_logs import logged_account
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.recording_clock import RecordingClock
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.powershell_lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
 from scripted_cluster import ScriptedCluster, small_record
 from simulated_wmi import UNREACHABLE
@@ -117,3 +121,23 @@ def test_events_outlast_thinning_damage_and_repair(tmp_path) -> None:
     with Recording.open(path) as recording:
         assert recording.detail_from_ms > START_MS + HOUR_MS
         assert recording.log_excerpts() == minute(0, LOST).excerpts
+
+
+@pytest.mark.thorough
+def test_lab_of_a_moment_has_the_logs_up_to_that_moment(tmp_path) -> None:
+    night = FollowedNight(tmp_path / "night.hvrec", has_logs=True)
+    with closing(night.session) as session:
+        night.read(20)
+        before_ns = session.following.read_ns
+        for request in (CrashNode(VICTIM), PowerOnNode(VICTIM)):
+            night.simulated.apply(request)
+            night.read(320)
+        logged = logged_account(Cluster(session.record_for_lab().result()))
+        assert ([outage.nodes for outage in logged.outages], logged.blind_spots) == ([(night.victim,)], ())
+        assert logged.outages[0].began_ns == pytest.approx(night.outage.began_ns, abs=10e9)
+
+        looking = session.look_at(before_ns)
+        while not looking.done():
+            session.work()
+        logged = logged_account(Cluster(session.record_for_lab().result()))
+        assert (logged.outages, logged.blind_spots, logged.ended_ns) == ((), (), before_ns)
