@@ -22,7 +22,7 @@ from hvgui.lab.replay.advice import (
 )
 from hvgui.lab.replay.downtimes import Downtimes, downtimes_of
 from hvgui.lab.replay.faithfulness import are_close, difference_in_course, difference_in_time
-from hvgui.lab.replay.script import ReplayRun, ReplayScript, ReplaySource, play, prepared
+from hvgui.lab.replay.script import Pause, ReplayRun, ReplayScript, ReplaySource, play, prepared
 from hvgui.lab.replay.trials import best_precautions
 
 _REPLAY_SHARE = 0.25
@@ -59,11 +59,26 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
         return _NOT_COMPARABLE
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
-    runs = [play(script, None, partial(on_progress, _REPLAY_SHARE / 2)) for script in scripts]
+    runs = _played(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))
     if account.ended_ns is None and any(map(_goes_on, scripts, runs)):
         return _IN_PROGRESS
     advice = _advice(real, scripts, runs, on_progress)
     return replace(advice, cluster_ns=scripts[0].cluster_ns)
+
+
+def _played(real: Downtimes, scripts: Sequence[ReplayScript], pause: Pause) -> list[ReplayRun]:
+    """Return the runs in the order of the scripts. A last resort only has one if nothing but it fits."""
+    runs = [play(script, None, pause) for script in scripts if not script.is_last_resort]
+    if scripts[-1].is_last_resort and not _any_fits(real, scripts, runs):
+        with_last_resort = [*runs, play(scripts[-1], None, pause)]
+        if _any_fits(real, scripts, with_last_resort):
+            return with_last_resort
+    return runs
+
+
+def _any_fits(real: Downtimes, scripts: Sequence[ReplayScript], runs: Sequence[ReplayRun]) -> bool:
+    _, difference = _best_fit(real, scripts, runs)
+    return not difference
 
 
 def _goes_on(script: ReplayScript, run: ReplayRun) -> bool:
@@ -142,8 +157,9 @@ def write_replay_lab(
     scripts = source.scripts(question, partial(on_progress, 0.0))
     chosen = 0
     if len(scripts) > 1:
-        runs = [play(script, None, partial(on_progress, 0.1)) for script in scripts]
-        chosen, _ = _best_fit(downtimes_of([question.account]), scripts, runs)
+        real = downtimes_of([question.account])
+        runs = _played(real, scripts, partial(on_progress, 0.1))
+        chosen, _ = _best_fit(real, scripts, runs)
     script = scripts[chosen]
     run = play(script, order.precaution, partial(on_progress, 0.3))
     world, history = prepared(script, order.precaution)

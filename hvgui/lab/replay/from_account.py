@@ -5,9 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
-from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, IncidentPart, IncidentPartKind, SpanState
+from hvgui.cluster.results.incident import (
+    IncidentAccount,
+    IncidentCause,
+    IncidentPart,
+    IncidentPartKind,
+    SpanState,
+    VmRecovery,
+)
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
@@ -23,7 +32,11 @@ from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerO
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailSan, RestoreLun, RestoreSan
 
-_POSSIBLE_CAUSES = {IncidentCause.CRASH: "a node failure", IncidentCause.CUT_OFF: "a node that was cut off"}
+_POSSIBLE_CAUSES = {
+    IncidentCause.CRASH: "a node failure",
+    IncidentCause.CUT_OFF: "a node that was cut off",
+    IncidentCause.CLUSTER_SERVICE: "a failure of the Cluster service",
+}
 _LONGEST_SHUTDOWN_NS = nanoseconds(180.0)
 _STILL_RUNNING = (IncidentCause.CUT_OFF, IncidentCause.NETWORK)
 
@@ -58,6 +71,7 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
             cluster_ns=read_ns,
             is_measured=True,
             assumed_cause=words,
+            is_last_resort=assumed is IncidentCause.CLUSTER_SERVICE,
         )
         scripts.append(script)
     return scripts
@@ -67,7 +81,7 @@ def _steps(cluster: Cluster, account: IncidentAccount, assumed: IncidentCause) -
     cut_off: list[tuple[NodeId, _Absence]] = []
     for part in account.parts:
         if part.kind is not IncidentPartKind.NODE:
-            yield from _steps_of_equipment(cluster, part)
+            yield from _steps_of_equipment(cluster, _until_first_resume(account, part))
             continue
         node = _node_of(cluster, part)
         cause = part.cause
@@ -150,6 +164,22 @@ def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedS
             yield time_ns, RequestDue(PartitionNetwork((tuple(sorted(apart)),)))
         else:
             yield time_ns, RequestDue(HealNetwork())
+
+
+def _until_first_resume(account: IncidentAccount, part: IncidentPart) -> IncidentPart:
+    """No event tells when a volume is back, and a lost node can prolong its span. A VM that continues tells it."""
+    volumes = [failed for failed in account.parts if failed.kind is IncidentPartKind.VOLUME]
+    if volumes != [part] or not account.nodes or [span.state for span in part.spans] != [SpanState.UNKNOWN]:
+        return part
+    (unknown,) = part.spans
+    lost_nodes = account.nodes
+    vms = [vm for vm in account.vms if vm.recovery is VmRecovery.RESUMED and vm.ran_on not in lost_nodes]
+    pauses = [span for vm in vms for span in vm.spans if span.state is SpanState.PAUSED]
+    if not pauses:
+        return part
+    began_ns = min(pause.began_ns for pause in pauses)
+    ended_ns = min((pause.ended_ns for pause in pauses if pause.ended_ns is not None), default=unknown.ended_ns)
+    return replace(part, spans=(replace(unknown, began_ns=began_ns, ended_ns=ended_ns),))
 
 
 def _steps_of_equipment(cluster: Cluster, part: IncidentPart) -> Iterator[PlannedStep]:

@@ -171,7 +171,7 @@ class NightOnSharedVolume(SeededNight):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("seed", [0, 1, 2, 3, 5, 11, 13, 16])
+@pytest.mark.parametrize("seed", [0, 1, 2, 3, 5, 11, 13, 16, 52, 79, 87])
 def test_each_kind_of_failure_replays_as_it_happened(watch, seed):
     night = NightOnSharedVolume(seed)
     watcher = watch(night)
