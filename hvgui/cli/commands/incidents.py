@@ -106,6 +106,8 @@ def run_incidents(options: argparse.Namespace) -> int:
 
 
 def _read(named: str) -> DatedIncidents:
+    if not Path(named).name:
+        raise BadInputError(f"'{named}' isn't a file. Name a lab, a recording, an inventory or a sample.")
     if is_recording(Path(named)):
         return recorded_incidents(Path(named))
     lab = Lab.load(named)
@@ -139,9 +141,11 @@ def _text_lines(told: DatedIncidents) -> Iterator[str]:
     yield f"{told.cluster_name}. {_summary(told)}"
     for incident in happened.incidents:
         yield ""
-        yield incident_text.incident_sentence(incident, told.clock.dated)
-        for vm in incident.vms:
-            yield f"  {incident_text.vm_sentence(vm)}"
+        sentence = incident_text.incident_sentence(incident, told.clock.dated)
+        yield sentence
+        for about_vm in map(incident_text.vm_sentence, incident.vms):
+            if len(incident.vms) > 1 or about_vm not in sentence:
+                yield f"  {about_vm}"
         for line in incident.evidence:
             yield f"  {told.clock.exact(line.time_ns)}  {line.sentence} ({incident_text.evidence_label(line)})"
     spots = [*happened.blind_spots, *(spot for outage in happened.outages for spot in outage.blind_spots)]

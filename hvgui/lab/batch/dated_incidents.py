@@ -25,6 +25,7 @@ from hvgui.lab.incidents.from_readings.account import what_recording_tells
 from hvgui.lab.incidents.from_readings.watch import NS_PER_MS
 from hvgui.lab.messages.errors import LabError
 
+_YEARS = range(1900, 3000)
 _TIME_OF_DAY = re.compile(r"([0-9]{1,2}:[0-9]{2})(?::([0-5][0-9]))?")
 
 
@@ -55,10 +56,17 @@ class DatedIncidents:
         if not text.isdigit():
             for parse in (self._dated_ns, self._ago_ns, self._last_shown_ns):
                 with suppress(ValueError, OverflowError):
-                    return parse(text)
+                    return self._in_calendar(parse(text))
         if self.clock.calendar.first_day is None:
             raise LabError(f"'{text}' isn't a time of this lab, which has no dates. Use 00:30 or 12h.")
         raise LabError(f"'{text}' isn't a time. Use a format such as 2026-11-28T22:00, 22:00 or 12h.")
+
+    def _in_calendar(self, time_ns: int) -> int:
+        """Return the moment. Raises OverflowError or ValueError if it has no date that every system can write."""
+        moment = self.clock.calendar.moment(time_ns)
+        if moment is not None and moment.year not in _YEARS:
+            raise ValueError("the year is out of range")
+        return time_ns
 
     def _dated_ns(self, text: str) -> int:
         wanted = datetime.fromisoformat(text)

@@ -112,6 +112,7 @@ def test_control_characters_dont_reach_the_terminal(crash, capsys, options):
         ["text.hvrec"],
         ["night.hvrec", "--since", "teatime", "--html", "out.html"],
         ["night.hvrec", "--since", "22"],
+        ["night.hvrec", "--since", "99999999d"],
         ["night.hvrec", "--since", "9999-12-31T23:59-12:00"],
         ["night.hvrec", "--html", "night.hvrec", "--force"],
     ],
