@@ -16,6 +16,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from replayed_outages import cluster_with, vm_on
 from user_actions import select_object, visible_widget
 
+SAMPLE = "todays-business"
 SHORTER_WAIT = "Wait 30 s for an isolated node: 3 min 30 s less for every VM"
 
 
@@ -118,3 +119,29 @@ def test_the_crash_of_the_practice_cluster_is_replayed(qtbot, monkeypatch, follo
     assert not followed.source.is_closed
     watch_replay(qtbot, monkeypatch, followed.app, *other_windows[0])
     assert down_seconds(followed.app) == pytest.approx(happened, abs=10)
+
+
+@pytest.mark.thorough
+def test_three_changes_are_in_sight_below_try_this_in_a_small_window(qtbot, app):
+    app.window.resize(1280, 772)
+    activity = app.window.panes.activity
+    app.bridge.submit(CrashNode(2))
+    qtbot.waitUntil(lambda: not app.bridge.cluster.nodes[2].is_up)
+    app.session.skip_to(nanoseconds(400))
+    qtbot.waitUntil(lambda: app.bridge.time_ns == nanoseconds(400) and not activity.is_folded)
+    panel = open_panel(qtbot, app)
+    for row in panel.rows:
+        row.show_precaution(panel.work.advice.helpful[0])
+        row.show()
+    qtbot.wait_for_answers()
+    qtbot.waitUntil(
+        lambda: panel.rows[-1].y() > panel.rows[0].y() and panel.height() >= panel.minimumSizeHint().height()
+    )
+    button = panel.rows[-1].button
+    assert button.visibleRegion().boundingRect() == button.rect()
+
+    select_object(app, Ref(Kind.CLUSTER))
+    assert not activity.is_folded
+    activity.open_at("tasks")
+    select_object(app, Ref(Kind.EVENTS))
+    assert not activity.is_folded, "The user has asked for the tasks."

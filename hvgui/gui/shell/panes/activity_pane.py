@@ -86,6 +86,7 @@ class ActivityPane(QWidget):
         self._is_wide = False
         self._is_folded = True
         self._has_had_task = False
+        self._has_opened_itself = False
         self._arrange()
 
     @property
@@ -105,6 +106,7 @@ class ActivityPane(QWidget):
         """Show and focus `tasks` or `events`."""
         self._shown = [column.name for column in self._columns].index(name)
         self._is_folded = False
+        self._has_opened_itself = False
         self._arrange()
         self.closed.emit(False)
         self._columns[self._shown].view.setFocus()
@@ -115,10 +117,18 @@ class ActivityPane(QWidget):
         if is_first and self._is_folded:
             self._shown = 0
             self.toggle()
+            self._has_opened_itself = True
+
+    def give_way(self) -> None:
+        """Collapse the pane until `note_task`, unless the user has opened it or has turned to its events."""
+        if self._has_opened_itself and self._shown == 0 and not self._is_wide:
+            self.toggle()
+            self._has_had_task = False
 
     def toggle(self) -> None:
         """Collapse or expand the pane."""
         self._is_folded = not self._is_folded
+        self._has_opened_itself = False
         self._arrange()
         self.closed.emit(self._is_folded)
 

@@ -255,7 +255,9 @@ class LabPanes(QObject):
         """Show the number of running tasks and the most serious unseen events in the tabs."""
         number = self.task_model.under_way
         # What happened shows the failovers itself, and needs the height for what would have helped.
-        if self.task_model.rowCount() and self.details.ref.kind is not Kind.EVENTS:
+        if self.details.ref.kind is Kind.EVENTS:
+            self.activity.give_way()
+        elif self.task_model.rowCount():
             self.activity.note_task()
         tasks = tr("Tasks ({count})", count=f"{number:,}") if number else tr("Tasks")
         self.activity.show_titles(tasks, self._unseen.title)
@@ -307,6 +309,7 @@ class LabPanes(QObject):
         refs = self._there(chosen)
         if (refs and refs[0] != self.details.ref and refs[0].kind in PAGES) or (not self.refs and refs):
             self.details.show_ref(refs[0])
+            self._count()
         if refs and refs != self.refs:
             self._leave_tables()
         # If a filter hides the selected object, the page keeps showing it.

@@ -1,4 +1,4 @@
-"""The right side of What happened: the sentence, the chart, the evidence, and what would have helped."""
+"""The right side of What happened: the sentence, the chart, what would have helped, and the evidence."""
 
 from __future__ import annotations
 
@@ -65,12 +65,13 @@ class IncidentDetail(Panel):
         content = QWidget(self._area.viewport())
         self._answer = _IncidentAnswer(content)
         self.chart = IncidentChartView(content)
-        self._evidence = EvidenceList(view, content)
         self.replay = ReplayPanel(context, view.bridge, content)
+        self._evidence = EvidenceList(view, content)
         hint = tr("Outages and drains appear here. To see one, right-click a node and simulate its failure.")
         self._hint = WrappedLabel(hint, content, role="muted")
-        parts = (self._answer, self._hint, self.chart, self._evidence, self.replay)
-        content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=12))
+        # The evidence comes last, because it can have any length and would push the advice out of sight.
+        parts = (self._answer, self._hint, self.chart, self.replay, self._evidence)
+        content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8))
         self._area.setWidget(content)
         content.setAutoFillBackground(False)
         self.go_to = push_button("", "go to incident", self._go_to_beginning, self)
