@@ -18,6 +18,7 @@ from hvgui.engine.physics.clients import Mode, buffer_at, stall_seconds_at
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.precopy import Precopy, StepKind
 from hvgui.engine.physics.storage import summed
+from hvgui.engine.procedures.migration.copy_times import copy_seconds_left
 from hvgui.engine.procedures.migration.live_migration import LiveMigration, LiveStep, speed_limit, worked
 from hvgui.engine.procedures.migration.quick_migration import QuickMigration, QuickStep
 from hvgui.engine.procedures.storage.disks import writes_to_new_disks
@@ -226,6 +227,7 @@ def _stream(world: World, vm: VmId) -> StreamProgress:
 def migration_progress(world: World, task: TaskId | None = None) -> tuple[MigrationProgress, ...]:
     """Return the progress of all running tasks that copy something, oldest first, or that of one task."""
     found: list[MigrationProgress] = []
+    copy_seconds: dict[TaskId, float] | None = None
     for number in sorted(world.procedures) if task is None else (task,):
         procedure = world.procedures.get(number)
         if isinstance(procedure, LiveMigration) and procedure.step is not LiveStep.QUEUED:
@@ -233,7 +235,9 @@ def migration_progress(world: World, task: TaskId | None = None) -> tuple[Migrat
         elif isinstance(procedure, QuickMigration):
             found.append(_quick(world, procedure))
         elif isinstance(procedure, FileWriting):
-            found.append(_disks(world, procedure))
+            if copy_seconds is None:
+                copy_seconds = copy_seconds_left(world)
+            found.append(_disks(world, procedure, copy_seconds))
         elif isinstance(procedure, TakeSnapshotProcedure | MergeProcedure):
             found.append(_of_snapshot(world, procedure))
     return tuple(found)
@@ -271,17 +275,16 @@ def _live(world: World, migration: LiveMigration) -> MigrationProgress:
     )
 
 
-def _disks(world: World, writing: FileWriting) -> MigrationProgress:
-    """Return the progress of all files together, and the remaining time at the present speed."""
-    ahead = sum(writing.bytes_of(file) for file in writing.files[writing.written :])
+def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, float]) -> MigrationProgress:
+    """Return the progress of all files together. Unless `copy_seconds` knows better, the speed stays as it is."""
     whole = sum(writing.bytes_of(file) for file in writing.files)
-    if writing.flow is None:
-        left, rate = ahead, 0.0
-    else:
-        now = writing.bytes_of(writing.files[writing.written])
-        left = ahead - now + world.flows.left_bytes(writing.flow, world.now_ns)
+    left = writing.left_bytes(world)
+    rate = 0.0
+    if writing.flow is not None:
         rate = world.flows.sharing.rates[writing.flow]
-    seconds = left / rate if rate > 0.0 else None
+    seconds = None
+    if rate > 0.0:
+        seconds = copy_seconds.get(writing.task, left / rate)
     return MigrationProgress(
         task=writing.task,
         time_ns=world.now_ns,

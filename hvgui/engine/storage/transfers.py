@@ -52,6 +52,14 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         """Return how much data has to be sent for a file."""
         return float(disk.file_bytes)
 
+    def left_bytes(self, world: World) -> float:
+        """Return how much of all its files is still to be sent."""
+        ahead_bytes = sum(self.bytes_of(file) for file in self.files[self.written :])
+        if self.flow is None:
+            return ahead_bytes
+        later_bytes = ahead_bytes - self.bytes_of(self.files[self.written])
+        return later_bytes + world.flows.left_bytes(self.flow, world.now_ns)
+
     def saying(self, disk: VirtualDisk) -> str:
         """Return the task's progress message."""
         return f"{disk.name} is being written"

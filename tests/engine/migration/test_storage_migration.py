@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine.metrics import migration_progress
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -271,3 +272,18 @@ def test_host_device_or_local_disc_blocks_moving_a_running_vm() -> None:
     assert {code: [one.code for one in problems] for code, problems in found.items()} == {
         code: [code] for code in cases
     }
+
+
+@pytest.mark.parametrize("sizes_gib", [(8, 2), (8, 2, 3), (8, 1, 1, 9)])
+def test_time_left_counts_on_the_copies_that_end_or_begin_meanwhile(sizes_gib: tuple[int, ...]) -> None:
+    moving = lab(len(sizes_gib))
+    cluster = moving.world.cluster
+    for vm, size_gib in zip(list(cluster.vms.values()), sizes_gib, strict=True):
+        cluster.put(replace(vm, disks=(replace(vm.disks[0], file_bytes=size_gib * GIB),)))
+        moving.ask(MoveStorage(vm.id, volume=VOLUME2))
+    moving.until(1.0)
+    running = migration_progress(moving.world)[:2]
+    moving.until_quiet()
+    end_seconds = {task.id: (task.ended_ns or 0) / 1e9 for task in moving.sink.tasks}
+    for progress in running:
+        assert progress.seconds_left_high == pytest.approx(end_seconds[progress.task] - 1.0, rel=0.02)
