@@ -4,8 +4,8 @@ The values are our own estimates, since no inventory contains them: how much mem
 load varies over a day, and how many clients there are. A region's size is a share of the memory, and its write rate is
 the number of full rewrites per second, so that a kind scales with the size of a VM.
 
-The clock of a sample starts at nine in the morning, so a daily load that is highest at two in the afternoon has its
-peak 18,000 seconds into the lab.
+The curves below count from nine in the morning, so a load that is highest at two in the afternoon peaks after 18,000
+seconds. Samples use them as they are, and so begin busy. All other VMs get them `by_the_clock`.
 """
 
 from __future__ import annotations
@@ -16,8 +16,11 @@ from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve, Memory
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.values.units import PAGE_BYTES
 
+MORNING_SECONDS = 9 * 3600
+"""The time of day from which the curves count."""
+
 AFTERNOON_SECONDS = 18_000.0
-"""Two in the afternoon, in a lab whose clock starts at nine."""
+"""Two in the afternoon."""
 
 NIGHT_SECONDS = 61_200.0
 """Two in the morning: backups and batch jobs."""
@@ -77,6 +80,18 @@ class Workload(msgspec.Struct, frozen=True):
             network_bytes_per_second=_shifted(self.network_bytes_per_second, shift_seconds, factor),
             disk_growth_bytes_per_second=_shifted(self.disk_growth, shift_seconds, factor),
         )
+
+
+def by_the_clock(load: Load, first_second_of_day: float = 0.0) -> Load:
+    """Return a workload's load for a simulation whose second 0 is this time of day. For a lab, that is midnight."""
+    later_seconds = first_second_of_day - MORNING_SECONDS
+    daily_curves = {}
+    for name in load.__struct_fields__:
+        curve = getattr(load, name)
+        if isinstance(curve, LoadCurve) and curve.kind is CurveKind.DAILY:
+            peak_seconds = (curve.peak_seconds - later_seconds) % curve.period_seconds
+            daily_curves[name] = msgspec.structs.replace(curve, peak_seconds=peak_seconds)
+    return msgspec.structs.replace(load, **daily_curves)
 
 
 def region_of(shape: RegionShape, memory_bytes: int) -> MemoryRegion:

@@ -7,7 +7,7 @@ import ipaddress
 import re
 from collections import Counter
 from collections.abc import Iterator
-from functools import lru_cache
+from functools import cache, lru_cache
 from random import Random
 
 import msgspec
@@ -24,7 +24,7 @@ from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
-from hvgui.cluster.rules.workloads import WORKLOADS, Workload
+from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address
@@ -90,12 +90,14 @@ def _add_vms(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
     kinds, sizes = [vm.kind for vm in layout.placed], [(vm.memory_bytes, vm.vcpus) for vm in layout.placed]
     factor, network = load_factor(kinds, sizes, cluster.base.nodes), _client_network(cluster.base.networks)
     machines = VmGenerator(cluster, Random(plan.seed), max(1, plan.volumes), factor)
+    load_by_the_clock = cache(by_the_clock)  # VMs go on sharing their loads.
     for row, placed in enumerate(layout.placed):
         owner = NodeId(placed.node)
         # The usual size of its data disk, so that volumes are as large as was planned.
         kind, volume = replace(placed.kind, data_gib=placed.kind.data_gib[:1]), plan.volume_of(row, owner)
         vm = machines.build(VmId(row), kind, placed.memory_bytes, placed.vcpus, owner, running=True, volume=volume)
         vm = replace(vm, adapters=tuple(replace(one, network=network) for one in vm.adapters))
+        vm = replace(vm, load=load_by_the_clock(vm.load))
         if vm.clients.video is not None and not plan.video:
             vm = replace(vm, clients=replace(vm.clients, video=None))
         if placed.is_controller:

@@ -176,9 +176,11 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
             found.session.keep_arrangement(wanted.arrangement)
         return found
     if wanted.plan is not None:
+        from hvgui.cluster.rules.workloads import MORNING_SECONDS  # noqa: PLC0415
         from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
 
-        return Opened(Session.new(build_lab_cluster(wanted.plan), seed=wanted.plan.seed, name=wanted.plan.cluster))
+        record = build_lab_cluster(wanted.plan)
+        return Opened(Session.new(record, seed=wanted.plan.seed, name=record.name, at_second=MORNING_SECONDS))
     if wanted.sizing is not None:
         from hvgui.exchange.tables.sized_lab import build_sized_lab  # noqa: PLC0415
 

@@ -16,6 +16,7 @@ from hvgui.cluster.results.capacity import VmRoom
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
+from hvgui.cluster.rules.workloads import MORNING_SECONDS
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
@@ -58,7 +59,7 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
     """Build the lab of a valid plan, and judge it by the rules of the overview, Health, Capacity and Validate."""
     record = build_lab_cluster(plan)
     on_progress(0.1)
-    world = new_world(record, plan.seed)
+    world = new_world(record, plan.seed, at_second=MORNING_SECONDS)
     cluster = world.cluster
     validation = validate(Cluster(record), ValidationPlan(is_formed=False))
     on_progress(0.2)

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.protection import VmProtection
-from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.workloads import MORNING_SECONDS, by_the_clock
 from hvgui.exchange.building.samples import (
     NetworkTable,
     NodeTable,
@@ -25,8 +25,6 @@ PRACTICE_SEED = 2027
 _TRUE_SPEED_SHARE, _TRUE_WRITE_SHARE = 0.83, 0.6
 """Of the speed of migrations and of the changes to memory that a forecast assumes."""
 _TRUE_SETUP_SECONDS, _TRUE_RESUME_SECONDS = 3.9, 0.07
-_WORKLOADS_BEGIN_SECONDS = 9 * 3600
-"""The time of day at which the daily loads of samples begin."""
 _BACKUP_AGE_SECONDS = 7 * 3600
 _MIGRATIONS_AT_ONCE = 4
 
@@ -68,7 +66,7 @@ _DEFINITION = SampleDefinition(
 )
 
 
-def practice_record(second_of_day: float = _WORKLOADS_BEGIN_SECONDS) -> ClusterRecord:
+def practice_record(second_of_day: float = MORNING_SECONDS) -> ClusterRecord:
     """Return the practice cluster for a simulation that begins at this time of day."""
     record = build_sample(_DEFINITION, PRACTICE_SEED)
     usual = record.profile.timings
@@ -79,13 +77,13 @@ def practice_record(second_of_day: float = _WORKLOADS_BEGIN_SECONDS) -> ClusterR
         stream_bytes_per_second=usual.stream_bytes_per_second * _TRUE_SPEED_SHARE,
         compression_core_bytes_per_second=usual.compression_core_bytes_per_second * _TRUE_SPEED_SHARE,
     )
-    vms = tuple(_cared_for(vm, second_of_day - _WORKLOADS_BEGIN_SECONDS) for vm in record.vms)
+    vms = tuple(_cared_for(vm, second_of_day) for vm in record.vms)
     migration = replace(record.migration, simultaneous=_MIGRATIONS_AT_ONCE)
     nodes = tuple(replace(node, live_migrations=_MIGRATIONS_AT_ONCE) for node in record.nodes)
     return replace(record, profile=replace(record.profile, timings=timings), migration=migration, nodes=nodes, vms=vms)
 
 
-def _cared_for(vm: VirtualMachine, later_seconds: float) -> VirtualMachine:
+def _cared_for(vm: VirtualMachine, second_of_day: float) -> VirtualMachine:
     protection = VmProtection(is_unreplicated=True, backup_age_seconds=_BACKUP_AGE_SECONDS)
     # With the regions of its kind, a VM would be up to half off its forecast, which no calibration could mend.
     guest = KnownGuest(vm.memory_bytes, round(vm.load.memory.usual * vm.memory_bytes), vm.load.cpu.usual)
@@ -94,13 +92,4 @@ def _cared_for(vm: VirtualMachine, later_seconds: float) -> VirtualMachine:
         for region in assumed_regions(guest)
     )
     memory = replace(vm.memory, regions=regions, cold_zero_share=assumed_cold_zero_share(guest))
-    return replace(vm, load=_beginning_later(vm.load, later_seconds), memory=memory, protection=protection)
-
-
-def _beginning_later(load: Load, seconds: float) -> Load:
-    daily = {
-        name: replace(curve, peak_seconds=(curve.peak_seconds - seconds) % curve.period_seconds)
-        for name in load.__struct_fields__
-        if isinstance(curve := getattr(load, name), LoadCurve) and curve.kind is CurveKind.DAILY
-    }
-    return replace(load, **daily)
+    return replace(vm, load=by_the_clock(vm.load, second_of_day), memory=memory, protection=protection)

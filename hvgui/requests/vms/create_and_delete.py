@@ -25,7 +25,7 @@ from hvgui.cluster.rules.guests import starts_with_uefi, system_of, usual_guest
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
 from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.workloads import WORKLOADS, Workload, regions_of
+from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock, regions_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
@@ -273,7 +273,7 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
 
 def _with_workload(machine: VirtualMachine, workload: Workload, wish: NewVm) -> VirtualMachine:
     """Give a VM as much of a workload as its hardware allows."""
-    load = workload.load()
+    load = by_the_clock(workload.load())
     clients = Clients(workload.connections)
     if not wish.size_bytes:
         load = replace(load, disk_iops=LoadCurve(), disk_growth_bytes_per_second=LoadCurve())

@@ -45,3 +45,12 @@ def test_vm_starts_from_a_free_lun_that_another_node_owned() -> None:
     lab.new_vm("NEW", "NODE2", lun="LUN Shared", then_start=True)
     lab.run_until_idle()
     assert lab.vms["NEW"].is_running
+
+
+def test_working_day_of_a_new_lab_and_a_new_vm_agrees_with_the_clock() -> None:
+    cluster = Lab.new(nodes=3, vms=40).world.cluster
+    vms = (*cluster.vms.values(), new_machine(cluster, NEW))
+    peak_hours = {vm.name: vm.load.cpu.peak_seconds / 3600 for vm in vms}
+    assert peak_hours["NEW"] == 14
+    assert 12 <= peak_hours["WEB0001"] <= 16
+    assert 0 <= peak_hours["BATCH0001"] <= 4

@@ -16,6 +16,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.records.storage_pool import Media, Resiliency
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.calendar import format_time_of_day
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.building.lab_plan import ARTICLE, LabPlan, VmGroup
@@ -93,6 +94,7 @@ def test_defaults_create_the_busy_cluster_of_the_preview(newcomer: Newcomer) -> 
     shown = user.tiles_by_node()
     newcomer.opens("apply", "CLUSTER1")
     assert user.created == [FIRST_PLAN]
+    assert format_time_of_day(newcomer.app.bridge.time_ns) == "09:00"
     cluster = newcomer.cluster
     for node in cluster.nodes.values():
         assert shown[node.name] == {cluster.vms[vm].name for vm in cluster.vms_on(node.id)}
