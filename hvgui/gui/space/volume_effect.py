@@ -73,7 +73,7 @@ class VolumeEffect(QWidget):
         self._is_followed = bridge.following is not None
         # A followed cluster doesn't report latency, so there the upper graph may be alone.
         self.free_space = self._new_chart(tr("Free space"), Quantity.BYTES, shows_time=self._is_followed)
-        self.latency = self._new_chart(tr("Latency of its VMs"), Quantity.LATENCY, shows_time=True)
+        self.latency = self._new_chart(tr("Disk latency"), Quantity.LATENCY, shows_time=True)
         self.free_space.pointed_at.connect(self.latency.read_at)
         self.latency.pointed_at.connect(self.free_space.read_at)
         self.note = WrappedLabel(parent=self, role="muted", name="volume effect note")

@@ -164,7 +164,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             codes=("no-room", "nearly-full", FILLS_VOLUME, "overcommitted"),
             applies=_creates_files,
             why_unknown=_unread_space,
-            fix=fixes.use_other_volume,
+            fix=fixes.find_space,
         ),
         Condition(
             "D6",

@@ -56,6 +56,21 @@ def use_other_volume(cluster: Cluster, request: AddDisks, problem: Problem) -> F
     return None
 
 
+def find_space(cluster: Cluster, request: AddDisks, problem: Problem) -> Fix | None:
+    """Use another volume. If none has the space, let fixed-size disks take theirs as they fill."""
+    if fix := use_other_volume(cluster, request, problem):
+        return fix
+    disks: list[DiskToAdd] = []
+    for disk in request.disks:
+        if isinstance(disk, NewDisk) and disk.kind is DiskKind.FIXED:
+            disks.append(replace(disk, kind=DiskKind.DYNAMIC))
+        else:
+            disks.append(disk)
+    if tuple(disks) == request.disks:
+        return None
+    return _if_it_helps("Use a dynamic disk", cluster, _with_disks(request, disks), problem)
+
+
 def _stored_on(disk: DiskToAdd, place: StoragePlace) -> DiskToAdd:
     if isinstance(disk, NewDisk):
         return replace(disk, volume=place.volume, lun=place.lun, local_node=place.local_node)

@@ -107,3 +107,11 @@ def test_commands_suit_the_guest_and_have_whole_sectors(tmp_path):
     assert "-Number N -IsOffline $false" in windows, "the number in a real guest is never guessed"
     assert "-DriveLetter" not in windows
     assert "BlockSizeBytes" not in windows
+
+
+def test_fixed_disk_that_fits_nowhere_is_offered_as_a_dynamic_one_with_its_warning(tmp_path):
+    grove = Grove(tmp_path)
+    request = grove.adding("WEB", kind=DiskKind.FIXED, size_bytes=60_000 * GIB)
+    fix = fix_for(grove.cluster, request, request.refusals(grove.cluster)[0])
+    assert fix.instead == grove.adding("WEB", size_bytes=60_000 * GIB)
+    assert "overcommitted" in [problem.code for problem in fix.instead.check(grove.cluster)]
