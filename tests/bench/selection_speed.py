@@ -291,6 +291,21 @@ def migrate(hands: Hands) -> None:
         hands.close_dialogs()
 
 
+def memory(hands: Hands) -> None:
+    """Dynamic Memory for all VMs."""
+    hands.rows().selectAll()
+    hands.does("dialog of vm.memory, all VMs", partial(_give, hands, "vm.memory"), 20.0)
+    dialog = hands.window.findChild(QDialog, "dynamic memory dialog")
+
+    def enable() -> None:
+        dialog.form.dynamic.control.click()
+        hands.wait_until(lambda: not dialog.job.draft.is_checking)
+
+    if hasattr(dialog, "job"):  # Earlier versions have another dialog.
+        hands.does("Dynamic Memory enabled for all VMs", enable)
+    hands.close_dialogs()
+
+
 def give(hands: Hands) -> None:
     """Commands given on all VMs, then tasks and events chosen."""
     table = hands.rows()
@@ -312,7 +327,7 @@ def give(hands: Hands) -> None:
         hands.does("pausing all VMs confirmed", dialog.accept, 40.0)
 
 
-PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, later_steps, migrate, give)}
+PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, later_steps, memory, migrate, give)}
 
 
 def hold_seconds(

@@ -101,7 +101,7 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def key(self) -> DiskKey:
         """See DiskKey. A pass-through disk has no file; its LUN stands for it."""
-        if self.kind is DiskKind.PHYSICAL and not self.path and self.lun is not None:
+        if not self.path and self.kind is DiskKind.PHYSICAL and self.lun is not None:
             return (None, f"lun:{self.lun}")
         return (self.local_node, self.path.lower())
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from msgspec.structs import replace
 from PySide6.QtCore import QRectF, QSize, QSizeF, Qt
@@ -12,6 +13,7 @@ from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QS
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import namesake_labels
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.card_style import LEFT, RAMP_SHADES, text_width, write
 from hvgui.gui.cards.layout import CardsLayout, lay_out
@@ -45,6 +47,12 @@ class ClusterChange:
     """Tooltips for nodes, and additions to the tooltips of VMs."""
     is_to_scale: bool = False
     """See ClusterPicture."""
+
+    @cached_property
+    def labels(self) -> dict[VmId, str]:
+        """The name of each VM, as the tree shows it."""
+        names = {vm.id: vm.name for vm in self.vms.values()}
+        return names | namesake_labels(self.vms.values())
 
 
 class ChangeCards(CardsView):
@@ -103,7 +111,7 @@ class ChangeCards(CardsView):
         vms = change.vms
         if is_after not in self._tiles:
             self._tiles[is_after] = _tiles_of(change, is_after=is_after)
-        lines = tuple(MigrationLine(vm, vm, vms[vm].owner, change.targets[vm], 0.0, vms[vm].name) for vm in going)
+        lines = tuple(MigrationLine(vm, vm, vms[vm].owner, change.targets[vm], 0.0, change.labels[vm]) for vm in going)
         groups = tuple(
             CardGroup(title, tuple(self._card(change, node.id, going, is_after=is_after) for node in nodes))
             for title, _, nodes in grouped_nodes([node for node in change.nodes.values() if node.is_member])
@@ -117,7 +125,7 @@ class ChangeCards(CardsView):
             number,
             node.name,
             node.memory_for_vms_bytes,
-            (*tiles, *(VmTile(vm.id, vm.name, vm.memory_bytes, is_outline=True) for vm in coming)),
+            (*tiles, *(VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, is_outline=True) for vm in coming)),
             bytes(_MOVES if tile.vm in change.targets else _STAYS for tile in tiles),
             count=counted(len(tiles), "{count} VM", "{count} VMs"),
         )
@@ -131,7 +139,7 @@ def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmT
     found: dict[NodeId, list[VmTile]] = {}
     for vm in change.vms.values():
         if vm.state.holds_memory:
-            tile = VmTile(vm.id, vm.name, vm.memory_bytes, *troubles.get(vm.id, ("", "")))
+            tile = VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, *troubles.get(vm.id, ("", "")))
             found.setdefault(targets.get(vm.id, vm.owner), []).append(tile)
     return found
 

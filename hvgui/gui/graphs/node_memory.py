@@ -11,6 +11,7 @@ from PySide6.QtGui import QAccessible, QColor, QFontMetrics, QPainter, QPaintEve
 from PySide6.QtWidgets import QComboBox, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Clock, Quantity, time_ticks
@@ -82,7 +83,7 @@ class HostMemoryPanel(MetricsPanel):
         here = [vm for vm in self.bridge.cluster.vms_on(self.node) if vm in vms]
         others = [vm for vm in vms if vms[vm].owner != self.node]
         for vm in [*here, *others][:_MAX_KINDS]:
-            self.kind.addItem(vms[vm].name, int(vm))
+            self.kind.addItem(vm_label(self.bridge.cluster, vms[vm]), int(vm))
         dynamic = next((row for row, vm in enumerate(here) if vms[vm].memory.settings.dynamic), 0)
         self.kind.setCurrentIndex(dynamic if here else 0)
 
@@ -336,7 +337,7 @@ def stack_of(
     peaks = np.nan_to_num(assigned).max(axis=0, initial=0.0)
     known = [place for place, vm in enumerate(memory.vms) if vm in cluster.vms]
     shown = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:max_layers]
-    layers = [Layer(cluster.vms[memory.vms[place]].name, assigned[:, place]) for place in shown]
+    layers = [Layer(vm_label(cluster, cluster.vms[memory.vms[place]]), assigned[:, place]) for place in shown]
     if others := len(memory.vms) - len(shown):
         name = counted(others, "{count} other VM", "{count} other VMs")
         layers.append(Layer(name, np.delete(assigned, shown, axis=1).sum(axis=1), is_rest=True))

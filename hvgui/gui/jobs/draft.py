@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -15,6 +16,7 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 
+_MAX_WRITTEN_AT_ONCE = 20
 _MAX_LISTED_CHECKS = 100
 """Going through the conditions of more requests would hold up the window."""
 
@@ -24,6 +26,24 @@ class CheckedRequest(NamedTuple):
 
     request: Request
     problems: tuple[Problem, ...]
+
+
+@dataclass(frozen=True)
+class _LazyCommands:
+    """Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second."""
+
+    cluster: Cluster
+    requests: tuple[Request, ...]
+
+    def __len__(self) -> int:
+        return len(self.requests)
+
+    def __contains__(self, command: object) -> bool:
+        return command in iter(self)
+
+    def __iter__(self) -> Iterator[str]:
+        for request in self.requests:
+            yield request.powershell(self.cluster)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,10 +68,13 @@ class Draft:
         """The problems of all checks."""
         return tuple(problem for check in self.checks for problem in check.problems)
 
-    def commands(self, cluster: Cluster) -> tuple[str, ...]:
+    def commands(self, cluster: Cluster) -> Collection[str]:
         """Return the PowerShell that does the same."""
         if self.obstacle:
             return ()
+        if len(self.requests) > _MAX_WRITTEN_AT_ONCE:
+            # They may be copied after the job has changed the cluster.
+            return _LazyCommands(cluster.fork(), self.requests)
         return tuple(request.powershell(cluster) for request in self.requests)
 
     def what_was_checked(self, cluster: Cluster) -> Detail:

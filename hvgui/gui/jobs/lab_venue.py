@@ -100,6 +100,8 @@ class LabVenue(Venue):
         if self._bridge.is_in_past:
             return  # Looking at the past changes nothing.
         for part in self._job.parts:
+            if part.task is None and part not in self._receipts:
+                continue
             task = self._current_task(part)
             if task is not None and task is not part.task:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))

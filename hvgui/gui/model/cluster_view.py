@@ -31,7 +31,7 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
-from hvgui.cluster.rules.vm_lookup import namesake_labels
+from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
@@ -140,7 +140,7 @@ class ClusterView(QObject):
         self._owners = {vm.id: vm.owner for vm in vms}
         self._running = {vm.id for vm in vms if vm.state.holds_memory}
         self._seen = dict(self.cluster.vms)
-        self.namesakes = namesake_labels(vms)
+        self.namesakes = namesakes_in(self.cluster)
         """The labels of the VMs that share a name."""
         self._has_new_names = False
         self._volumes = dict(self.cluster.volumes)
@@ -152,6 +152,10 @@ class ClusterView(QObject):
         self._known: dict[Callable[[Cluster], Any], Any] = {}
         self.states = Counter(self._state_of.values())
         """Number of VMs in each state."""
+
+    def vm_label(self, vm: VirtualMachine) -> str:
+        """Return a VM's name as the tree shows it."""
+        return self.namesakes.get(vm.id, vm.name)
 
     @property
     def sample(self) -> MetricsSample | None:
@@ -234,7 +238,7 @@ class ClusterView(QObject):
         self.refreshed.emit(refresh)
 
     def _relabel_namesakes(self, refresh: Refresh) -> None:
-        labels = namesake_labels(self.cluster.vms.values())
+        labels = namesakes_in(self.cluster)
         refresh.vms.update(vm for vm, _ in labels.items() ^ self.namesakes.items())
         self.namesakes = labels
         self._has_new_names = False

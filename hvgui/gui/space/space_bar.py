@@ -9,6 +9,7 @@ from PySide6.QtGui import QBrush, QColor, QPainter, QPen, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -60,7 +61,7 @@ class SpaceBar(SpotPicture):
         self._cluster = cluster
         self._focus = focus
         # Files grow about once a minute, and this is called several times a second.
-        basis = (place, self._ledger.renames, use, change, focus, label_share)
+        basis = (place, self._ledger.renames, namesakes_in(cluster), use, change, focus, label_share)
         if basis == self._basis:
             return
         self._basis = basis

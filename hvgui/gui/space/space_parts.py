@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from operator import attrgetter
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.rules.volume_space import PlaceSize, SpaceUse, VmSpace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -141,7 +142,8 @@ def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iter
         named = largest
     for space in named:
         own_bytes = space.disk_bytes + space.memory_bytes
-        yield SpacePart(SpacePartKind.VM, cluster.vms[space.vm].name, own_bytes, _vm_note(space), space.vm)
+        name = vm_label(cluster, cluster.vms[space.vm])
+        yield SpacePart(SpacePartKind.VM, name, own_bytes, _vm_note(space), space.vm)
         yield _checkpoint_part(cluster, [space])
     named_ids = {space.vm for space in named}
     rest = [space for space in vms if space.vm not in named_ids]

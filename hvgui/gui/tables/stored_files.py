@@ -66,7 +66,7 @@ class StoredFileTable(RecordTable):
         cluster = self._cluster_view.cluster
         place = storage_place_at(cluster, self.storage)
         file_names = ", ".join(disk.name for disk in record.disks if place.holds(disk))
-        return StoredFiles(record.name, vm_space(cluster, record, place), file_names, record)
+        return StoredFiles(self._cluster_view.vm_label(record), vm_space(cluster, record, place), file_names, record)
 
 
 def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> RecordTable:

@@ -114,8 +114,9 @@ class TableView(QTreeView):
         """Select the rows with these keys, if they are visible."""
         selection = QItemSelection()
         found = [index for index in map(self._model.index_of, keys) if index.isValid()]
-        for index in found:
-            selection.select(index, index)
+        # Qt compares each range with every other one, so neighbors are joined.
+        for first, last in _runs_of({index.row() for index in found}):
+            selection.select(self._model.index(first, 0), self._model.index(last, 0))
         flags = QItemSelectionModel.SelectionFlag
         self.selectionModel().select(selection, flags.ClearAndSelect | flags.Rows)
         if found:
@@ -367,6 +368,13 @@ class TableView(QTreeView):
         self._take_back_width()
         self.setColumnHidden(action.data(), not action.isChecked())
         self.keep_settings()
+
+
+def _runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
+    """Return the first and the last of each run of consecutive rows."""
+    firsts = sorted(row for row in rows if row - 1 not in rows)
+    lasts = sorted(row for row in rows if row + 1 not in rows)
+    return zip(firsts, lasts, strict=True)
 
 
 class NewestFirst(TableModel):

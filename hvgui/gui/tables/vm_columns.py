@@ -121,7 +121,13 @@ VM_TABLE = TableKind(
     can_drag=True,
     columns=(
         Column(
-            "name", "Name", lambda _, vm: vm.name, 18, order=name_key, icon=lambda view, vm: vm_icon(view.cluster, vm)
+            "name",
+            "Name",
+            ClusterView.vm_label,
+            18,
+            order=name_key,
+            icon=lambda view, vm: vm_icon(view.cluster, vm),
+            is_name=True,
         ),
         Column("state", "State", lambda view, vm: vm_status(view.cluster, vm), 17, tint=_state_tint),
         Column("owner", "Owner node", lambda view, vm: node_name(view.cluster, vm.owner), order=name_key),

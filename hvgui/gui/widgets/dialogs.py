@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 import shiboken6
+from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QSize, Qt, Signal
 from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QCheckBox, QDialog, QFrame, QPushButton, QWidget
@@ -12,6 +13,7 @@ from PySide6.QtWidgets import QCheckBox, QDialog, QFrame, QPushButton, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.commands.command import Command, CommandPlan, Planning, RequestOf, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.quorum import consequences, counts_votes
@@ -22,6 +24,7 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Part, WrappedLabel, hbox, push_button, vbox, with_name
+from hvgui.requests.core.request import Request
 
 _WIDTH, _HEIGHT = 80, 32
 
@@ -288,7 +291,7 @@ class ConfirmDialog(SecondaryWindow):
 
     def _question(self, command: Command, plan: CommandPlan) -> str:
         if len(plan.going) == 1 and not plan.staying:
-            return tr("{title}?", title=plan.going[0][0].title(self.context.cluster))
+            return tr("{title}?", title=_unmistakable_title(self.context.cluster, plan.going[0][0]))
         objects = counted(len(plan.going), "{count} of the selected objects", "{count} of the selected objects")
         if not plan.staying:
             objects = counted(len(plan.going), "{count} object", "{count} objects")
@@ -304,6 +307,17 @@ class ConfirmDialog(SecondaryWindow):
 
     def _send(self) -> None:
         self.context.submit(self.requests, starts_clock=True)
+
+
+def _unmistakable_title(cluster: Cluster, request: Request) -> str:
+    """Return the title of a request, with its VM named as in the tree."""
+    labels = namesakes_in(cluster)
+    vm = getattr(request, "vm", None)
+    if vm is None or vm not in labels:
+        return request.title(cluster)
+    labeled = cluster.fork()
+    labeled.put(replace(cluster.vms[vm], name=labels[vm]))
+    return request.title(labeled)
 
 
 def _show_remarks(answer: AnswerView, known: Sequence[Remark]) -> None:

@@ -50,6 +50,7 @@ MAX_VHD_BYTES = 2040 * GIB
 MIN_BYTES = 3 * MIB
 """The smallest VHD that Hyper-V makes."""
 _BLOCK_BYTES = 2 * MIB
+_GROWING_KINDS = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
 _SECTOR_BYTES = 512
 _USUAL_DVD_SLOT = (Controller.SCSI, 0, 1)
 """Where a VM of generation 2 that was installed from a disc has its drive."""
@@ -150,7 +151,7 @@ class DiskPlan:
         self.vm = replace(vm, scsi_controllers=vm.scsi_controller_count + controllers) if controllers else vm
         self.disks: list[VirtualDisk] = []
         """One for each wanted disk, as far as it can be worked out."""
-        self.problems: list[Problem] = []
+        self._disk_problems: list[Problem] = []
         self._wanted_count = len(wanted)
         self._taken: set[Slot] = {disk.slot for disk in vm.disks}
         self._chosen_slots = {disk.slot for disk in wanted if disk.slot is not None}
@@ -160,11 +161,16 @@ class DiskPlan:
         self._need: dict[Home, int] = {}
         for one in wanted:
             self._add(one)
-        self.problems.extend(self._parent_problems())
-        self.problems.extend(self._space_problems())
-        if self.disks and (name := shared_file_name(cluster, vm, self.disks)) != shared_file_name(cluster, vm):
-            text = f"{vm.name} will have two files named {name}, so Hyper-V can't export or copy it."
-            self.problems.append(warning("same-file-name", text, "Use another name for one of them."))
+
+    @property
+    def problems(self) -> list[Problem]:
+        """What speaks against the plan. Only checks ask for it, because it goes through all disks on the volumes."""
+        problems = [*self._disk_problems, *self._parent_problems(), *self._space_problems()]
+        name = shared_file_name(self.cluster, self.vm, self.disks)
+        if name and name != shared_file_name(self.cluster, self.vm):
+            text = f"{self.vm.name} will have two files named {name}, so Hyper-V can't export or copy it."
+            problems.append(warning("same-file-name", text, "Use another name for one of them."))
+        return problems
 
     @property
     def writing_bytes(self) -> int:
@@ -217,11 +223,11 @@ class DiskPlan:
                 disk, found = self._existing(one)
             case PassThroughDisk():
                 disk, found = self._pass_through(one)
-        self.problems.extend(found)
+        self._disk_problems.extend(found)
         if disk is None:
             return
         if disk.key in self._keys:
-            self.problems.append(Problem("twice", f"{disk.name} is in the list twice.", "Remove one of them."))
+            self._disk_problems.append(Problem("twice", f"{disk.name} is in the list twice.", "Remove one of them."))
         self._keys.add(disk.key)
         placed = self._placed(disk, one.slot)
         if placed is not None:
@@ -230,7 +236,7 @@ class DiskPlan:
             file = disk.name if disk.local_node is not None else f"the parent of {disk.name}"
             text = f"{self.vm.name} can't migrate or fail over while {file} is on a local disk of"
             text = f"{text} {node_name(self.cluster, self.vm.owner)}."
-            self.problems.append(warning("local-disk", text, "Select a Cluster Shared Volume."))
+            self._disk_problems.append(warning("local-disk", text, "Select a Cluster Shared Volume."))
 
     def local_parents(self, disk: VirtualDisk) -> list[LocalFile]:
         """Return the detached disks on the VM's node that a disk builds on."""
@@ -248,16 +254,16 @@ class DiskPlan:
         cluster, vm = self.cluster, self.vm
         chosen = slot or next_free(cluster, vm, self._taken | self._chosen_slots)
         if chosen is None:
-            self.problems.append(self._no_place())
+            self._disk_problems.append(self._no_place())
             return None
         problem = place_problem(cluster, vm, chosen, self._taken)
         problem = problem or sharing_problem(cluster, vm, disk, chosen)
         if problem is not None:
-            self.problems.append(problem)
+            self._disk_problems.append(problem)
             return None
         if chosen in self._dvd_slots:
             text = f"The DVD drives of {vm.name} weren't read, and one is usually at {slot_text(chosen)}."
-            self.problems.append(warning("usual-dvd-place", text, "Use the next free location."))
+            self._disk_problems.append(warning("usual-dvd-place", text, "Use the next free location."))
         self._taken.add(chosen)
         return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
 
@@ -504,7 +510,8 @@ def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = 
     stem = f"{as_file_name(vm.name)}-disk"
     lower_stem = stem.lower()
     # A VM of the same name has the same folder.
-    paths = [path for _, path in (*attached_files(cluster), *cluster.detached_disks) if lower_stem in path]
+    paths = [disk.path for disk in _disks_of_all_vms(cluster) if lower_stem in disk.path.lower()]
+    paths += [path for _, path in cluster.detached_disks]
     names = [*paths, *taken, *(disk.name for disk in vm.disks)]
     pattern = re.compile(rf"(?:^|\\){re.escape(stem)}(\d{{1,{MAX_NAME_DIGITS}}})(?!\d)", re.IGNORECASE)
     # Higher than all existing numbers, so that several disks can be numbered from there.
@@ -535,30 +542,46 @@ def overcommitted_text(place: str, growth_bytes: int, free_bytes: int) -> str:
 def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
     """Return how much the dynamically expanding and differencing disks on a volume or LUN could still grow."""
     vms = cluster.vms_on_volume(volume) if volume is not None else cluster.vms_on_lun(lun) if lun is not None else ()
-    growing = {
-        # The file of a shared disk exists once.
-        disk.key if disk.shared else (vm, disk.slot): max(0, disk.size_bytes - disk.file_bytes)
-        for vm in vms
-        for disk in cluster.vms[vm].disks
-        if (disk.volume, disk.lun) == (volume, lun) and disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
-    }
-    return sum(growing.values())
+    growth_bytes = 0
+    # The file of a shared disk exists once.
+    shared_growth_bytes: dict[DiskKey, int] = {}
+    for vm in vms:
+        for disk in cluster.vms[vm].disks:
+            if disk.volume != volume or disk.lun != lun:
+                continue
+            if disk.kind not in _GROWING_KINDS or disk.file_bytes >= disk.size_bytes:
+                continue
+            if disk.shared:
+                shared_growth_bytes[disk.key] = disk.size_bytes - disk.file_bytes
+            else:
+                growth_bytes += disk.size_bytes - disk.file_bytes
+    return growth_bytes + sum(shared_growth_bytes.values())
 
 
 def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
     """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
-    disks = list(map(attrgetter("disks", "snapshots"), cluster.vms.values()))
+    disks = _disks_of_all_vms(cluster)
     of, files = _LastFiles.found
     if disks != of:
-        files = frozenset(disk.key for vm in cluster.vms.values() for disk in _files_of(vm))
+        files = frozenset(map(attrgetter("key"), disks))
         _LastFiles.found = (disks, files)
     return files
 
 
 class _LastFiles:
-    """The disks and snapshots of all VMs, and their files. One value, because several threads plan disks."""
+    """The disks of all VMs and snapshots, and their files. One value, because several threads plan disks."""
 
     found: tuple[object, frozenset[DiskKey]] = (None, frozenset())
+
+
+def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
+    """Return them with those of snapshots."""
+    disks: list[VirtualDisk] = []
+    for vm in cluster.vms.values():
+        disks += vm.disks
+        for snapshot in vm.snapshots:
+            disks += snapshot.disks
+    return disks
 
 
 def _files_of(vm: VirtualMachine) -> Iterator[VirtualDisk]:

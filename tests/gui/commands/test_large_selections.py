@@ -10,6 +10,7 @@ import sys
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 from msgspec.structs import replace
@@ -32,6 +33,7 @@ from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.migration.migrate import draft as migrate_draft
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
@@ -40,8 +42,10 @@ from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.style.theme import Theme
 from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.checks import disk_plan
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import PauseVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from stand_in import StandInSession
 
 MAX_CHECKS = 1_000
@@ -333,3 +337,37 @@ def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window
         lines = {kind.line(cluster, vm) for vm in cluster.vms.values()}
         assert settings._lines[name] == (lines.pop() if len(lines) == 1 else "Different values")
     settings.close()
+
+
+@pytest.mark.thorough
+def test_powershell_of_many_vms_is_only_written_when_it_is_copied(qtbot: QtBot, window: MainWindow) -> None:
+    table = window.panes.details.tables["vms"]
+    table.choose(vm_ref(vm.id) for vm in window.context.cluster.vms.values() if vm.is_running and vm.id < 200)
+    window.registry.give(BY_ID["vm.memory"])
+    dialog = window.findChild(JobDialog)
+    with patch.object(SetMemory, "powershell", autospec=True, side_effect=SetMemory.powershell) as written:
+        dialog.form.dynamic.control.click()
+        settle(qtbot, window)
+    assert written.call_count < 10
+    assert dialog.buttons.powershell.commands.count("Set-VMMemory") >= len(dialog.job.draft.requests) > 50
+    dialog.close()
+
+
+@pytest.mark.thorough
+def test_key_in_add_disk_goes_through_the_disks_of_the_volume_once(window: MainWindow) -> None:
+    window.panes.reveal(vm_ref(VmId(0)))
+    window.registry.give(BY_ID["vm.add-disk"])
+    dialog = window.findChild(JobDialog)
+    with patch.object(disk_plan, "growth_ahead_bytes", wraps=disk_plan.growth_ahead_bytes) as added_up:
+        dialog.form.recheck()
+    assert added_up.call_count == 1
+    dialog.close()
+
+
+@pytest.mark.thorough
+def test_neighboring_rows_are_selected_as_one_range(window: MainWindow) -> None:
+    table = window.panes.details.tables["vms"]
+    rows = (*table.model().rows[:400], *table.model().rows[401:])
+    table.choose(reversed(rows))
+    assert table.chosen_rows() == rows
+    assert table.selectionModel().selection().count() == 2

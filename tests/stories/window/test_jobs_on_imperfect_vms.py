@@ -11,10 +11,14 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.features.migration.migrate.vm_list import VmList
+from hvgui.gui.features.overview.lab_picture import PictureMaker
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_palette import ObjectFinder
+from hvgui.gui.tables.vm_columns import VM_TABLE
+from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
@@ -145,3 +149,33 @@ def test_vms_of_one_name_are_told_apart_until_one_is_renamed(qtbot, furnished, g
     dialog.close()
     app.bridge.submit(RenameVm(twins[1], "SHOP"))
     qtbot.waitUntil(lambda: in_tree() == {"WEB", "SHOP"})
+
+
+@pytest.mark.thorough
+def test_vm_with_a_namesake_has_the_label_of_the_tree_wherever_it_is_acted_on(qtbot, furnished, grove):
+    web, twin = grove.vm("WEB"), replace(grove.vm("ERP"), name="WEB")
+    grove.cluster.put(twin)
+    app = furnished(grove.cluster.record())
+    view = app.window.panes.cluster_view
+    label = cell_text(view, vm_ref(web.id), 0)
+    pictures = PictureMaker(view)
+
+    def names_in_views():
+        tiles = {tile.vm: tile.name for card in pictures.picture().cards for tile in card.tiles}
+        in_palette = {ref: name for name, ref in ObjectFinder(view.cluster, view.folders).find("web")}
+        return {tiles[web.id], in_palette[vm_ref(web.id)], VM_TABLE.columns[0].written(view, web)}
+
+    assert label != "WEB"
+    assert names_in_views() == {label}
+    select_object(app, vm_ref(web.id))
+    for command in ("vm.live-migrate-ask", "vm.add-disk", "vm.memory"):
+        run_command(app, command)
+        dialog = visible_widget(app, JobDialog)
+        assert label in dialog.windowTitle()
+        dialog.close()
+    run_command(app, "vm.turn-off")
+    confirmation = visible_widget(app, ConfirmDialog)
+    assert label in _words_in(confirmation)
+    confirmation.close()
+    app.bridge.submit(RenameVm(twin.id, "SHOP"))
+    qtbot.waitUntil(lambda: names_in_views() == {"WEB"})

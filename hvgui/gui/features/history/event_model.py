@@ -12,6 +12,7 @@ from PySide6.QtCore import QObject
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level, event_help, help_for
 from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, place_ref, vm_ref
@@ -67,6 +68,9 @@ def object_of(cluster: Cluster, event: Event) -> Ref | None:
 def _object_name(bridge: Bridge, event: Event) -> str:
     """Return the object's name. Events without a VM or node belong to the cluster."""
     about = object_of(bridge.cluster, event)
+    labels = namesakes_in(bridge.cluster)
+    if event.vm is not None and event.vm in labels:
+        return labels[event.vm]
     if about is not None:
         return ref_name(bridge.cluster, about)
     return bridge.cluster.name if event.vm is None and event.node is None else ""

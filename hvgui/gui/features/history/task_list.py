@@ -198,6 +198,12 @@ class TaskRow(NamedTuple):
     name: str
 
 
+def _name_in_list(view: ClusterView, row: TaskRow) -> str:
+    if isinstance(row.task, Operation):
+        return row.name
+    return view.namesakes.get(row.task.vm, row.name)
+
+
 def what_of(view: ClusterView, row: TaskRow) -> str:
     """Describe the task and its target: `Live migration to HV02`."""
     task = row.task
@@ -365,7 +371,7 @@ TASK_TABLE = TableKind(
     id="task list",
     rows="Tasks",
     columns=(
-        Column("name", "Name", lambda _, row: row.name, 28, icon=_state_icon, is_name=True, min_width=11),
+        Column("name", "Name", _name_in_list, 28, icon=_state_icon, is_name=True, min_width=11),
         Column("task", "Task", what_of, 26, min_width=23),
         Column("status", "Status", status_of, 30, tint=_tint, per_mille=_bar, takes_rest=True),
         Column("cancel", "", _cancel, 8, is_link=True, explanation="Cancel"),

@@ -107,7 +107,8 @@ class PictureMaker:
         for number, node in {**self.landings, **{task.vm: task.target for task in _arriving(cluster)}}.items():
             vm = cluster.vms.get(number)
             if vm is not None and vm.owner != node and (vm.state.holds_memory or _needs_memory(cluster, vm)):
-                outline = VmTile(vm.id, vm.name, vm.memory_bytes, is_outline=True, is_dimmed=self._is_dimmed(vm))
+                name = self._view.vm_label(vm)
+                outline = VmTile(vm.id, name, vm.memory_bytes, is_outline=True, is_dimmed=self._is_dimmed(vm))
                 found.setdefault(node, []).append(outline)
         return found
 
@@ -168,6 +169,7 @@ class PictureMaker:
             node.unanswered_since_ns is None,
             self.filter,
             self.marked_volume,
+            self._view.namesakes,
             self._things if is_isolated else 0,
         )
         kept = self._kept.get(node.id)
@@ -187,8 +189,9 @@ class PictureMaker:
     def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
         """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
         cluster, is_isolated = self._view.cluster, node.isolated_since_ns is not None
+        name = self._view.namesakes.get(vm.id, vm.name)
         if vm.state is VmState.RUNNING and not (is_isolated and shows_unmonitored(cluster, vm)):
-            return vm, VmTile(vm.id, vm.name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
+            return vm, VmTile(vm.id, name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
         if vm.state in _FAILED or vm.is_failed or vm.state is VmState.RUNNING:
             tone = "warning" if is_isolated and vm.highly_available else "bad"
         else:
@@ -198,7 +201,7 @@ class PictureMaker:
         has_area = vm.state.holds_memory or was_here or (vm.task is not None and _needs_memory(cluster, vm))
         return (
             vm,
-            VmTile(vm.id, vm.name, vm.memory_bytes, vm_status(cluster, vm), tone, False, self._is_dimmed(vm)),
+            VmTile(vm.id, name, vm.memory_bytes, vm_status(cluster, vm), tone, False, self._is_dimmed(vm)),
             has_area,
         )
 
@@ -268,13 +271,13 @@ class PictureMaker:
             yield counted(len(cluster.vms_on_volume(volume.id)), "{count} virtual machine", "{count} virtual machines")
         elif ref.kind is Kind.TASK and ref.task in cluster.tasks:
             task = cluster.tasks[ref.task]
-            vm, target = cluster.vms[task.vm].name, node_name(cluster, task.target)
+            vm, target = self._view.vm_label(cluster.vms[task.vm]), node_name(cluster, task.target)
             yield tr("{kind} of {vm} to {node}", kind=tr(TASK_KINDS[task.kind]), vm=vm, node=target)
             yield from (self._line(task).label, tr("Click to open its graphs."))
 
     def _lines_about_vm(self, vm: VirtualMachine) -> Iterator[str]:
         cluster, sample = self._view.cluster, self._view.sample
-        yield vm.name
+        yield self._view.vm_label(vm)
         yield tr("{state} on {node}", state=vm_status(cluster, vm), node=node_name(cluster, vm.owner))
         yield vm_activity(self._view, vm)
         if self.landings.get(vm.id, vm.owner) != vm.owner and vm.task is None:

@@ -21,6 +21,7 @@ from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox,
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, missing_feature_reason, verdict
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
@@ -246,7 +247,7 @@ class PaletteModel(QAbstractListModel):
         for vm in islice((vm for vm in vms if search.fits_vm(view, vm.id)), MAX_FOUND):
             fields = {fact_found_by(vm, search.anywhere), *(field for field, _ in search.terms)}
             facts = (f"{tr(fact.title)}: {fact.of(view, vm).text}" for key, fact in VM_FACTS.items() if key in fields)
-            ref, title = vm_ref(vm.id), tr("Go to {name}", name=vm.name)
+            ref, title = vm_ref(vm.id), tr("Go to {name}", name=view.vm_label(vm))
             entry = ObjectEntry(title, ref, cell_icon(view, ref), shortcut="; ".join(facts))
             rows.append(((Closeness.WORDS + 0.5, False, len(rows)), entry))
         return rows
@@ -659,14 +660,15 @@ class ObjectFinder:
         # Commands can act on drives, but `find` leaves them out, because they have no page to open.
         drives = ((drive_name(cluster, drive.key), drive_ref(drive.key)) for drive in cluster.pool.drives)
         self._names += [(name.casefold(), capitalized(name), ref) for name, ref in drives]
-        self._vms = cluster.vms
+        self._cluster = cluster
         self.kinds = frozenset(ref.kind for _, _, ref in self._names) | frozenset((Kind.VM,) if cluster.vms else ())
         """The kinds that have at least one object."""
 
     @cached_property
     def _vm_names(self) -> list[tuple[str, str, Ref]]:
         """Read at the first search, so that the palette opens without them."""
-        return [(vm.name.casefold(), vm.name, vm_ref(vm.id)) for vm in self._vms.values()]
+        labels = namesakes_in(self._cluster)
+        return [(vm.name.casefold(), labels.get(vm.id, vm.name), vm_ref(vm.id)) for vm in self._cluster.vms.values()]
 
     @property
     def names(self) -> list[str]:

@@ -228,9 +228,9 @@ def _caption(part: QWidget) -> tuple[QLabel, ...]:
     return (label,)
 
 
-def form_of(rows: Iterable[QWidget]) -> QWidget:
-    """Return a widget with its own rows."""
-    holder, form = QWidget(), rows_layout()
+def form_of(rows: Iterable[QWidget], parent: QWidget | None = None) -> QWidget:
+    """Return a widget with its own rows. For the `parent`, see `scrolled`."""
+    holder, form = QWidget(parent), rows_layout()
     for row in rows:
         add_row(form, row)
     holder.setLayout(vbox(form, spring(), margins=0))

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from itertools import islice
 
 from PySide6.QtGui import QFontDatabase, QGuiApplication
 from PySide6.QtWidgets import QGridLayout, QPlainTextEdit, QPushButton, QWidget
@@ -23,7 +24,7 @@ class CopyPowerShellButton(QPushButton):
         super().__init__(tr("Copy &PowerShell"), parent)
         self.setObjectName("copy command")
         self.setAutoDefault(False)
-        self._commands: tuple[str, ...] = ()
+        self._commands: Collection[str] = ()
         self.clicked.connect(self.copy)
         self.show_commands(())
 
@@ -32,13 +33,15 @@ class CopyPowerShellButton(QPushButton):
         """The commands that it copies."""
         return qualified("\n".join(map(self._rewrite, self._commands)))
 
-    def show_commands(self, commands: tuple[str, ...], rewrite: Callable[[str], str] = str) -> None:
+    def show_commands(self, commands: Collection[str], rewrite: Callable[[str], str] = str) -> None:
         """Set the commands, one per line. There can be thousands, so `rewrite` only gets them when they are needed."""
         self._commands = commands
         self._rewrite = rewrite
         self.setEnabled(bool(commands))
         more = len(commands) - _MAX_LINES
-        lines = [*map(rewrite, commands[:_MAX_LINES]), *([tr("and {count} more", count=more)] if more > 0 else [])]
+        lines = [rewrite(command) for command in islice(commands, _MAX_LINES)]
+        if more > 0:
+            lines.append(tr("and {count} more", count=more))
         self.setToolTip(qualified("\n".join(lines)) or tr(_NOTHING))
 
     def copy(self) -> None:

@@ -24,7 +24,7 @@ class Section(QWidget):
         self.button.setCheckable(True)
         self.button.toggled.connect(self.set_open)
         self.button.clicked.connect(lambda: QTimer.singleShot(0, self, self._scroll_into_view))
-        self._rows = form_of(rows)
+        self._rows = form_of(rows, self)
         self.setLayout(vbox(self.button, self._rows, margins=0, spacing=8))
         self.set_open(False)
 

@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.rules.vm_lookup import namesake_labels
+from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
@@ -62,7 +62,7 @@ class MigratePage(Page):
         self.list: VmList | None = None
         if job.is_for_several:
             cluster = job.cluster
-            labels = namesake_labels(cluster.vms.values())
+            labels = namesakes_in(cluster)
             names = tuple((vm, labels.get(vm) or vm_name(cluster, vm)) for vm in job.vms)
             self.list = VmList(names, partial(row_text_of, job), self)
             self.list.vm_chosen.connect(job.focus_on)
@@ -219,7 +219,7 @@ def title_of(job: MigrateJob) -> str:
         return tr("Migrate {count} virtual machines", count=f"{len(job.vms):,}")
     if job.shown_vm not in job.cluster.vms:
         return tr("Migration of a deleted virtual machine")
-    return tr("Migrate {vm}", vm=vm_name(job.cluster, job.shown_vm))
+    return tr("Migrate {vm}", vm=vm_label(job.cluster, job.cluster.vms[job.shown_vm]))
 
 
 def _whereabouts(cluster: Cluster, scene: MigrationScene) -> str:

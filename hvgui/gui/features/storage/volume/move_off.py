@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.rules.vm_lookup import namesake_labels
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -92,7 +92,6 @@ def _why_nothing_moves(volume: Volume, rows: dict[VmId, ListedRow]) -> str:
 def _vm_rows(cluster: Cluster, volume: VolumeId, proposed: tuple[VmId, ...]) -> dict[VmId, ListedRow]:
     """The proposed VMs come first, and then the others by size."""
     sizes = sizes_on(cluster, volume)
-    labels = namesake_labels(cluster.vms.values())
     rows = {}
     for vm_id in dict.fromkeys((*proposed, *list(sizes)[:_MAX_LISTED])):
         vm = cluster.vms[vm_id]
@@ -102,7 +101,7 @@ def _vm_rows(cluster: Cluster, volume: VolumeId, proposed: tuple[VmId, ...]) -> 
         size = tr("Not read")
         if sizes[vm_id]:
             size = format_bytes(sizes[vm_id])
-        rows[vm_id] = ListedRow((labels.get(vm_id, vm.name), size, note), reason, "device-desktop")
+        rows[vm_id] = ListedRow((vm_label(cluster, vm), size, note), reason, "device-desktop")
     return rows
 
 

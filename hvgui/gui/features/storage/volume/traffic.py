@@ -13,6 +13,7 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.results.metrics import Column, DiskActivity, MeasuredDisks, MetricsSample, disk_key
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.storage_access import Access, volume_access
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.rules.volume_facts import is_speed_known
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
@@ -134,7 +135,7 @@ class TrafficMeter:
 
     def _row(self, cluster: Cluster, sample: MetricsSample, vm_id: VmId, iops: float, rate: float) -> BusyRow:
         vm = cluster.vms[vm_id]
-        row = BusyRow(vm.name, iops, rate, vm=vm_id)
+        row = BusyRow(vm_label(cluster, vm), iops, rate, vm=vm_id)
         if not iops or not is_speed_known(cluster, self._lun) or self._lun >= len(sample.lun_latency_seconds):
             return row
         on_san_seconds = float(sample.lun_latency_seconds[self._lun])

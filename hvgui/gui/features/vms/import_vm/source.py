@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import enum
 import os
-from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from PySide6.QtGui import QKeyEvent, QWheelEvent
 from PySide6.QtWidgets import QComboBox, QListView, QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
@@ -105,14 +105,13 @@ class SourceBox(QComboBox):
 
 def _vm_titles(cluster: Cluster) -> Iterator[tuple[VmId, str]]:
     """Yield templates first. VMs with one name are told apart."""
-    name_counts = Counter(vm.name for vm in cluster.vms.values())
+    labels = namesakes_in(cluster)
     for vm in sorted(cluster.vms.values(), key=lambda vm: (not vm.is_template, name_key(vm.name))):
-        if name_counts[vm.name] > 1:
-            yield vm.id, f"{vm.name} ({cluster.nodes[vm.owner].name}, {vm.guid[:8]})"
-        elif vm.is_template:
-            yield vm.id, tr("{vm} (template)", vm=vm.name)
+        name = labels.get(vm.id, vm.name)
+        if vm.is_template:
+            yield vm.id, tr("{vm} (template)", vm=name)
         else:
-            yield vm.id, vm.name
+            yield vm.id, name
 
 
 class SourceField(QWidget):
@@ -174,8 +173,9 @@ class SourceField(QWidget):
 
     def choose_vm(self, vm: VmId) -> None:
         """Copy a VM of the cluster."""
-        if vm in self._bridge.cluster.vms:
-            self._begin_anew(self._bridge.cluster.vms[vm].name)
+        cluster = self._bridge.cluster
+        if vm in cluster.vms:
+            self._begin_anew(vm_label(cluster, cluster.vms[vm]))
             self.original = vm
             self._announce()
 

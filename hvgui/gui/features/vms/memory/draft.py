@@ -91,17 +91,18 @@ def _try_change(scratch: Cluster, request: SetMemory) -> DraftedMemory:
 def draft_of(changes: Sequence[DraftedMemory], edits: MemoryEdits) -> MemoryDraft:
     """Return the draft that makes these changes."""
     checks = tuple(CheckedRequest(change.request, change.problems) for change in changes)
-    if any(blockers(change.problems) for change in changes):
+    if any(blockers(change.problems) for change in changes if change.problems):
         return MemoryDraft(edits=edits, checks=checks, obstacle=solve_first())
     needed = {change.request.vm: change for change in changes if change.is_needed}
     requests: list[Request] = []
-    why_only_in_lab = ""
     for vm, change in needed.items():
         if change.restarts:
             requests.append(RestartWithMemory(vm, change.request.settings))
-            why_only_in_lab = tr("Shut down the VM first, and then change this.")
         else:
             requests.append(change.request)
+    why_only_in_lab = ""
+    if any(change.restarts for change in changes):
+        why_only_in_lab = tr("Shut down the VM first, and then change this.")
     return MemoryDraft(
         requests=tuple(requests),
         checks=checks,

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from msgspec.structs import asdict, replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.requests.checks.memory_warnings import LINUX_STEP_BYTES
@@ -55,9 +54,17 @@ class MemoryEdits:
     def _entered_for(self, vm: VmId) -> dict[str, int]:
         return {**self.for_all, **self.exceptions.get(vm, {})}
 
-    def is_dynamic(self, vm: VirtualMachine) -> bool:
-        """Return whether a VM is to have Dynamic Memory."""
-        return bool(self._entered_for(vm.id).get("dynamic", vm.memory.settings.dynamic))
+    def dynamic_modes(self, cluster: Cluster, vms: Iterable[VmId]) -> set[bool]:
+        """Return whether these VMs are to have Dynamic Memory: yes, no, or both."""
+        if "dynamic" in self.for_all and not self.exceptions:
+            return {bool(self.for_all["dynamic"])}
+        modes = set()
+        for vm in vms:
+            is_dynamic_now = cluster.vms[vm].memory.settings.dynamic
+            modes.add(bool(self._entered_for(vm).get("dynamic", is_dynamic_now)))
+            if len(modes) > 1:
+                break
+        return modes
 
     def shown_values(self, cluster: Cluster, vm: VmId) -> dict[str, int]:
         """Return what the form shows for a VM. Entered values stay even while static memory doesn't use them."""

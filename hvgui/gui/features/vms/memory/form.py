@@ -9,6 +9,7 @@ from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QCheckBox, QFrame
 
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.draft import MemoryDraft, check_changes, draft_of
@@ -116,8 +117,11 @@ class MemoryForm(FormPage):
         return len(self._job.vms) > 1
 
     def _vm_choices(self) -> dict[VmId, str]:
-        nodes = self._job.cluster.nodes
-        return {vm.id: tr("{vm} on {node}", vm=vm.name, node=nodes[vm.owner].name) for vm in self._outlook.judged_vms}
+        cluster = self._job.cluster
+        choices = {}
+        for vm in self._outlook.judged_vms:
+            choices[vm.id] = tr("{vm} on {node}", vm=vm_label(cluster, vm), node=cluster.nodes[vm.owner].name)
+        return choices
 
     def _introduction(self) -> str:
         if self._has_several_vms():
@@ -161,7 +165,12 @@ class MemoryForm(FormPage):
         """Drop an edit that makes no difference, so that its field follows the VM again."""
         cluster = self._job.cluster
         fewer = self._edits.without(name)
-        for vm in self._existing_vms():
+        if fewer == self._edits:
+            return
+        # Most VMs of a large selection have the same settings as another one.
+        examples = {cluster.vms[vm].memory.settings: vm for vm in self._existing_vms() if vm not in fewer.exceptions}
+        exceptions = [vm for vm in fewer.exceptions if vm in cluster.vms]
+        for vm in (*examples.values(), *exceptions):
             if fewer.settings_for(cluster, vm) != self._edits.settings_for(cluster, vm):
                 return
         self._edits = fewer
@@ -201,8 +210,7 @@ class MemoryForm(FormPage):
         self._restart_rule.show_rule(self._job.cluster, vm)
 
     def _fill_dynamic_box(self) -> None:
-        records = self._job.cluster.vms
-        modes = {self._edits.is_dynamic(records[vm]) for vm in self._existing_vms()}
+        modes = self._edits.dynamic_modes(self._job.cluster, self._existing_vms())
         if len(modes) > 1:
             self._dynamic_box.setCheckState(Qt.CheckState.PartiallyChecked)
         elif True in modes:
@@ -287,7 +295,7 @@ class MemoryForm(FormPage):
 def _title_of(job: MemoryJob) -> str:
     if len(job.vms) > 1:
         return tr("Dynamic Memory of {count} VMs", count=f"{len(job.vms):,}")
-    return tr("Dynamic Memory of {vm}", vm=job.outlook.shown_vm.name)
+    return tr("Dynamic Memory of {vm}", vm=vm_label(job.cluster, job.outlook.shown_vm))
 
 
 def _weights(own_weight: int) -> dict[int, str]:

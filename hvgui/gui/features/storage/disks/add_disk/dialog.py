@@ -29,6 +29,8 @@ def dialog_of_job(job: AddDiskJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase. The window responds between the steps."""
     form = AddDiskForm(context, job.vm.id, reaches_guest=job.venue.is_simulated)
     yield form
+    form.complete()
+    yield None
     graphs = AddDiskGraphs(job)
     yield graphs
     return AddDiskDialog(context, job, form, graphs)

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKey, DiskKind
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.add_disk.choices import (
@@ -52,7 +53,8 @@ class AddDiskForm(DiskJobForm):
 
     def __init__(self, context: CommandContext, vm: VmId, *, reaches_guest: bool) -> None:
         """`reaches_guest`: whether the guest can be told to format a disk. A real one can't."""
-        super().__init__(context, vm, tr("Add disk to {vm}", vm=context.cluster.vms[vm].name), "add disks")
+        title = tr("Add disk to {vm}", vm=vm_label(context.cluster, context.cluster.vms[vm]))
+        super().__init__(context, vm, title, "add disks")
         self._reaches_guest = reaches_guest
         self._entries = [DiskEntry(name=free_disk_name(self.cluster, self.vm))]
         self._row = 0
@@ -60,14 +62,17 @@ class AddDiskForm(DiskJobForm):
         self._could_format = True
         self._wanted_format = True
         self.volumes = VolumeChooser(max_rows=4)
-        self.more = Section(tr("More options"), "more options", self._more_rows())
         self._about_file = Explanation(self._file_description, name="about the file")
-        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows(), self.more))
+        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows()), self)
+
+    def complete(self) -> None:
+        """Add the remaining rows. Qt takes too long to style all fields in one step."""
+        self.more = Section(tr("More options"), "more options", self._more_rows())
         self.steps = StepList(self)
-        self.add_rows((Explanation(self._state_text, name="vm state", role=""), self._field_rows, self.steps))
+        state = Explanation(self._state_text, name="vm state", role="")
+        self.add_rows((state, self._field_rows, self.more, self.steps))
         self.begins_at = self["disk size"]
         self.show_steps(False)
-        self._read_fields()
 
     # The rows. `sets` names the attribute of the entry that a field stands for.
 
@@ -173,6 +178,7 @@ class AddDiskForm(DiskJobForm):
     def show_steps(self, is_sent: bool) -> None:
         """Show the job's steps in place of the fields, or the fields again."""
         self._field_rows.setVisible(not is_sent)
+        self.more.setVisible(not is_sent)
         self.steps.setVisible(is_sent)
 
     # The list of entries
