@@ -69,7 +69,7 @@ SUBJECTS = {
         ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(
-        tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating")),
+        tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating", "cautions")),
         ("tests/real_cluster/steps/test_gate.py", "tests/real_cluster/steps/test_allowed.py"),
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,

@@ -141,7 +141,7 @@ class JobDialog(GraphDialog, Generic[J]):
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 
     def _show_answer(self) -> None:
-        brief = self.job.status() or self.brief()
+        brief = self.job.status() or self.job.venue.with_cautions(self.brief())
         fix = None
         if self.job.phase is JobPhase.DRAFTING and not self.job.why_frozen():
             fix = self.remedy_for(brief)

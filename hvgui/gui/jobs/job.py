@@ -248,7 +248,7 @@ class Job(QObject, Generic[D]):
         if self.forecast.held_seconds is not None:
             return
         if self.wants_forecasts:
-            self.forecast.ask(self.question())
+            self.forecast.ask(self.venue.completed_question(self.question()))
         else:
             self.forecast.ask(None)
 

@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.tasks import Task
-from hvgui.cluster.results.brief import Brief, Remark, brief_of
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.exchange.runbook.pasting import PastedCommands
@@ -21,7 +23,15 @@ from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.real_cluster.steps.allowed import why_not_together
+from hvgui.real_cluster.steps.cautions import (
+    earlier_step_warning,
+    no_better_than_afterward,
+    other_migrations_warning,
+    steps_in_the_way,
+)
+from hvgui.real_cluster.steps.kinds.catalogue import is_real_step
 from hvgui.real_cluster.steps.step_list import CarriedStep
 from hvgui.requests.core.request import Request
 
@@ -164,6 +174,44 @@ class RealVenue(Venue):
         if self._job.has_measurements and not rating.is_trouble:
             return None
         return Brief(step_text(step), rating)
+
+    # What the confirmation would warn of
+
+    def completed_question(self, question: PreviewQuestion | None) -> PreviewQuestion | None:
+        if not self._leads_to_confirmation():
+            return question
+        if question is None:
+            question = PreviewQuestion(self._job.draft.requests, (), min_seconds=0.0, seconds_after=0.0)
+        return replace(question, assesses=True)
+
+    def with_cautions(self, brief: Brief) -> Brief:
+        if self._job.why_not_send():
+            return brief
+        cluster = self._bridge.cluster
+        requests = [request for request in self._job.draft.requests if self._is_on_known_vm(request)]
+        if warning := other_migrations_warning(filter(is_real_step, requests), cluster):
+            brief = extended(brief, [Remark(Rating.WARNING, warning)])
+        if not self._leads_to_confirmation():
+            return brief
+        earlier_steps = steps_in_the_way(self._job.draft.requests, cluster, self._bridge.steps)
+        brief = extended(brief, [Remark(Rating.WARNING, earlier_step_warning(step)) for step in earlier_steps])
+        return self._with_cluster_afterward(brief)
+
+    def _is_on_known_vm(self, request: Request) -> bool:
+        """A reading can remove a VM before the form has drafted again."""
+        return getattr(request, "vm", None) in self._bridge.cluster.vms
+
+    def _leads_to_confirmation(self) -> bool:
+        return self._bridge.takes_changes and not self._why_not_real()
+
+    def _with_cluster_afterward(self, brief: Brief) -> Brief:
+        forecast = self._job.forecast
+        if forecast.preview is None or not forecast.is_current:
+            return replace(brief, rating=worst_rating(brief.rating, Rating.UNKNOWN))
+        consequences = forecast.preview.consequences
+        # The job has told the others in its own words.
+        worse = [remark for remark in forecast_remarks(consequences) if remark.rating.rank > brief.rating.rank]
+        return no_better_than_afterward(extended(brief, worse), consequences.node_failure)
 
 
 def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[CarriedStep]) -> Brief:

@@ -13,6 +13,7 @@ from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
+    from hvgui.lab.forecasts.preview import PreviewQuestion
 
 
 @dataclass(frozen=True)
@@ -90,3 +91,11 @@ class Venue(QObject):
     def status(self) -> Brief | None:
         """Return what has to be said in place of the job's own answer, if anything."""
         return None
+
+    def completed_question(self, question: PreviewQuestion | None) -> PreviewQuestion | None:
+        """Return the job's question with what `with_cautions` needs to know."""
+        return question
+
+    def with_cautions(self, brief: Brief) -> Brief:
+        """Return the job's own answer with what else speaks against its draft in this venue."""
+        return brief

@@ -20,6 +20,7 @@ from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.allowed import why_not_together
+from hvgui.real_cluster.steps.cautions import earlier_step_warning, steps_in_the_way
 from hvgui.real_cluster.steps.drained_vms import DrainedVms
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for, kind_of
@@ -184,20 +185,8 @@ class ChangeGate:
             return sys.maxsize
         return abs(self._session.now_ms() - time_ms)
 
-    def _in_the_way(self, proposal: StepProposal, last: Update) -> Iterator[CarriedStep]:
-        """Yield the earlier steps on the proposal's objects that may still be running."""
-        names = {vm.id: vm.name for vm in last.reading.vms}
-        kind = kind_of(proposal.goal)
-        goals = [step.goal for step in proposal.all_steps]
-        for earlier in self._unended_steps():
-            if any(kind.waits_for(goal, names.get(goal.vm, goal.name), earlier.sent.goal) for goal in goals):
-                yield earlier
-
-    def _unended_steps(self) -> list[CarriedStep]:
-        return [step for step in self.steps if step.is_open or step.is_abandoned]
-
-    def _require_free(self, proposal: StepProposal, last: Update) -> None:
-        for earlier in self._in_the_way(proposal, last):
+    def _require_free(self, proposal: StepProposal, cluster: Cluster) -> None:
+        for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             title = earlier.sent.title
             if earlier.is_open:
                 unsettled = f"Nothing was sent, because an earlier step isn't settled yet: {title}. {earlier.result}"
@@ -240,22 +229,22 @@ class ChangeGate:
         made.add_done_callback(lambda _: self._session.post(go_on))
 
     def _offer(self, wish: _Wish, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
-        self._require_free(proposal, last)
+        self._require_free(proposal, cluster)
         proposal = as_read(proposal, cluster)
-        remarks = (*self._warnings(proposal, last, cluster), *proposal.step.remarks)
+        remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks))
         if not wish.is_preview and wish.answer is self._newest and not wish.answer.cancelled():
             self._unsent = _Basis(proposal, last.reading.time_ms, cluster, wish.values)
         resolve_future(wish.answer, proposal)
 
-    def _warnings(self, proposal: StepProposal, last: Update, cluster: Cluster) -> Iterator[str]:
+    def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
         kind = kind_of(proposal.goal)
         # A drain whose command Windows has refused isn't the one that is running.
         own = [step for step in self.steps if step.is_open and not step.has_unsettled_error]
         is_own = any(step.sent.user == self.user and kind.stops(proposal.goal, step.sent.goal) for step in own)
         yield from kind.interruptions(proposal.request, cluster, is_own=is_own)
-        for earlier in self._in_the_way(proposal, last):
-            yield f"An earlier step may still be running, although hvgui no longer waits for it: {earlier.sent.title}."
+        for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
+            yield earlier_step_warning(earlier)
 
     # Sending
 
@@ -288,7 +277,7 @@ class ChangeGate:
             if change := earlier.refusing_change(now):
                 raise _outdated_by(change)
             other_change = other_change or earlier.other_change(now)
-        self._require_free(basis.proposal, last)
+        self._require_free(basis.proposal, cluster)
         return last, cluster, other_change
 
     def _send(self, proposal: StepProposal, record: ClusterRecord, answer: Future[str]) -> None:

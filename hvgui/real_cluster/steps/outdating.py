@@ -14,8 +14,9 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.real_cluster.steps.cautions import migrations_on
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
-from hvgui.real_cluster.steps.proposal import StepProposal, migrations_on
+from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request
 

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.recording.step_records import StepGoal
@@ -27,6 +27,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.process_pool import ProgressCallback
 from hvgui.real_cluster.steps.allowed import objections_to_step
+from hvgui.real_cluster.steps.cautions import other_migrations_warning
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for, kind_of
 from hvgui.real_cluster.steps.kinds.kind import StepTrial
 from hvgui.requests.core.cmdlet_modules import qualified
@@ -141,7 +142,7 @@ def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> 
     answers = assignments(step, values)
     return StepProposal(
         request,
-        kind.goal(request, trial),
+        kind.goal(request, trial.before, trial.after),
         step,
         script=single_step_script(address_of(before), step, values, needs_old_module=not is_2016(before)),
         checked=kind.checked(request, before),
@@ -166,20 +167,9 @@ def _together(proposals: Sequence[StepProposal]) -> StepProposal:
 def as_read(proposal: StepProposal, cluster: Cluster) -> StepProposal:
     """Return a proposal with what only the reading has: a simulation begins without the real migrations and drains."""
     kind = kind_of(proposal.goal)
-    nodes = {node for request in proposal.requests for node in kind.nodes_of(request, cluster)}
-    moves = migrations_on(nodes, cluster)
-    left_out = ""
-    if moves and kind.waits_for_migrations:
-        others = f"{len(moves):,} other {plural(len(moves), 'migration', 'migrations')}"
-        left_out = f"This may wait or take longer: the forecast doesn't include {others} in progress on its nodes."
+    left_out = other_migrations_warning(proposal.requests, cluster)
     checked = kind.checked(proposal.request, cluster)
     if proposal.companions:
         checked = f"All {len(proposal.all_steps)} VMs are running, and their nodes answer."
     step = replace(proposal.step, title=kind.title(proposal.request, cluster))
     return replace(proposal, step=step, checked=checked, left_out=left_out)
-
-
-def migrations_on(nodes: set[NodeId], cluster: Cluster) -> set[TaskId]:
-    """Return the migrations from or to one of these nodes."""
-    tasks = cluster.tasks.values()
-    return {task.id for task in tasks if task.kind.is_migration and {task.source, task.target} & nodes}

@@ -430,3 +430,60 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     qtbot.waitUntil(lambda: "2 of 3 VMs have moved." in dialog.answer.text)
     assert dialog.answer.brief.rating is Rating.WARNING
     assert "WEB02" not in dialog.graphs.passes.accessibleName()
+
+
+def _migrate_a_neighbor(admin, vm):
+    followed = admin.followed
+    truth = followed.simulated.world.cluster
+    owner = truth.vms[followed.vm(vm, simulated=True)].owner
+    largest = max(truth.vms_on(owner), key=lambda neighbor: truth.vms[neighbor].assigned_bytes)
+    assert followed.simulated.apply(LiveMigrate(largest, (owner + 1) % 4)).accepted
+    return "1 other migration"
+
+
+def _silence_another_node(admin, _vm):
+    admin.followed.simulated.silence("HV04")
+    return "Afterward: "
+
+
+def _abandon_a_step(admin, vm):
+    followed = admin.followed
+    followed.gate._sender.send = lambda *_: None
+    admin.right_click(vm_ref(followed.vm(vm)), "vm.shut-down")
+    admin.send()
+    followed.gate.stop_waiting(followed.bridge.steps[0].sent.id)
+    followed.read(130, every=10)
+    return "An earlier step may still be running"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("command", "vm", "circumstance"),
+    [
+        ("vm.live-migrate-ask", "WEB03", _migrate_a_neighbor),
+        ("vm.add-disk", "WEB03", _abandon_a_step),
+        ("vm.add-disk", "WEB03", _silence_another_node),
+        ("vm.memory", "WEB03", _silence_another_node),
+        ("vm.memory", "TEST05", _silence_another_node),
+    ],
+)
+def test_dialog_has_the_warning_and_the_color_of_its_confirmation(qtbot, follow, record, command, vm, circumstance):
+    admin = Administrator(qtbot, follow, record, None)
+    admin.allow()
+    dialog = admin.open_dialog(vm_ref(admin.followed.vm(vm)), command)
+    if vm == "TEST05":  # It's off, so the dialog needs no forecast of its own.
+        dialog.form.startup.value = 6 * GIB
+    elif command == "vm.memory":
+        dialog.form.maximum.value = 14 * GIB
+    qtbot.waitUntil(lambda: dialog.buttons.real_step.isEnabled() and dialog.job.forecast.is_current)
+    dialog.redraw()
+    assert not dialog.answer.brief.rating.is_trouble, dialog.answer.text
+
+    warning = circumstance(admin, vm)
+    admin.followed.read(2)
+    dialog.job.forecast.renew()
+    qtbot.waitUntil(lambda: warning in dialog.answer.brief.sentence)
+    admin.press_real(dialog)
+    confirmed = admin.confirmation().answer.brief
+    assert confirmed.sentence == dialog.answer.brief.sentence
+    assert confirmed.rating is dialog.answer.brief.rating is Rating.WARNING

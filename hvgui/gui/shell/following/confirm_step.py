@@ -30,6 +30,7 @@ from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
@@ -289,13 +290,8 @@ class ConfirmStep(SecondaryWindow):
         super().done(result)
 
 
-def _before_a_step(rating: Rating) -> Rating:
-    """Elsewhere, what isn't known is gray. Right before a real change, that would look harmless."""
-    return Rating.WARNING if rating is Rating.UNKNOWN else rating
-
-
 def _line_of(rating: Rating, text: str) -> FindingLine:
-    return FindingLine(None, _before_a_step(rating), text, drawing="help" if rating is Rating.UNKNOWN else "")
+    return FindingLine(None, before_a_step(rating), text, drawing="help" if rating is Rating.UNKNOWN else "")
 
 
 def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
@@ -303,7 +299,7 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     steps = [part.step for part in proposal.all_steps]
     forecast, said = proposal.forecast, _forecast_of(proposal, bridge)
     left_out = (Remark(Rating.WARNING, proposal.left_out),) if proposal.left_out else ()
-    forecast_remarks = (Remark(_before_a_step(remark.rating), remark.text) for remark in said.remarks)
+    forecast_remarks = (Remark(before_a_step(remark.rating), remark.text) for remark in said.remarks)
     warnings = (Remark(Rating.WARNING, remark) for step in steps for remark in step.remarks)
     remarks = (*left_out, *forecast_remarks, *warnings)
     checks = (
@@ -319,12 +315,8 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     details.append(Detail("VMs that may be saved", tuple(saved_names)))
     if forecast is not None:
         details.append(rests_on(forecast.consequences))
-    brief = extended(Brief(said.sentence, _before_a_step(said.rating), outcome=said.outcome), remarks, details)
-    afterward = proposal.afterward
-    if afterward is None or _before_a_step(afterward.rating).rank <= brief.rating.rank:
-        return brief
-    words = tr("Afterward: {verdict}", verdict=afterward.sentence)
-    return extended(brief, [Remark(_before_a_step(afterward.rating), words)])
+    brief = extended(Brief(said.sentence, before_a_step(said.rating), outcome=said.outcome), remarks, details)
+    return no_better_than_afterward(brief, proposal.afterward)
 
 
 def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:

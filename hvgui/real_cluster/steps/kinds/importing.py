@@ -14,7 +14,7 @@ from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
 from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence
-from hvgui.real_cluster.steps.kinds.kind import KindOfStep, StepQuestion, StepTrial, only_as_runbook
+from hvgui.real_cluster.steps.kinds.kind import KindOfStep, StepQuestion, only_as_runbook
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.vms.import_and_clone import ImportVm
 
@@ -46,14 +46,14 @@ class ImportStep(KindOfStep[ImportVm]):
         if not request.copies or not request.incoming(cluster).is_twin:
             yield only_as_runbook("import a VM other than as an unchanged copy with a new ID")
 
-    def goal(self, request: ImportVm, trial: StepTrial) -> StepGoal:
-        new = request.incoming(trial.before).vm
+    def goal(self, request: ImportVm, before: Cluster, after: Cluster) -> StepGoal:
+        new = request.incoming(before).vm
         return StepGoal(
             self.recorded_as,
-            trial.before.nodes[new.owner].name,
+            before.nodes[new.owner].name,
             name=new.name,
             paths=tuple(dict.fromkeys(disk.path.rpartition("\\")[0] for disk in new.disks)),
-            settings=imported_settings(trial.before, new, is_started=request.then_start),
+            settings=imported_settings(before, new, is_started=request.then_start),
         )
 
     def is_worked_on(self, seen: GoalInReading) -> bool:

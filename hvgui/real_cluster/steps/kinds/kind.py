@@ -118,7 +118,7 @@ class KindOfStep(abc.ABC, Generic[R]):
         return trial.step
 
     @abc.abstractmethod
-    def goal(self, request: R, trial: StepTrial) -> StepGoal:
+    def goal(self, request: R, before: Cluster, after: Cluster) -> StepGoal:
         """Return what a reading has to show."""
 
     # What the confirmation says
@@ -197,9 +197,9 @@ class KindOfVmStep(KindOfStep[R]):
     def nodes_of(self, request: R, cluster: Cluster) -> set[NodeId]:
         return {self.known_vm(request, cluster).owner}
 
-    def goal(self, request: R, trial: StepTrial) -> StepGoal:
-        vm = self.known_vm(request, trial.before)
-        return StepGoal(self.recorded_as, trial.before.nodes[vm.owner].name, vm.guid.lower())
+    def goal(self, request: R, before: Cluster, after: Cluster) -> StepGoal:
+        vm = self.known_vm(request, before)
+        return StepGoal(self.recorded_as, before.nodes[vm.owner].name, vm.guid.lower())
 
     def memory_taken_from(self, request: R, vm: VirtualMachine) -> NodeId | None:
         """Return the node whose free memory matters to it."""

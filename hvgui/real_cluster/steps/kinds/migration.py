@@ -43,8 +43,8 @@ class MigrateStep(KindOfVmStep[LiveMigrate]):
         elif not self.known_vm(request, cluster).highly_available:
             yield _NOT_CLUSTERED
 
-    def goal(self, request: LiveMigrate, trial: StepTrial) -> StepGoal:
-        return replace(super().goal(request, trial), target=trial.before.nodes[request.to].name)
+    def goal(self, request: LiveMigrate, before: Cluster, after: Cluster) -> StepGoal:
+        return replace(super().goal(request, before, after), target=before.nodes[request.to].name)
 
     def memory_taken_from(self, request: LiveMigrate, vm: VirtualMachine) -> NodeId:
         return request.to
@@ -87,13 +87,16 @@ class CancelMigrationStep(KindOfVmStep[CancelMigration]):
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
         return earlier.kind is goal.kind and earlier.vm == goal.vm
 
-    def goal(self, request: CancelMigration, trial: StepTrial) -> StepGoal:
-        nodes = trial.before.nodes
-        task = trial.before.tasks[request.task]
-        return replace(super().goal(request, trial), node=nodes[task.source].name, target=nodes[task.target].name)
+    def goal(self, request: CancelMigration, before: Cluster, after: Cluster) -> StepGoal:
+        nodes = before.nodes
+        task = before.tasks[request.task]
+        return replace(
+            super().goal(request, before, after), node=nodes[task.source].name, target=nodes[task.target].name
+        )
 
     def outlook(self, request: CancelMigration, trial: StepTrial) -> Remark:
-        stays = f"{self.known_vm(request, trial.before).name} stays on {self.goal(request, trial).node}"
+        source = self.goal(request, trial.before, trial.after).node
+        stays = f"{self.known_vm(request, trial.before).name} stays on {source}"
         return Remark(Rating.IN_PROGRESS, f"{stays}, unless it switches over before Windows gets this.")
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:

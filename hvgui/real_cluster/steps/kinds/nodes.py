@@ -67,8 +67,8 @@ class DrainStep(KindOfStep[DrainNode]):
             nodes=(cluster.nodes[request.node].name,),
         )
 
-    def goal(self, request: DrainNode, trial: StepTrial) -> StepGoal:
-        return StepGoal(self.recorded_as, trial.before.nodes[request.node].name)
+    def goal(self, request: DrainNode, before: Cluster, after: Cluster) -> StepGoal:
+        return StepGoal(self.recorded_as, before.nodes[request.node].name)
 
     def saved_vms(self, request: DrainNode, trial: StepTrial) -> list[VmId]:
         staying = bound_vms(trial.before, request.node)
@@ -153,9 +153,9 @@ class ResumeStep(KindOfStep[ResumeNode]):
         else:
             yield f"{names} may be {effect} hvgui didn't see which VMs were drained from this node."
 
-    def goal(self, request: ResumeNode, trial: StepTrial) -> StepGoal:
-        name = trial.before.nodes[request.node].name
-        return StepGoal(self.recorded_as, name, ends_storage_maintenance=request.node in trial.before.pool.drained)
+    def goal(self, request: ResumeNode, before: Cluster, after: Cluster) -> StepGoal:
+        name = before.nodes[request.node].name
+        return StepGoal(self.recorded_as, name, ends_storage_maintenance=request.node in before.pool.drained)
 
     def title(self, request: ResumeNode, cluster: Cluster) -> str:
         node = cluster.nodes.get(request.node)

@@ -60,9 +60,9 @@ class MemoryStep(KindOfSettingsStep[SetMemory]):
     usual_way_back = "You can set the old values again."
     settings_topics = (Topic.NODE, Topic.VM_MEMORY, Topic.MEMORY_BUFFERS)
 
-    def goal(self, request: SetMemory, trial: StepTrial) -> StepGoal:
-        old = self.known_vm(request, trial.before).memory.settings
-        return replace(super().goal(request, trial), memory=(old, request.settings))
+    def goal(self, request: SetMemory, before: Cluster, after: Cluster) -> StepGoal:
+        old = self.known_vm(request, before).memory.settings
+        return replace(super().goal(request, before, after), memory=(old, request.settings))
 
     def memory_taken_from(self, request: SetMemory, vm: VirtualMachine) -> NodeId:
         return vm.owner
@@ -131,8 +131,8 @@ class CheckpointStep(KindOfSettingsStep[TakeSnapshot]):
         vm_name = self.known_vm(request, cluster).name[:_NAMED_CHARACTERS]
         return replace(request, name=f"{one_line(vm_name)} - {now:%Y-%m-%d %H:%M:%S}")
 
-    def goal(self, request: TakeSnapshot, trial: StepTrial) -> StepGoal:
-        return replace(super().goal(request, trial), name=request.name.strip())
+    def goal(self, request: TakeSnapshot, before: Cluster, after: Cluster) -> StepGoal:
+        return replace(super().goal(request, before, after), name=request.name.strip())
 
     def is_worked_on(self, seen: GoalInReading) -> bool:
         # It takes another question to learn whose checkpoint a job is taking.
@@ -162,13 +162,13 @@ class AddDiskStep(KindOfSettingsStep[AddDisks]):
         elif not all(isinstance(disk, NewDisk) and not disk.shared for disk in request.disks):
             yield only_as_runbook("attach existing, shared or pass-through disks")
 
-    def goal(self, request: AddDisks, trial: StepTrial) -> StepGoal:
-        old_slots = {disk.slot for disk in trial.before.vms[request.vm].disks}
-        paths = tuple(disk.path for disk in trial.after.vms[request.vm].disks if disk.slot not in old_slots)
-        return replace(super().goal(request, trial), paths=paths)
+    def goal(self, request: AddDisks, before: Cluster, after: Cluster) -> StepGoal:
+        old_slots = {disk.slot for disk in before.vms[request.vm].disks}
+        paths = tuple(disk.path for disk in after.vms[request.vm].disks if disk.slot not in old_slots)
+        return replace(super().goal(request, before, after), paths=paths)
 
     def change(self, request: AddDisks, trial: StepTrial) -> str:
-        paths = self.goal(request, trial).paths
+        paths = self.goal(request, trial.before, trial.after).paths
         disks = (disk for disk in trial.after.vms[request.vm].disks if disk.path in paths)
         return " ".join(
             f"The new disk is {disk.path} ({format_bytes(disk.size_bytes)}, {label(disk.kind)})." for disk in disks

@@ -1,0 +1,79 @@
+"""What speaks against a step although its own checks pass. Its dialog and its confirmation both ask here."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.values.ids import NodeId, TaskId
+from hvgui.cluster.values.names import plural
+from hvgui.real_cluster.steps.kinds.catalogue import kind_for
+from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.requests.core.request import Request
+
+
+def migrations_on(nodes: set[NodeId], cluster: Cluster) -> set[TaskId]:
+    """Return the migrations from or to one of these nodes."""
+    tasks = cluster.tasks.values()
+    return {task.id for task in tasks if task.kind.is_migration and {task.source, task.target} & nodes}
+
+
+def other_migrations_warning(requests: Iterable[Request], cluster: Cluster) -> str:
+    """Return that the forecast leaves out migrations for which these steps may wait, or nothing."""
+    nodes: set[NodeId] = set()
+    for request in requests:
+        kind = kind_for(request)
+        if kind.waits_for_migrations:
+            nodes |= kind.nodes_of(request, cluster)
+    count = len(migrations_on(nodes, cluster))
+    if not count:
+        return ""
+    others = f"{count:,} other {plural(count, 'migration', 'migrations')}"
+    return f"This may wait or take longer: the forecast doesn't include {others} in progress on its nodes."
+
+
+def steps_in_the_way(
+    requests: Sequence[Request], cluster: Cluster, steps: Iterable[CarriedStep]
+) -> Iterator[CarriedStep]:
+    """Yield the earlier steps on the objects of these requests that may still be running."""
+    for earlier in steps:
+        may_run = earlier.is_open or earlier.is_abandoned
+        if may_run and any(_waits_for(request, cluster, earlier) for request in requests):
+            yield earlier
+
+
+def _waits_for(request: Request, cluster: Cluster, earlier: CarriedStep) -> bool:
+    kind = kind_for(request)
+    # Only the goal's objects matter here, and they don't depend on the cluster afterward.
+    goal = kind.goal(request, cluster, cluster)
+    vm = kind.vm_of(request, cluster)
+    if vm is None:
+        return kind.waits_for(goal, goal.name, earlier.sent.goal)
+    return kind.waits_for(goal, vm.name, earlier.sent.goal)
+
+
+def earlier_step_warning(earlier: CarriedStep) -> str:
+    """Return the sentence on a step that is in the way."""
+    if earlier.is_open:
+        return f"This can't be sent until an earlier step is settled: {earlier.sent.title}."
+    return f"An earlier step may still be running, although hvgui no longer waits for it: {earlier.sent.title}."
+
+
+def before_a_step(rating: Rating) -> Rating:
+    """Elsewhere, what isn't known is gray. Right before a real change, that would look harmless."""
+    if rating is Rating.UNKNOWN:
+        return Rating.WARNING
+    return rating
+
+
+def no_better_than_afterward(brief: Brief, afterward: StatedVerdict | None) -> Brief:
+    """Return an answer whose color is no better than the verdict on the failure of a node after the step."""
+    if afterward is None:
+        return brief
+    rating = before_a_step(afterward.rating)
+    if rating.rank <= brief.rating.rank:
+        return brief
+    return extended(brief, [Remark(rating, f"Afterward: {afterward.sentence}")])
