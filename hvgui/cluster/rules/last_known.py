@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import LastKnown, Topic
+from hvgui.cluster.records.gaps import GapCause, LastKnown, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gap_topics import TOPICS
+from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.names import list_names
 
 _WHOLE_OBJECTS = {
@@ -39,3 +40,23 @@ def last_known_sentence(cluster: Cluster, part: LastKnown) -> str:
     if part.date is None:
         return f"hvgui shows {fact} as read earlier."
     return f"hvgui shows {fact} as read on {part.date:%Y-%m-%d at %H:%M}."
+
+
+def is_cluster_silent(cluster: Cluster) -> bool:
+    """Return whether no node has answered for the cluster. Without quorum, nodes still answer for their own VMs."""
+    return any(gap.topic is Topic.NODE_STATES and gap.cause is GapCause.UNANSWERED for gap in cluster.gaps.gaps)
+
+
+def is_volume_state_unread(cluster: Cluster, volume: VolumeId) -> bool:
+    """Return whether the newest reading of a followed cluster lacks the state of a volume."""
+    unanswered = (gap for gap in cluster.gaps.gaps if gap.cause is GapCause.UNANSWERED)
+    is_missing = any(gap.topic is Topic.VOLUME_STATES and volume in gap.volumes for gap in unanswered)
+    return is_missing or is_cluster_silent(cluster)
+
+
+def is_pool_state_old(cluster: Cluster) -> bool:
+    """Return whether the pool may have repairs or faults that no reading has shown, as after a node has joined."""
+    if any(part.topic is Topic.POOL for part in cluster.gaps.last_known):
+        return True
+    is_outdated = any(gap.topic is Topic.POOL and gap.cause is GapCause.UNANSWERED for gap in cluster.gaps.gaps)
+    return is_outdated or is_cluster_silent(cluster)

@@ -22,7 +22,7 @@ from hvgui.cluster.rules.versions import platform_title, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.features.balancing.properties import is_of_interest, load_balancing_sections, power_rows
-from hvgui.gui.features.failover.quorum.votes import quorum_status_text, vote_of
+from hvgui.gui.features.failover.quorum.votes import count_votes, vote_of
 from hvgui.gui.features.storage import properties as storage_properties
 from hvgui.gui.features.vms.processor_labels import integration_rows, logical_text, slat_text, vcpu_text
 from hvgui.gui.model.cluster_view import ClusterView
@@ -356,7 +356,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
             tr("Quorum and heartbeats"),
             (
                 (tr("Quorum model"), tr(label(cluster_view.standing.model))),
-                (tr("Votes"), quorum_status_text(cluster, cluster_view.standing)),
+                (tr("Votes"), count_votes(cluster, cluster_view.standing).sentence),
                 (tr("Heartbeats"), heartbeat_sentence(cluster)),
             ),
         ),

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import lacking_nodes, link_look, link_state, switch_of
 from hvgui.gui.model.labels.sources import SourceMark, mark_of
 from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent, rate_or_dash
@@ -85,10 +86,13 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
     migrating = sum(task.kind.is_migration for task in cluster.tasks.values())
     silent = [node.id for node in cluster.nodes.values() if node.unanswered_since_ns is not None]
     unknown = sum(map(cluster.vm_count_on, silent))
+    nodes_up = tr("{up} of {all}", up=up, all=len(cluster.nodes))
+    if is_unanswered(cluster):
+        nodes_up = tr("Unknown")
     return (
         ValueTile(
             tr("Nodes up"),
-            tr("{up} of {all}", up=up, all=len(cluster.nodes)),
+            nodes_up,
             "bad" if up + saving < len(cluster.nodes) else "",
         ),
         ValueTile(

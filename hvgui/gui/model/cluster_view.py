@@ -20,6 +20,7 @@ from PySide6.QtCore import QObject, QTimer, Signal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Tips
 from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.records.nodes import DrainState, Node
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
@@ -55,7 +56,7 @@ _TURNS_A_FIGURE = 3
 _FOLLOWED_REST_MS = 30_000
 _ON_HEARING = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
 """Records that determine which nodes can communicate."""
-_ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath, StoragePool)
+_ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath, StoragePool, FactGaps)
 """Records that determine which nodes have quorum, and the state of the storage."""
 
 _CLOSED_KEY, _MAX_CLOSED = "band/closed", 200

@@ -90,6 +90,8 @@ FOLLOWED_TEXTS = {
     "Help > Problem report.",
     "{now} will be closed. All changes are saved in its file.": "hvgui will close {now}. Its recording is kept.",
     "Open another lab": "Open a lab",
+    "Select a link, a node or a network. Right-click to change it.": "Select a link, a node or a network.",
+    "The link is down. Right-click to restore it.": "The link was down when it was last read.",
     # What a reading doesn't tell
     "Updating network switches": "Finishing",
     "No connection was lost.": "",
@@ -104,5 +106,6 @@ FOLLOWED_TEXTS = {
     "No client lost its connection.": "",
     "The remaining VMs have {count} client.": "",
     "The remaining VMs have {count} clients.": "",
+    "No node is up.": "No node answers.",
     "Lab file": "Recording",
 }

@@ -13,6 +13,7 @@ from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health, PoolVolume, Resiliency
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import open_faults
+from hvgui.cluster.rules.last_known import is_cluster_silent, is_pool_state_old
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import Access, lun_access, reaches_lun, volume_access
 from hvgui.cluster.values.ids import NodeId
@@ -85,12 +86,10 @@ class StorageReach:
 def volume_reach(cluster: Cluster, volume: Volume, rates: Mapping[NodeId, float]) -> StorageReach:
     """Return how the nodes reach a volume. `rates` has the bytes per second of the nodes that were measured."""
     lun = cluster.luns[volume.lun]
-    reported = _reported_routes(cluster, volume)
+    routes = volume_routes(cluster, volume)
     nodes = []
     for node in _members(cluster):
-        route = _route_of(node, volume_access(cluster, node.id, volume))
-        if route is NodeRoute.DIRECT:
-            route = reported.get(node.name, route)
+        route = routes[node.id]
         role = ""
         if node.id == volume.coordinator and not volume.share:
             role = tr("Coordinator")
@@ -102,7 +101,22 @@ def volume_reach(cluster: Cluster, volume: Volume, rates: Mapping[NodeId, float]
         return reach
     if in_pool.is_unprotected:
         return replace(reach, resiliency=tr("No copies"))
-    return replace(reach, resiliency=tr(in_pool.resiliency.title), copies=_copies(cluster, in_pool))
+    copies = _copies(cluster, in_pool)
+    if all(copies) and is_pool_state_old(cluster):
+        copies = ()
+    return replace(reach, resiliency=tr(in_pool.resiliency.title), copies=copies)
+
+
+def volume_routes(cluster: Cluster, volume: Volume) -> dict[NodeId, NodeRoute]:
+    """Return the route of each node to a volume. It's only direct if that is simulated or was read."""
+    reported = _reported_routes(cluster, volume)
+    routes = {}
+    for node in cluster.nodes.values():
+        route = _route_of(node, volume_access(cluster, node.id, volume))
+        if route is NodeRoute.DIRECT:
+            route = reported.get(node.name, route)
+        routes[node.id] = route
+    return routes
 
 
 def lun_reach(cluster: Cluster, lun: Lun, rates: Mapping[NodeId, float]) -> StorageReach:
@@ -153,6 +167,8 @@ def _reported_routes(cluster: Cluster, volume: Volume) -> dict[str, NodeRoute]:
 def _was_access_read(cluster: Cluster, volume: Volume) -> bool:
     if not cluster.collected:
         return True
+    if is_cluster_silent(cluster):
+        return False
     for gap in cluster.gaps.gaps:
         if gap.topic in (Topic.VOLUMES, Topic.VOLUME_STATES) and (volume.id in gap.volumes or not gap.volumes):
             return False

@@ -9,6 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import DriveState, Health
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair, unallocated_bytes
 from hvgui.cluster.rules.pool_health import (
     Loss,
@@ -163,7 +164,7 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
                 amount=len(risks),
             )
             return
-    if len(online) < len(states) or cluster.pool_doubt:
+    if len(online) < len(states) or cluster.pool_doubt or is_pool_state_old(cluster):
         return
     if not at_risk(Loss.TWO_NODES):
         most, limit = "two nodes", "any two nodes fail"

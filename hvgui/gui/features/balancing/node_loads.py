@@ -43,8 +43,8 @@ class LoadRow:
 
 
 def load_rows(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> tuple[LoadRow, ...]:
-    """Return a row for every node that is up, the most heavily loaded first."""
-    nodes = [node for node in cluster.nodes.values() if node.is_up]
+    """Return a row for every node that is up and answers, the most heavily loaded first."""
+    nodes = [node for node in cluster.nodes.values() if node.is_up and node.unanswered_since_ns is None]
     pressure = {node.id: round(figures.pressure(watch, node.id) / _ORDER_STEP) for node in nodes}
     nodes.sort(key=lambda node: (-pressure[node.id], name_key(node.name)))
     return tuple(_row(node, figures) for node in nodes)

@@ -16,10 +16,11 @@ from hvgui.cluster.values.units import format_link_speed, format_rate
 from hvgui.gui.graphs.painted_chart import fitting, write
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import heartbeat_rows
-from hvgui.gui.model.labels.network import partition_text, role_of
+from hvgui.gui.model.labels.network import is_link_unread, partition_text, role_of
 from hvgui.gui.model.labels.nodes import node_look, node_state, short_node_state
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -145,11 +146,15 @@ class MapPainter:
         link = self._cluster_view.cluster.links[key]
         share = self._traffic.get(key, _NOT_KNOWN).share_of(link)
         tone = tone_of(link)
+        is_unknown = link.up and is_link_unread(self._cluster_view.cluster, link)
+        if is_unknown:
+            tone = "warning"
+            share = 0.0
         colour = QColor(getattr(self._scheme, tone) if share > 0.005 or tone != "accent" else self._scheme.muted)
         pen = QPen(colour, 1.5 + 5.0 * share)
         if not link.up:
             pen.setStyle(Qt.PenStyle.DashLine)
-        elif loses_heartbeats(self._cluster_view, key):
+        elif is_unknown or loses_heartbeats(self._cluster_view, key):
             pen.setStyle(Qt.PenStyle.DotLine)
         painter = self._painter
         if is_chosen:
@@ -166,6 +171,8 @@ class MapPainter:
             write(painter, place, words, self._scheme.muted)
         if not link.up:
             self._cross(QPointF(start.x(), start.y() + 18), colour)
+        elif is_unknown:
+            self._label(start, "?", colour)
         elif share > 0.005:
             # Labels of adjacent lines alternate between two rows, so that they don't overlap.
             row = list(self._places.rails).index(key[1]) % 2
@@ -376,6 +383,8 @@ def link_text(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str:
     ]
     if not link.up:
         lines.append(tr("The link is down. Right-click to restore it."))
+    elif is_link_unread(cluster_view.cluster, link):
+        lines.append(tr("Its state is unknown, because {node} doesn't answer.", node=node))
     elif traffic.sent_bytes_per_second >= 0.0:
         lines.append(
             tr(
@@ -399,6 +408,8 @@ def network_text(cluster_view: ClusterView, network: NetworkId) -> tuple[str, st
     """Return a network's name, followed by its problem or else its role and subnet."""
     record = cluster_view.cluster.networks[network]
     wrong = partition_text(cluster_view.cluster, record)
+    if not wrong and record.is_reported_partitioned:
+        wrong = tr("Partitioned")
     if not wrong and record.heartbeat_loss:
         wrong = tr("Loses {share} of heartbeats", share=f"{record.heartbeat_loss:.0%}")
     return record.name, wrong or " · ".join(part for part in (role_of(record), record.address) if part)
@@ -408,6 +419,8 @@ def node_text(cluster_view: ClusterView, node: NodeId) -> str:
     """Describe a node's state and which nodes receive its heartbeats."""
     record = cluster_view.cluster.nodes[node]
     state = tr("Lost communication") if is_cut_off(cluster_view, node) else node_state(record)
+    if not is_simulated():
+        return f"{record.name}: {state}"  # No reading has the heartbeats.
     hearing = "\n".join(f"{caption}: {value}" for caption, value in heartbeat_rows(cluster_view, node)[:-1])
     return f"{record.name}: {state}\n{hearing}"
 
@@ -419,7 +432,7 @@ def nodes_not_receiving(cluster: Cluster, chosen: Ref | None) -> frozenset[NodeI
     """
     if chosen is None or chosen.kind is not Kind.NODE or chosen.node not in cluster.nodes:
         return frozenset()
-    if not is_alive(cluster, chosen.node):
+    if not is_simulated() or not is_alive(cluster, chosen.node):
         return frozenset()
     return frozenset(
         node for node in cluster.nodes if is_alive(cluster, node) and not can_communicate(cluster, chosen.node, node)

@@ -20,6 +20,7 @@ from hvgui.gui.features.network.map_painting import (
 )
 from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.network import is_link_unread
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.style.translate import counted, tr
@@ -183,6 +184,9 @@ class NetworkMap(PaintedChart):
         """Describe how many links there are, and what is wrong with them."""
         cut = sum(not link.up for link in self._cluster_view.cluster.links.values())
         whole = tr("{count} links, {cut} of them down", count=len(self._cluster_view.cluster.links), cut=cut)
+        cluster = self._cluster_view.cluster
+        if unknown := sum(link.up and is_link_unread(cluster, link) for link in cluster.links.values()):
+            whole += ", " + tr("{count} unknown", count=unknown)
         parted = sum(bool(one.partition) for one in self._cluster_view.cluster.networks.values())
         if self.places.machines:
             whole += ". " + tr("Other computers: {machines}", machines=", ".join(self.places.machines))

@@ -5,14 +5,16 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
+from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_health import health, repair_progress, why_offline, why_unhealthy
-from hvgui.cluster.rules.storage_access import redirection_network, volume_access
+from hvgui.cluster.rules.storage_access import Access, redirection_network, volume_access
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.model.labels.affinity_rules import volume_rule_rows
 from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.pool_states import health_text, repair_text, resiliency_text
 from hvgui.gui.model.labels.sources import sourced
 from hvgui.gui.model.labels.states import percent
@@ -27,6 +29,7 @@ from hvgui.gui.model.labels.storage import (
     volume_text,
 )
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.space.reach import volume_routes
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.requests.checks.disk_plan import growth_ahead_bytes
@@ -75,9 +78,12 @@ def _pool_sections(cluster: Cluster, lun: LunId) -> tuple[Section, ...]:
     volume = cluster.pool.volume(lun)
     if volume is None:
         return ()
-    state, why = health_text(health(cluster)[lun])[0], why_offline(cluster, lun) or why_unhealthy(cluster, lun)
+    state, _ = unless_unread(health_text(health(cluster)[lun]), is_unread=is_pool_state_old(cluster))
+    why = why_offline(cluster, lun) or why_unhealthy(cluster, lun)
     size_bytes = cluster.luns[lun].size_bytes
-    waiting = repair_text(repair_progress(cluster.pool, lun=lun)) if volume.repairs else tr("None")
+    waiting, _ = unless_unread((tr("None"), "good"), is_unread=is_pool_state_old(cluster))
+    if volume.repairs:
+        waiting = repair_text(repair_progress(cluster.pool, lun=lun))
     rows = (
         (tr("Pool"), cluster.sans[cluster.pool.san].name),
         (tr("Resiliency"), resiliency_text(volume.resiliency, volume.mirror_share)),
@@ -92,9 +98,12 @@ def _pool_sections(cluster: Cluster, lun: LunId) -> tuple[Section, ...]:
 
 def _volume_access(cluster: Cluster, volume: Volume) -> list[tuple[str, str]]:
     rows: list[tuple[str, str]] = []
+    routes = volume_routes(cluster, volume)
     for node in list(cluster.nodes.values())[:_MAX_NODES]:
         access = volume_access(cluster, node.id, volume)
         words = access_text(access)[0]
+        if access is Access.DIRECT:
+            words = tr(routes[node.id].value)
         if node.id == volume.coordinator and not volume.share:
             words = tr("{access} (coordinator)", access=words)
         network = redirection_network(cluster, node.id, volume.coordinator)

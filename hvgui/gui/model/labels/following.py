@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.records.gaps import LastKnown
-from hvgui.cluster.rules.last_known import last_known_fact
+from hvgui.cluster.rules.last_known import is_cluster_silent, last_known_fact
 from hvgui.cluster.values.calendar import DAY_NS, format_date, span_text
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.gui.model.terms import clock_text, is_simulated
@@ -74,9 +74,16 @@ def silence_text(since_ns: int, now_ns: int) -> str:
 
 
 def is_unanswered(cluster: Cluster) -> bool:
-    """Return whether no node answers, so that even their states are only the last known ones."""
-    up = [node for node in cluster.nodes.values() if node.is_up]
-    return bool(up) and all(node.unanswered_since_ns is not None for node in up)
+    """Return whether a followed cluster doesn't answer, so that the states of its nodes are the last known ones."""
+    return not is_simulated() and is_cluster_silent(cluster)
+
+
+def unless_unread(state: tuple[str, str], *, is_unread: bool) -> tuple[str, str]:
+    """Return a state with its tone. An old fault stays in view, but old health is unknown. A lab simulates both."""
+    _, tone = state
+    if is_unread and tone == "good" and not is_simulated():
+        return tr("Unknown"), "muted"
+    return state
 
 
 def read_ago_text(cluster: Cluster, part: LastKnown, now_ns: int) -> str:

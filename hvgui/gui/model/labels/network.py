@@ -8,6 +8,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NetworkId
+from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
@@ -32,7 +33,7 @@ def role_of(network: Network) -> str:
     return tr(ROLE_TEXTS[network.role])
 
 
-def _is_unread(cluster: Cluster, link: Link) -> bool:
+def is_link_unread(cluster: Cluster, link: Link) -> bool:
     """Links are only in full readings, so "up" says nothing once their node no longer answers."""
     if is_simulated():
         return False
@@ -44,7 +45,7 @@ def link_state(cluster: Cluster, link: Link) -> str:
     """Return whether a link is up or down, or its share of lost heartbeats."""
     if not link.up:
         return tr("Down")
-    if _is_unread(cluster, link):
+    if is_link_unread(cluster, link):
         return tr("Unknown")
     if link.heartbeat_loss:
         return tr("Loses {share} of heartbeats", share=f"{link.heartbeat_loss:.0%}")
@@ -55,7 +56,7 @@ def link_look(cluster: Cluster, link: Link) -> tuple[str, str]:
     """Return the name and tint of a link's icon."""
     if not link.up:
         return ("plug-off", "bad")
-    if _is_unread(cluster, link):
+    if is_link_unread(cluster, link):
         return ("plug-connected", "warning")
     return ("heartbeat", "warning") if link.heartbeat_loss else ("plug-connected", "good")
 
@@ -70,6 +71,8 @@ def network_state(cluster: Cluster, network: NetworkId) -> str:
     cut = sum(not link.up for link in cluster.links.values() if link.network == network)
     if cut:
         return counted(cut, "{count} link down", "{count} links down")
+    if is_unanswered(cluster):
+        return tr("Unknown")
     if record.heartbeat_loss:
         return tr("Loses {share} of heartbeats", share=f"{record.heartbeat_loss:.0%}")
     return ""

@@ -6,9 +6,11 @@ from math import inf
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Health, Media, Resiliency, StoragePool
+from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_health import Loss, RepairProgress, health, present_outage
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
+from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.pool_checks import rounded
@@ -48,7 +50,7 @@ def pool_text(cluster: Cluster) -> tuple[str, str]:
         return counted(retired, "{count} drive retired", "{count} drives retired"), "warning"
     if state is Health.HEALTHY and (weak := cluster.pool.weak_drives):
         return counted(len(weak), "{count} drive at risk", "{count} drives at risk"), "warning"
-    return health_text(state)
+    return unless_unread(health_text(state), is_unread=is_pool_state_old(cluster))
 
 
 def resiliency_text(resiliency: Resiliency, mirror_share: float) -> str:
@@ -91,7 +93,8 @@ def drives_text(cluster: Cluster) -> dict[DriveKey, tuple[str, str]]:
             return tr("Catching up"), "accent"
         return tr("OK"), "good"
 
-    return {drive.key: state(drive) for drive in pool.drives}
+    is_old = is_pool_state_old(cluster)
+    return {drive.key: unless_unread(state(drive), is_unread=is_old) for drive in pool.drives}
 
 
 def node_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, str]:

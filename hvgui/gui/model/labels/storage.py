@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health
+from hvgui.cluster.rules.last_known import is_cluster_silent, is_pool_state_old, is_volume_state_unread
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import (
     Access,
@@ -22,6 +23,7 @@ from hvgui.cluster.rules.storage_access import (
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_link_speed
+from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.pool_states import health_text, node_drives_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr
@@ -55,10 +57,11 @@ def _volume_text(cluster: Cluster, volume: Volume, in_pool: Health | None) -> tu
     if volume.moving_to is not None:
         return tr("Moving to {node}", node=node_name(cluster, volume.moving_to)), "warning"
     state = volume_state(cluster, volume)
+    is_unread = is_volume_state_unread(cluster, volume.id)
     if in_pool is not None and state is VolumeState.DIRECT:
-        return health_text(in_pool)
+        return unless_unread(health_text(in_pool), is_unread=is_unread or is_pool_state_old(cluster))
     word, tone = VOLUME_STATES[state]
-    return tr(word), tone
+    return unless_unread((tr(word), tone), is_unread=is_unread)
 
 
 def volumes_text(cluster: Cluster) -> dict[VolumeId, tuple[str, str]]:
@@ -78,7 +81,9 @@ def lun_text(cluster: Cluster, lun: Lun) -> tuple[str, str]:
         return tr("Offline" if cluster.pool.is_san(lun.san) else "Failed"), "bad"
     if lun.moving_to is not None:
         return tr("Moving to {node}", node=node_name(cluster, lun.moving_to)), "warning"
-    return (tr("Online"), "good") if lun_is_online(cluster, lun.id) else (tr("Offline"), "bad")
+    if not lun_is_online(cluster, lun.id):
+        return tr("Offline"), "bad"
+    return unless_unread((tr("Online"), "good"), is_unread=is_cluster_silent(cluster))
 
 
 def access_text(access: Access) -> tuple[str, str]:
@@ -152,7 +157,10 @@ def disk_text(cluster: Cluster, owner: NodeId, disk: VirtualDisk) -> tuple[str, 
     """Return how a VM on this node accesses the disk, with its tone."""
     if disk.away:
         return tr("Detached"), "bad"
-    return access_text(disk_access(cluster, owner, disk))
+    is_unread = cluster.nodes[owner].unanswered_since_ns is not None
+    if disk.volume is not None and is_volume_state_unread(cluster, disk.volume):
+        is_unread = True
+    return unless_unread(access_text(disk_access(cluster, owner, disk)), is_unread=is_unread)
 
 
 def use_text(lun: Lun) -> str:

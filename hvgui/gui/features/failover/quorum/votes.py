@@ -26,6 +26,7 @@ from hvgui.cluster.rules.quorum import (
     witness_site,
 )
 from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.nodes import as_shown, node_look, node_state, short_node_state
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -60,7 +61,7 @@ class Ballot:
     in_short: str = ""
     """Its state for a narrow box, if that differs."""
     is_known: bool = True
-    """False: the import had to assume it."""
+    """False: the import had to assume it, or the cluster doesn't answer."""
 
     @property
     def words(self) -> str:
@@ -86,12 +87,22 @@ def count_votes(cluster: Cluster, now: QuorumStatus) -> VoteCount:
         ballots.append(_of_witness(cluster, now))
         if _is_witness_assumed(cluster):
             ballots[-1] = replace(ballots[-1], state=tr("Assumed"), drawing=("help", "muted"), is_known=False)
+    if is_unanswered(cluster):
+        ballots = [_as_unread(ballot) for ballot in ballots]
     stated, sentence = quorum_statement(cluster), quorum_status_text(cluster, now)
     # The count alone would look better than it is.
     if stated.rating is Rating.UNKNOWN or stated.node is not None or (now.active and has_lost_witness(cluster)):
         sentence = stated.sentence
     is_at_risk = stated.rating is Rating.WARNING and not now.forced and _stops_with_one_node(cluster, now)
     return VoteCount(now, tuple(ballots), sentence, (Rating.BAD if is_at_risk else stated.rating).value)
+
+
+def _as_unread(ballot: Ballot) -> Ballot:
+    """Only the cluster knows its members and their votes, whatever a node answers for itself."""
+    vote_text = tr("{vote} (last known)", vote=ballot.vote_text)
+    return replace(
+        ballot, state=tr("Unknown"), in_short="", vote_text=vote_text, drawing=("help", "muted"), is_known=False
+    )
 
 
 def _stops_with_one_node(cluster: Cluster, now: QuorumStatus) -> bool:

@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePol
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Resiliency
+from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.pool_health import (
     PoolOutage,
@@ -41,7 +42,7 @@ from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, s
 _MAX_SINGLE_VOLUMES = 6
 """With more volumes, those that fare alike share a row."""
 _MAX_NAMED = 24
-_SIGNS = {"good": "circle-check", "bad": "circle-x"}
+_SIGNS = {"good": "circle-check", "bad": "circle-x", "muted": "help"}
 _COPIES = {Resiliency.TWO_WAY: "Second copy", Resiliency.THREE_WAY: "Second and third copy"}
 
 
@@ -93,7 +94,8 @@ class PoolTab(QScrollArea):
         volumes = [(one.lun, one.resiliency, [(part.node, part.drive) for part in one.repairs]) for one in pool.volumes]
         nodes = [(node.name, node.place, node.state, node.may_vote) for node in cluster.nodes.values()]
         names = [volume.name for volume in cluster.volumes.values()]
-        about = (pool.drives, present_outage(cluster), volumes, names, nodes, cluster.quorum, self._view.standing)
+        state = (pool.drives, present_outage(cluster), is_pool_state_old(cluster))
+        about = (state, volumes, names, nodes, cluster.quorum, self._view.standing)
         if about != self._outlook_of:
             self._outlook_of = about
             self.outlook.show_rows([tr(LOSS_TITLES[loss]) for loss in losses_of(cluster)], outlook_rows(cluster))
@@ -278,6 +280,8 @@ def outlook_rows(cluster: Cluster) -> tuple[OutlookRow, ...]:
 
 
 def _fate(cluster: Cluster, failure: PoolOutage | None) -> Fate:
+    if failure is None and is_pool_state_old(cluster):
+        return Fate(tr("Unknown"), "muted", tr("The pool may have repairs or faults that haven't been read."))
     if failure is None:
         return Fate(tr("Stays online"), "good")
     if not failure:
