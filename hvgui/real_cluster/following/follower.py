@@ -67,6 +67,8 @@ class Update(msgspec.Struct, frozen=True, eq=False):
     migrations: tuple[MigrationProgress, ...] = ()
     needs_full_reading: bool = False
     work: MeasuredWork = MeasuredWork()
+    configuration: ClusterRecord = ClusterRecord()
+    """What the reading was put on. It's another object after each reading of settings."""
 
 
 class Follower:
@@ -164,6 +166,7 @@ class Follower:
             tuple(self.narrator.progress(job, reading.time_ms) for job in moving),
             self._has_new_gap(record) | any(map(_changes_configuration, happenings)),
             self._measured_work(),
+            self.configuration,
         )
         return self.last
 

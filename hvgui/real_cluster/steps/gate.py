@@ -50,6 +50,7 @@ class _Basis(NamedTuple):
     read_ms: int
     cluster: Cluster
     values: Mapping[str, str]
+    configuration: ClusterRecord
 
 
 class _Wish(NamedTuple):
@@ -234,7 +235,7 @@ class ChangeGate:
         remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks))
         if not wish.is_preview and wish.answer is self._newest and not wish.answer.cancelled():
-            self._unsent = _Basis(proposal, last.reading.time_ms, cluster, wish.values)
+            self._unsent = _Basis(proposal, last.reading.time_ms, cluster, wish.values, last.configuration)
         resolve_future(wish.answer, proposal)
 
     def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
@@ -277,6 +278,9 @@ class ChangeGate:
             if change := earlier.refusing_change(now):
                 raise _outdated_by(change)
             other_change = other_change or earlier.other_change(now)
+        if last.configuration is not basis.configuration and kind_of(basis.proposal.goal).is_forecast:
+            # Any setting may matter, such as a new rule on another VM.
+            other_change = other_change or "other settings have been read"
         self._require_free(basis.proposal, cluster)
         return last, cluster, other_change
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, LinkKey
+from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
@@ -34,6 +35,8 @@ class ForecastBasis:
         self._storage_troubles: set[object] = set()
         self._migrations: set[tuple[VmId, TaskId]] = set()
         self._neighbors: set[tuple[VmId, NodeId, VmState]] = set()
+        self._down_links: set[LinkKey] = set()
+        self._gaps: set[FactGap] = set()
         vm = kind.vm_of(request, cluster)
         if vm is not None:
             self._vm = (vm.guid, vm.owner, vm.state, vm.task)
@@ -44,6 +47,8 @@ class ForecastBasis:
         involved = kind.nodes_of(request, cluster)
         self._node_troubles = set(_node_troubles(cluster))
         self._storage_troubles = set(_storage_troubles(cluster))
+        self._down_links = {key for key, link in cluster.links.items() if link.node in involved and not link.up}
+        self._gaps = set(cluster.gaps.gaps)
         self._migrations = {(cluster.tasks[task].vm, task) for task in migrations_on(involved, cluster)}
         self._neighbors = {
             (other, node, cluster.vms[other].state) for node in involved for other in cluster.vms_on(node)
@@ -59,8 +64,13 @@ class ForecastBasis:
             return "the VM's memory, disks or checkpoints have changed"
         if arrived := now._moved_vms - self._moved_vms:
             return f"{now._names(arrived)} began to run on the node"
+        return self._new_fault(now)
+
+    def _new_fault(self, now: ForecastBasis) -> str:
         if now._storage_troubles - self._storage_troubles:
             return "the state of storage or the witness has changed"
+        if now._down_links - self._down_links:
+            return "a network link of a node has failed"
         return ""
 
     def other_change(self, now: ForecastBasis) -> str:
@@ -69,6 +79,8 @@ class ForecastBasis:
             return f"a migration of {now._names(vm for vm, _ in migrations)} has begun or ended"
         if neighbors := now._neighbors ^ self._neighbors:
             return f"{now._names(vm for vm, _, _ in neighbors)} moved, started or stopped"
+        if now._gaps - self._gaps:
+            return "a part of the cluster has become unknown"
         if now._node_troubles != self._node_troubles or now._storage_troubles != self._storage_troubles:
             return "a node, storage or the witness has come back"
         return ""
