@@ -405,7 +405,7 @@ class Cluster:
         if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:
             self._on_storage.count_vm(before, vm)
             self.disk_changes += 1
-        if self._vms_by_host_name and (before is None or before.name != vm.name):
+        if self._vms_by_host_name and (before is None or before.name != vm.name or before.reported is not vm.reported):
             self._vms_by_host_name = {}
         if before is None or before.load is not vm.load:
             self.load_changes += 1
@@ -512,9 +512,9 @@ class Cluster:
         return tuple(self._vms_on.get(node, ()))
 
     def vms_with_host_name(self, name: str) -> tuple[VmId, ...]:
-        """Return the VMs whose name, without a domain, is this one in `casefold` form."""
+        """Return the VMs whose name, without a domain, is this one in `casefold` form, or that have this address."""
         if name not in self._vms_by_host_name:
-            named = (vm.id for vm in self.vms.values() if vm.name.partition(".")[0].casefold() == name)
+            named = (vm.id for vm in self.vms.values() if _is_reached_as(vm, name))
             self._vms_by_host_name[name] = tuple(named)
         return self._vms_by_host_name[name]
 
@@ -639,6 +639,10 @@ def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
         or before.name != vm.name
         or before.notes != vm.notes
     )
+
+
+def _is_reached_as(vm: VirtualMachine, host: str) -> bool:
+    return vm.name.partition(".")[0].casefold() == host or host in (vm.reported.addresses or ())
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:

@@ -23,6 +23,13 @@ def server_of(path: str) -> str:
     return parts[2]
 
 
+def without_domain(server: str) -> str:
+    """Return the first part of a server's name. An IPv4 address stays whole."""
+    if server.replace(".", "").isdigit():
+        return server
+    return server.partition(".")[0]
+
+
 @remembered
 def node_with_share(cluster: Cluster, path: str) -> NodeId | None:
     """Return the node that has the name or the address of the server in a path."""
@@ -42,7 +49,9 @@ def is_share_inside(cluster: Cluster, path: str) -> bool:
         return False
     if server in _ITSELF or node_with_share(cluster, path) is not None:
         return True
-    namesakes = cluster.vms_with_host_name(server.partition(".")[0])
+    if server in (cluster.name.casefold(), f"{cluster.name}.{cluster.domain}".casefold()):
+        return True  # That name leads to whichever node has the core resources.
+    namesakes = cluster.vms_with_host_name(without_domain(server))
     return any(cluster.vms[vm].can_run for vm in namesakes)
 
 

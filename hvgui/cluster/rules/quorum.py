@@ -15,7 +15,7 @@ from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dyn
 from hvgui.cluster.records.storage import LunUse, San
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.connectivity import Side, has_network, is_alive, sides
-from hvgui.cluster.rules.own_shares import node_with_share
+from hvgui.cluster.rules.own_shares import node_with_share, without_domain
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 
@@ -123,7 +123,7 @@ def witness_host(cluster: Cluster) -> Node | None:
 
 
 def witness_vm(cluster: Cluster) -> VirtualMachine | None:
-    """Return the cluster's own VM that has the name of the server with the file share witness, if there is one."""
+    """Return the cluster's own VM with the name or address of the file share witness's server, if there is one."""
     server = _witness_server(cluster)
     named = cluster.vms_with_host_name(server) if server else ()
     if not named or witness_host(cluster) is not None:
@@ -152,7 +152,7 @@ def is_witness_name(cluster: Cluster, name: str) -> bool:
 def _witness_server(cluster: Cluster) -> str:
     if cluster.quorum.model is not QuorumModel.NODE_AND_SHARE:
         return ""
-    return cluster.quorum.witness_share.strip("\\").partition("\\")[0].partition(".")[0].casefold()
+    return without_domain(cluster.quorum.witness_share.strip("\\").partition("\\")[0].casefold())
 
 
 def witness_site(cluster: Cluster) -> str:

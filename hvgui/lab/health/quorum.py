@@ -105,7 +105,7 @@ def _witness_inside(evidence: HealthEvidence, running: int) -> Iterator[HealthFi
         HealthFix("Move the witness to a server outside the cluster."),
         Urgency.ON_FAILURE,
         running,
-        details=(f"The server in {cluster.quorum.witness_share} was recognized by its name.",),
+        details=(f"The server in {cluster.quorum.witness_share} was recognized by its name or address.",),
     )
 
 

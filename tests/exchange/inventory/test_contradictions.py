@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from contradictions import DOUBTS, FAULTS, HARMLESS, complete
-from dormant_conditions import Change, both
+from dormant_conditions import Change, both, setting
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import GapCause
@@ -94,3 +94,15 @@ def test_every_fault_and_doubt_of_the_import_has_a_case(monkeypatch: pytest.Monk
     for change in FAULTS.values():
         read(change, has_pool=True)
     assert {place for place, _ in calls_of("fault", "unsure")} == reached, "Add a case to contradictions.py."
+
+
+@pytest.mark.thorough
+def test_share_inside_is_recognized_by_a_guests_address_or_the_clusters_name() -> None:
+    has_address = setting("vms.1.NetworkAdapters.0", IPAddresses=["10.9.8.7"])
+    for server, is_inside in (("10.9.8.7", True), ("10.9.8.70", False)):
+        share = f"\\\\{server}\\Files"
+        witness = setting("quorum", ResourceType="File Share Witness", SharePath=share)
+        kinds = kinds_of(read(both(has_address, witness, setting("vms.0", ConfigurationLocation=share))))
+        assert ("witness-inside" in kinds, "share-inside" in kinds) == (is_inside, is_inside)
+    own_share = f"\\\\{complete()['cluster']['Name']}\\D$"
+    assert "share-inside" in kinds_of(read(setting("vms.0", ConfigurationLocation=own_share)))

@@ -39,6 +39,7 @@ def _sample(**values: object) -> Change:
 
 
 _GUID = "b7e1c0de-0001-4000-8000-0000000000ff"
+_NO_VOLUME = "C:\\ClusterStorage\\Gone"
 _NO_LEVEL = setting("cluster", ClusterFunctionalLevel=None)
 _MIXED_GPUS = both(
     setting("vms.0", GpuPartitions=1),
@@ -65,6 +66,22 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "an interface of no network": (Topic.NETWORKS, _twice("networkInterfaces", Network="Gone")),
     "a node without switches": (Topic.SWITCHES, setting("hosts.1", Switches=[])),
     "a switch without a name": (Topic.SWITCHES, setting("hosts.1.Switches.0", Name="")),
+    "a switch without a type": (
+        Topic.SWITCHES,
+        setting(
+            "hosts.1.Switches.0",
+            SwitchType=None,
+            NetAdapterNames=[],
+            NetAdapterInterfaceDescriptions=[],
+            NetAdapterInterfaceDescription=None,
+        ),
+    ),
+    "a configuration on no volume": (Topic.VM_FOLDERS, setting("vms.0", ConfigurationLocation=_NO_VOLUME)),
+    "a parent on no volume": (
+        Topic.DISK_CHAINS,
+        setting("vms.0.HardDrives.0", VhdType="Differencing", ParentPaths=[f"{_NO_VOLUME}\\base.vhdx"]),
+    ),
+    "a disc on no volume": (Topic.DVD_DRIVES, setting("vms.0", DvdDrives=[{"Path": f"{_NO_VOLUME}\\setup.iso"}])),
     "a host that is no node": (Topic.NODES, _twice("hosts", ComputerName="HV9")),
     "a node without a name": (Topic.NODES, _twice("nodes", Name="")),
     "a node twice": (Topic.NODES, _twice("nodes", State="Down")),

@@ -7,6 +7,7 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import DvdImage, FileUse, LocalFile, TpmGuardian
@@ -50,7 +51,21 @@ def with_host_needs(vm: VirtualMachine, entry: PsObject, owner: Node, storage: I
     if vm.state.holds_memory and not can_unlock_tpm(owner, vm):
         # It runs nonetheless, so the certificates don't tell where else it would. That is a gap.
         vm = replace(vm, tpm_guardians=())
-    return with_discs(vm, discs_of(entry, vm.owner, storage))
+    vm = with_discs(vm, discs_of(entry, vm.owner, storage))
+    if vm.highly_available and vm.state.holds_memory:
+        for topic, path in _needed_beside_disks(vm, entry):
+            storage.doubt_if_unavailable(path, vm, topic)
+    return vm
+
+
+def _needed_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Topic, str]]:
+    yield Topic.VM_FOLDERS, entry.text("ConfigurationLocation", longest=LONGEST_PATH)
+    for drive in entry.quiet_objects("HardDrives"):
+        for parent in drive.names("ParentPaths", "ParentPath", longest=LONGEST_PATH):
+            yield Topic.DISK_CHAINS, parent
+    for disc in vm.discs:
+        if not disc.is_missing:  # That has its own finding.
+            yield Topic.DVD_DRIVES, disc.path
 
 
 def _local_files(vm: VirtualMachine, entry: PsObject, storage: InventoryStorage) -> Iterator[LocalFile]:

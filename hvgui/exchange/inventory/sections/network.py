@@ -287,7 +287,7 @@ class InventorySwitches:
                 Level.ERROR,
             )
             return
-        kind = one.one_of(SWITCH_KINDS, "SwitchType") or SwitchKind.EXTERNAL
+        kind = one.one_of(SWITCH_KINDS, "SwitchType") or self._assumed_kind(node, one)
         if before is None:
             self._by_name[name] = self._made(name, kind, one, node)
             return
@@ -303,6 +303,14 @@ class InventorySwitches:
             if kind is SwitchKind.EXTERNAL:
                 before = replace(self._made(name, kind, one, node), nodes=before.nodes)
         self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
+
+    def _assumed_kind(self, node: NodeId, switch: PsObject) -> SwitchKind:
+        """Only an external switch has physical adapters. Without them, it may as well be private."""
+        properties = ("NetAdapterNames", "NetAdapterInterfaceDescriptions", "NetAdapterInterfaceDescription")
+        if not any(switch.raw(name) for name in properties):
+            text = f"The type of the virtual switch {switch.text('Name')} isn't specified. External was assumed."
+            self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
+        return SwitchKind.EXTERNAL
 
     def _made(self, name: str, kind: SwitchKind, one: PsObject, node: NodeId) -> VirtualSwitch:
         is_external = kind is SwitchKind.EXTERNAL

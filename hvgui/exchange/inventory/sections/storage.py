@@ -8,6 +8,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.findings import Findings
@@ -99,6 +100,18 @@ class InventoryStorage:
         is_on_share = parts[0] in ("", "unc")
         is_on_volume = parts[1:2] == [_SHARED_FOLDER] and len(parts) > 3
         return not is_on_share and not is_on_volume and self._mounted_lun(parts) is None
+
+    def doubt_if_unavailable(self, path: str, vm: VirtualMachine, topic: Topic) -> None:
+        """Note a file on a shared volume that isn't listed or online. The lab only ties a VM to those of its disks."""
+        parts = path.lower().replace("/", "\\").rstrip("\\").split("\\")
+        if parts[1:2] != [_SHARED_FOLDER] or len(parts) < 3:
+            return
+        volume = self._volume_at.get(parts[2])
+        if volume is not None:
+            is_online = self.volumes[volume].state in (VolumeState.DIRECT, VolumeState.REDIRECTED)
+            if is_online or any(disk.volume == volume for disk in vm.disks):
+                return
+        self._findings.unsure(topic, vm.name, f"It needs {path}, whose volume isn't listed or isn't online.")
 
     def _mounted_lun(self, parts: list[str]) -> LunId | None:
         starts = ("\\".join(parts[:length]) for length in range(min(len(parts) - 1, _DEEPEST_FOLDER), 0, -1))
