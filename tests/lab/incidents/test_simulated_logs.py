@@ -74,7 +74,7 @@ def test_full_log_no_longer_reaches_back() -> None:
 
 
 @pytest.mark.quick_cases("0")
-@pytest.mark.parametrize("seed", [*range(len(KINDS)), 141, 466])
+@pytest.mark.parametrize("seed", [*range(len(KINDS)), 141, 466, 7998])
 def test_cause_of_a_seeded_night_is_right_or_unknown(seed: int) -> None:
     night = SeededNight(seed).run()
     for handicap in HANDICAPS:

@@ -10,7 +10,7 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign
-from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
+from hvgui.lab.incidents.from_logs.joined_logs import KNOWN_CLOCK_SLACK_MS, JoinedLogs
 from hvgui.lab.incidents.from_logs.restarts import LoggedRestart
 
 _REGROUP_MS = 30 * SECOND_MS
@@ -89,7 +89,20 @@ class _Regroup:
 
     def _opponents(self, node: str) -> set[str]:
         """Return the nodes that name this one, and that it names. Both were alive then."""
-        return {other for other in self._named_by[node] if node in self._named_by[other]}
+        mutual = {other for other in self._named_by[node] if node in self._named_by[other]}
+        return {other for other in mutual if not self._may_have_failed_in_turn(node, other)}
+
+    def _may_have_failed_in_turn(self, *nodes: str) -> bool:
+        """Unknown clocks can make two losses look simultaneous, although the first node had returned in between."""
+        slack_ms = self._logs.slack_ms(*nodes)
+        if slack_ms == KNOWN_CLOCK_SLACK_MS or not self._without_quorum.isdisjoint(nodes):
+            return False
+        for node in nodes:
+            reported_ms = next(entry.time_ms for entry in self._entries if entry.node == node)
+            earlier = entries_between(self._logs.by_node[node], reported_ms - slack_ms, reported_ms)
+            if any(entry.sign is Sign.JOINED for entry in earlier):
+                return True
+        return False
 
     def _has_ended(self, node: str) -> bool:
         if self._opponents(node) or node in self._without_quorum:
