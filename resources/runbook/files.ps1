@@ -13,6 +13,15 @@ function Get-Chain($VM, $Drive) {
 }
 
 function Test-SameFile([string] $File, [string[]] $Path) {
+    # Windows takes several spellings for one file, such as \\NODE\C$\ClusterStorage for C:\ClusterStorage.
+    $plainPaths = foreach ($spelling in @($File) + $Path) {
+        $plain = $spelling -replace '/', '\' -replace '^\\\\\?\\'
+        $plain = $plain -replace '(?<=.)\\(\.?\\)+', '\'
+        $plain = $plain -replace '^\\\\[^\\]+\\([a-z])\$(?=\\ClusterStorage\\)', '$1:'
+        while ($plain -match '^(.*?)\\[^\\]+\\\.\.(\\.*)$') { $plain = $Matches[1] + $Matches[2] }
+        $plain
+    }
+    $File, $Path = $plainPaths
     # A move or an import may have added this folder below the one that the lab shows.
     $Path -contains $File -or $Path -contains ($File -replace '\\Virtual Hard Disks(?=\\[^\\]*$)')
 }

@@ -5,6 +5,8 @@ Windows only locks the files of VMs that run, so nothing else keeps such a file 
 
 from __future__ import annotations
 
+import ntpath
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -15,6 +17,9 @@ from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import DiskKey, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
+
+_VOLUME_THROUGH_SHARE = re.compile(r"^\\\\[^\\]+\\([a-z])\$(?=\\clusterstorage\\)")
+"""The administrative share of any node leads to the same Cluster Shared Volumes."""
 
 
 def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[VirtualMachine, ...]:
@@ -27,6 +32,20 @@ def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[Virtua
     users = [user for user in users if path in _needed_paths(user)]
     # On another node, the path of a local file means another file.
     return tuple(user for user in users if node in (None, user.owner))
+
+
+def vms_built_on(cluster: Cluster, path: str) -> list[VirtualMachine]:
+    """Return the VMs of which it was read that a disk builds on this file."""
+    children: dict[str, list[VmId]]
+    revision, children = cluster.remembered.get(vms_built_on, (None, {}))
+    if revision != cluster.doubt_changes:
+        children = {}
+        for vm in cluster.vms.values():
+            for chain in vm.protection.chains:
+                for parent in chain.parents:
+                    children.setdefault(comparable_path(parent), []).append(vm.id)
+        cluster.remembered[vms_built_on] = (cluster.doubt_changes, children)
+    return [cluster.vms[vm] for vm in dict.fromkeys(children.get(comparable_path(path), ()))]
 
 
 def disk_files(vm: VirtualMachine) -> Iterator[VirtualDisk]:
@@ -55,7 +74,10 @@ def protection_without(vm: VirtualMachine, slot: Slot) -> VmProtection:
 
 def comparable_path(path: str) -> str:
     """Return one spelling for all paths that Windows takes for the same."""
-    return path.lower().replace("/", "\\").removeprefix("\\\\?\\")
+    path = path.lower().replace("/", "\\").removeprefix("\\\\?\\")
+    if "\\\\" not in path and "\\." not in path:
+        return path
+    return _VOLUME_THROUGH_SHARE.sub(r"\1:", ntpath.normpath(path))
 
 
 class _FileIndex(NamedTuple):

@@ -20,6 +20,7 @@ from hvgui.requests.checks.host_rules import release_problems, size_problems
 from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.new_vm_checks import Home, all_disks, needs_of, next_id
+from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.real_faults import real_copy_problems, real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.volume_choice import volume_option
@@ -151,6 +152,8 @@ def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]
         for problem in start_problems(cluster, vm):
             if problem.code == "memory":
                 yield warning("will-not-start", problem.message, "Select another node, or start it later.")
+    for problem in numa_problems(cluster, vm, vm.owner, starts=True):
+        yield warning("will-not-start", problem.message, problem.remedy)
     yield from real_room_problems(cluster, vm.owner)
 
 

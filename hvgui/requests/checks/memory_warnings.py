@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.corrections import resized
 from hvgui.cluster.rules.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.numa import are_numa_nodes_known, largest_numa_node
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.memory_checks import is_resized_while_running, sizes_by_name
+from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.storage_checks import memory_file_room
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import Problem, warning
@@ -35,6 +39,7 @@ def memory_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettin
         yield from _linux_warnings(vm, settings)
         yield from _numa_warnings(cluster, vm, settings)
         yield from _memory_file_warnings(cluster, vm, settings)
+    yield from _startup_warnings(cluster, vm, settings)
     yield from _tool_warnings(cluster, vm, settings)
 
 
@@ -112,6 +117,18 @@ def _numa_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
     elif is_2012(cluster) and (has_more_memory or has_more_processors):
         text = f"{vm.name} is larger than a NUMA node of {node.name}, and Dynamic Memory turns off its virtual NUMA."
         yield warning("no-virtual-numa", text, _USE_STATIC)
+
+
+def _startup_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    """Tell now what the next start would, if more startup memory no longer fits one NUMA node."""
+    node = cluster.nodes[vm.owner]
+    if node.numa_spanning is not False or settings.startup_bytes <= vm.memory.settings.startup_bytes:
+        return
+    if settings.dynamic and are_numa_nodes_known(cluster, node):
+        return  # `_numa_warnings` has the limit.
+    larger = replace(resized(vm, settings), assigned_bytes=settings.startup_bytes)
+    for problem in numa_problems(cluster, larger, vm.owner):
+        yield warning(problem.code, problem.message, problem.remedy)
 
 
 def _memory_file_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

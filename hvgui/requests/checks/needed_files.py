@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.file_users import other_users, real_path
+from hvgui.cluster.rules.file_users import other_users, real_path, vms_built_on
+from hvgui.cluster.rules.sources import has_unread_disks
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name
 
 FILE_NEEDED = "file-needed"
+WRITES_TO_PARENT = "writes-to-parent"
 
 
 def needed_file_problems(
@@ -33,6 +37,43 @@ def needed_file_problems(
             text = f"Can't {action} because {names} {plural(len(users), 'needs', 'need')} {path}."
             return (Problem(FILE_NEEDED, text, remedy or f"Remove the disk that uses it from {names} first."),)
     return ()
+
+
+def unread_user_warnings(cluster: Cluster, vm: VirtualMachine | None, files: str) -> Iterator[Problem]:
+    """Warn before `files` are deleted, if it wasn't read which files a VM besides `vm` needs."""
+    if not is_imported(cluster):
+        return
+    for other in _vms_with_unread_files(cluster):
+        if vm is None or other != vm.id:
+            name = user_names(cluster, [cluster.vms[other]], vm)
+            text = f"It isn't known whether {name} needs {files}, because not all of its files were read."
+            yield warning("not-read", text, "Read the cluster again, or keep the files.")
+            return
+
+
+def _vms_with_unread_files(cluster: Cluster) -> list[VmId]:
+    unread: list[VmId]
+    revision, unread = cluster.remembered.get(_vms_with_unread_files, (None, []))
+    if revision != cluster.doubt_changes:
+        unread = []
+        for vm in cluster.vms.values():
+            if vm.protection.has_unread_chain or (not vm.disks and has_unread_disks(cluster, vm)):
+                unread.append(vm.id)
+        cluster.remembered[_vms_with_unread_files] = (cluster.doubt_changes, unread)
+    return unread
+
+
+def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn before a VM starts whose disk is the parent of another VM's, as that of a template may be."""
+    if not is_imported(cluster):
+        return
+    for disk in vm.disks:
+        children = vms_built_on(cluster, real_path(vm, disk))
+        children = [child for child in children if child.id != vm.id and disk.local_node in (None, child.owner)]
+        if children:
+            names = user_names(cluster, children, vm)
+            text = f"Starting {vm.name} damages the disks of {names}, which have {disk.name} as their parent."
+            yield warning(WRITES_TO_PARENT, text, "Leave it off, and start a copy of it.")
 
 
 def user_names(cluster: Cluster, users: Sequence[VirtualMachine], vm: VirtualMachine | None) -> str:

@@ -42,7 +42,8 @@ _OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised"}
 def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
     """Return everything that prevents the VM from being added. The basic checks come first, because later ones rely on
     them."""
-    found = [*name_problems(cluster, machine.name), *_shape_problems(cluster, machine)]
+    found = [*name_problems(cluster, machine.name)] or [*_folder_name_problems(cluster, machine.name)]
+    found += _shape_problems(cluster, machine)
     if found:
         yield from found
         return
@@ -65,6 +66,16 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
     yield from found
     if not found and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
         yield name_taken(name)
+
+
+def _folder_name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
+    """Windows drops periods and spaces from the end of a folder's name."""
+    folder_name = name.rstrip(". ")
+    if folder_name == name:
+        return
+    if not folder_name or any(vm.name.casefold() == folder_name.casefold() for vm in cluster.vms.values()):
+        text = f"Can't use '{name}' as the name of a virtual machine, because it wouldn't get a folder of its own."
+        yield Problem("name", text, "Enter a name that doesn't end with a period or a space.")
 
 
 def name_taken(name: str) -> Problem:

@@ -159,8 +159,9 @@ def _fix_sizes(_cluster: Cluster, request: SetMemory, problem: Problem) -> Fix |
     return _with_settings("Raise the maximum", request, replace(settings, maximum_bytes=settings.startup_bytes))
 
 
-def _use_static_memory(_cluster: Cluster, request: SetMemory, _problem: Problem) -> Fix | None:
-    if not request.settings.dynamic:
+def _use_static_memory(_cluster: Cluster, request: SetMemory, problem: Problem) -> Fix | None:
+    # Static memory may not fit a NUMA node either.
+    if not request.settings.dynamic or problem.code == "numa":
         return None
     return _with_settings("Use static memory", request, replace(request.settings, dynamic=False))
 
@@ -244,7 +245,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "The VM fits into one NUMA node",
         Handling.WARNS,
         "Use static memory.",
-        codes=("no-virtual-numa", "held-to-numa-node"),
+        codes=("no-virtual-numa", "held-to-numa-node", "numa"),
         applies=_is_dynamic,
         why_unknown=_unread_numa,
         fix=_use_static_memory,

@@ -33,7 +33,11 @@ from hvgui.requests.checks.disk_plan import (
     children_of,
     slot_text,
 )
-from hvgui.requests.checks.needed_files import needed_file_problems, user_names
+from hvgui.requests.checks.needed_files import (
+    needed_file_problems,
+    unread_user_warnings,
+    user_names,
+)
 from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
@@ -185,7 +189,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
         if vm.state is VmState.RUNNING and _runs_from(vm, disk):
             text = f"Can't remove {disk.name} while {vm.name} is running from it."
             return (Problem("boot-disk", text, "Shut down the virtual machine first."),)
-        return tuple(self._file_problems(cluster, vm, disk)) or tuple(self._warnings(vm, disk))
+        return tuple(self._file_problems(cluster, vm, disk)) or tuple(self._warnings(cluster, vm, disk))
 
     def _file_problems(self, cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
         """Return why the disk's file can't be deleted."""
@@ -202,7 +206,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
             remedy = "Remove it without deleting the file."
             yield from needed_file_problems(cluster, vm, [disk], f"delete {disk.name}", remedy)
 
-    def _warnings(self, vm: VirtualMachine, disk: VirtualDisk) -> list[Problem]:
+    def _warnings(self, cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> list[Problem]:
         found: list[Problem] = []
         if disk == vm.disks[0] and disk.contents is None:
             found.append(warning("boot-disk", f"{vm.name} starts from {disk.name} and can't start without it."))
@@ -212,6 +216,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
         if self.delete_file:
             size = format_bytes(disk.file_bytes or disk.size_bytes)
             found.append(warning("data-loss", f"All data on {disk.name} ({size}) will be permanently deleted."))
+            found += unread_user_warnings(cluster, vm, disk.name)
         return found
 
     def powershell(self, cluster: Cluster) -> str:
@@ -329,7 +334,8 @@ class DeleteDetachedDisk(Request, frozen=True, tag="delete-disk-file"):
         if refusals := needed_file_problems(cluster, None, [detached.disk], f"delete {detached.disk.name}"):
             return refusals
         size = format_bytes(detached.disk.file_bytes or detached.disk.size_bytes)
-        return (warning("data-loss", f"All data on {detached.disk.name} ({size}) will be permanently deleted."),)
+        loss = warning("data-loss", f"All data on {detached.disk.name} ({size}) will be permanently deleted.")
+        return (loss, *unread_user_warnings(cluster, None, detached.disk.name))
 
     def powershell(self, cluster: Cluster) -> str:
         detached = cluster.detached_disks.get(self.key)

@@ -30,7 +30,11 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
 from hvgui.requests.checks.memory_checks import odd_size_problems
-from hvgui.requests.checks.needed_files import needed_file_problems, user_names
+from hvgui.requests.checks.needed_files import (
+    needed_file_problems,
+    unread_user_warnings,
+    user_names,
+)
 from hvgui.requests.checks.new_vm_checks import is_unused, machine_problems, next_id
 from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
@@ -345,6 +349,7 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         if self.delete_files and size:
             text = f"{format_bytes(size)} of disk files of {vm.name} will be permanently deleted."
             yield warning("data-loss", text)
+            yield from unread_user_warnings(cluster, vm, f"a disk of {vm.name}")
         elif own:
             yield warning("files-stay", f"The disk files of {vm.name} will be kept as detached disks.")
         if vm.state is VmState.SAVED:

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnot
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
+from hvgui.requests.checks.needed_files import written_parent_warnings
 from hvgui.requests.checks.real_faults import real_start_problems
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
@@ -120,6 +121,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         """Check that its owner is up and has enough memory. VMs of sets before its own start first."""
         found = (*shrinking_problems(vm, vm.memory.settings), *start_problems(cluster, vm))
         if not blockers(found):
+            found += tuple(written_parent_warnings(cluster, vm))
             found += tuple(real_start_problems(cluster, vm, vm.owner))
         first = starts_first(cluster, vm)
         if not first:

@@ -51,7 +51,8 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         problems = self.change.problems_of(cluster, off)
         if blockers(problems):
             return problems
-        return problems + StartVm(self.vm).further_problems(cluster, resized(off, self.settings))
+        problems += StartVm(self.vm).further_problems(cluster, resized(off, self.settings))
+        return tuple(dict.fromkeys(problems))
 
     def powershell(self, cluster: Cluster) -> str:
         if self.vm not in cluster.vms:

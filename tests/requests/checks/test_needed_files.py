@@ -7,9 +7,11 @@ from typing import Any
 
 import pytest
 
+from collector_runs import needs_powershell, run
 from hvgui import Lab
-from hvgui.cluster.rules.file_users import other_users
+from hvgui.cluster.rules.file_users import comparable_path, other_users
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.shipped import shipped_file
 from hvgui.simulation import RefusedError
 from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 
@@ -88,3 +90,63 @@ def test_same_local_path_on_another_node_is_another_file(tmp_path: Path) -> None
     lab = Lab.load(write_realistic_inventory(tmp_path, content))
     lab.ask("delete-vm", vm="SPARE", delete_files=True)
     assert "SPARE" not in [vm.name for vm in lab.vms]
+
+
+PLAIN_PATH = r"C:\ClusterStorage\Volume1\a.vhdx"
+IS_SAME_FILE = {
+    r"\\?\C:\ClusterStorage\Volume1\a.vhdx": True,
+    r"\\OAK\c$\ClusterStorage\Volume1\a.vhdx": True,
+    r"C:/ClusterStorage\\Volume1\.\a.vhdx": True,
+    r"C:\ClusterStorage\Volume1\b\c\..\..\a.vhdx": True,
+    r"C:\ClusterStorage\Volume1\..\a.vhdx": False,
+    r"\\OAK\c\ClusterStorage\Volume1\a.vhdx": False,
+}
+
+
+def test_file_is_recognized_in_any_spelling() -> None:
+    assert {path: comparable_path(path) == PLAIN_PATH.lower() for path in IS_SAME_FILE} == IS_SAME_FILE
+
+
+@pytest.mark.quick_cases("parent")
+@pytest.mark.parametrize("way", ["parent", "grandparent"])
+def test_start_warns_if_it_writes_to_the_parent_of_another_disk(way: str, tmp_path: Path) -> None:
+    lab = lab_in_which("WIKI", way, "ERP", tmp_path)
+    lab.ask("start", vm="WIKI")
+    assert "damages" not in str(list(lab.warnings))
+    lab.ask("start", vm="ERP")
+    assert "Starting ERP damages the disks of WIKI" in str(list(lab.warnings))
+
+
+@pytest.mark.quick_cases("parents")
+@pytest.mark.parametrize("unread", ["parents", "disks", ""])
+def test_deletion_warns_if_the_files_of_another_vm_were_not_read(unread: str, tmp_path: Path) -> None:
+    content = realistic_inventory()
+    if unread == "parents":
+        vm_entry(content, "WIKI")["HardDrives"][0]["VhdType"] = "Differencing"
+    if unread == "disks":
+        del vm_entry(content, "WIKI")["HardDrives"]
+    lab = Lab.load(write_realistic_inventory(tmp_path, content))
+    lab.turn_off("ERP")
+    lab.ask("remove-disk", vm="ERP", slot="SCSI 0:0", delete_file=True)
+    assert ("isn't known whether" in str(list(lab.warnings))) == bool(unread)
+    lab.ask("delete-vm", vm="SPARE", delete_files=True)
+    assert ("whether WIKI needs a disk of SPARE" in str(list(lab.warnings))) == bool(unread)
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_runbook_recognizes_the_same_spellings() -> None:
+    lines = [". $env:FUNCTIONS"]
+    for path in IS_SAME_FILE:
+        lines += [f"Test-SameFile '{path}' '{PLAIN_PATH}'", f"Test-SameFile '{PLAIN_PATH}' 'D:\\other', '{path}'"]
+    answers = run("; ".join(lines), FUNCTIONS=str(shipped_file("runbook/files.ps1"))).stdout.split()
+    assert answers[::2] == answers[1::2] == list(map(str, IS_SAME_FILE.values()))
+
+
+@pytest.mark.quick_cases("wiki.")
+@pytest.mark.parametrize("name", ["wiki.", "WIKI ", ".."])
+def test_copy_cannot_get_a_foreign_folder_by_the_end_of_its_name(name: str, tmp_path: Path) -> None:
+    lab = Lab.load(write_realistic_inventory(tmp_path, realistic_inventory()))
+    with pytest.raises(RefusedError, match="a folder of its own"):
+        lab.ask("clone-vm", vm="ERP", name=name)
+    lab.ask("clone-vm", vm="ERP", name="Contoso Inc.")

@@ -179,3 +179,16 @@ def test_vm_with_a_namesake_has_the_label_of_the_tree_wherever_it_is_acted_on(qt
     confirmation.close()
     app.bridge.submit(RenameVm(twin.id, "SHOP"))
     qtbot.waitUntil(lambda: names_in_views() == {"WEB"})
+
+
+@pytest.mark.thorough
+def test_start_asks_first_if_it_would_damage_the_disk_of_another_vm(furnished, tmp_path):
+    def build_on_spare(content):
+        parent = vm_entry(content, "SPARE")["HardDrives"][0]["Path"]
+        vm_entry(content, "WEB")["HardDrives"][0].update(VhdType="Differencing", ParentPaths=[parent])
+
+    grove = Grove(tmp_path, build_on_spare)
+    app = furnished(grove.cluster.record())
+    select_object(app, vm_ref(grove.vm("SPARE").id))
+    run_command(app, "vm.start")
+    assert "damages the disks of WEB" in visible_widget(app, ConfirmDialog).answer.text

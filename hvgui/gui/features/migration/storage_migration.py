@@ -5,6 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
@@ -64,7 +65,9 @@ def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> MoveFilesPag
             "The virtual machines keep running while their files are copied.",
             vm=first.name,
         )
-    title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=first.name)
+    title = counted(
+        len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(context.cluster, first)
+    )
     rows = (Explanation(about, role=""), volume_field("storage place", tr("Move &to, best first"), chooser), new_node)
     return MoveFilesPage(context, title, rows, moves, name="move storage", vms=vms)
 

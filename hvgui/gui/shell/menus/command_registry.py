@@ -20,6 +20,7 @@ from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
 from hvgui.requests.nodes.membership import StopClusterService
@@ -253,7 +254,8 @@ class CommandRegistry(QObject):
 
     def _carry_out(self, command: Command, made: CommandPlan) -> None:
         requests = tuple(request for request, _ in made.going)
-        if command.asks or made.staying or stops_nodes(self.context.cluster, requests):
+        does_damage = any(problem.code == WRITES_TO_PARENT for problem in made.warnings)
+        if command.asks or made.staying or does_damage or stops_nodes(self.context.cluster, requests):
             # The forecast brings numpy along, which the first paint does without.
             kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 else CrashNode
             has_forecast = requests and not made.staying and all(isinstance(request, kinds) for request in requests)
