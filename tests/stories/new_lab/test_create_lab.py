@@ -21,6 +21,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.building.lab_plan import ARTICLE, LabPlan, VmGroup
 from hvgui.exchange.building.new_lab import build_lab_cluster
+from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN
 from hvgui.gui.widgets.forms.fields import Field
@@ -95,6 +96,8 @@ def test_defaults_create_the_busy_cluster_of_the_preview(newcomer: Newcomer) -> 
     newcomer.opens("apply", "CLUSTER1")
     assert user.created == [FIRST_PLAN]
     assert format_time_of_day(newcomer.app.bridge.time_ns) == "09:00"
+    timeline = newcomer.app.window.findChild(TimelineStrip)
+    newcomer.qtbot.waitUntil(lambda: format_time_of_day(timeline.scale.begin_ns) == "09:00")
     cluster = newcomer.cluster
     for node in cluster.nodes.values():
         assert shown[node.name] == {cluster.vms[vm].name for vm in cluster.vms_on(node.id)}

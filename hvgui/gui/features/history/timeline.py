@@ -203,6 +203,10 @@ class TimelineStrip(QWidget):
     def _take_timeline(self, timeline: Timeline) -> None:
         self.marks.take_timeline(timeline)
         self.marks.note_timeline(timeline)
+        for branch in timeline.branches:
+            if branch.parent is None and branch.parted_ns > self._scale.first_ns:
+                # The lab has begun after midnight.
+                self._scale = replace(self._scale, first_ns=branch.parted_ns).whole(self.last_ns)
         if self._branch != shown_branch(timeline):
             self._branch = shown_branch(timeline)
             if self._fits:
