@@ -19,7 +19,7 @@ from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
 from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.migration_checks import processor_problems
-from hvgui.requests.checks.new_vm_checks import Home, all_disks, needs_of, next_id
+from hvgui.requests.checks.new_vm_checks import Home, all_disks, first_start_warnings, needs_of, next_id
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.real_faults import real_copy_problems, real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
@@ -154,6 +154,7 @@ def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]
                 yield warning("will-not-start", problem.message, "Select another node, or start it later.")
     for problem in numa_problems(cluster, vm, vm.owner, starts=True):
         yield warning("will-not-start", problem.message, problem.remedy)
+    yield from first_start_warnings(cluster, vm)
     yield from real_room_problems(cluster, vm.owner)
 
 

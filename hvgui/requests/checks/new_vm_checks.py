@@ -15,7 +15,15 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
-from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    computer_name_of,
+    identity_of,
+    memory_file_lun,
+    memory_file_volume,
+    reserves_memory_file,
+)
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_valid_region, out_of_range, vm_beyond_limits
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
@@ -318,6 +326,19 @@ def needs_of(machine: VirtualMachine) -> dict[Home, int]:
         for disk in one.disks[:1]:
             needs[(disk.volume, disk.lun)] += one.memory_bytes
     return needs
+
+
+def first_start_warnings(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    """Warn if the disks of a new VM leave no room for the memory file that it needs to start."""
+    home = (memory_file_volume(machine), memory_file_lun(machine))
+    if home == (None, None) or not reserves_memory_file(cluster.profile, machine):
+        return
+    left_bytes = free_bytes(cluster, *home) - needs_of(machine).get(home, 0)
+    if 0 <= left_bytes < machine.memory_bytes:
+        left, needed = format_compared_bytes(left_bytes, machine.memory_bytes)
+        place = _home_name(cluster, home)
+        text = f"{machine.name} won't start, because its memory file needs {needed}, and {place} will have {left} left."
+        yield warning("will-not-start", text, "Select another location, or free some space.")
 
 
 def _room_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:

@@ -35,7 +35,7 @@ from hvgui.requests.checks.needed_files import (
     unread_user_warnings,
     user_names,
 )
-from hvgui.requests.checks.new_vm_checks import is_unused, machine_problems, next_id
+from hvgui.requests.checks.new_vm_checks import first_start_warnings, is_unused, machine_problems, next_id
 from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -55,7 +55,7 @@ from hvgui.requests.core.powershell import (
     with_path,
     without_checkpoints,
 )
-from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
+from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
 from hvgui.requests.vms.settings import home_of, image_problems
 
@@ -107,8 +107,10 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             return tuple(found)
         machine = new_machine(cluster, self)
         found += machine_problems(cluster, machine)
-        if self.then_start and not found:
+        if self.then_start and not blockers(tuple(found)):
             found += (*self._start_problems(cluster, machine), *real_room_problems(cluster, self.node))
+        if self.then_start and not blockers(tuple(found)):
+            found += first_start_warnings(cluster, machine)
         return tuple(dict.fromkeys(found))
 
     def _start_problems(self, cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
