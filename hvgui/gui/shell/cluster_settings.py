@@ -14,6 +14,7 @@ from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import NODE, CommandPage
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.commands.request_commands import always_refused, why_not
 from hvgui.gui.details.corrections import node_memory
 from hvgui.gui.features.failover.affinity_dialogs import anti_affinity
@@ -45,8 +46,8 @@ class _Form(NamedTuple):
     """Why nothing on the page can be changed now."""
 
 
-def cluster_settings(context: CommandContext) -> PagedForm:
-    """Return the settings of the cluster."""
+def cluster_settings(context: CommandContext) -> Steps:
+    """Build the settings of the cluster."""
     cluster = context.cluster
     forms = {
         "quorum": _Form(
@@ -81,7 +82,11 @@ def cluster_settings(context: CommandContext) -> PagedForm:
         ),
     }
     title = tr("Settings for {name}", name=cluster.name)
-    return PagedForm(context, title, "cluster settings", _listed(CLUSTER_PAGES, forms, context))
+    listed = _listed(CLUSTER_PAGES, forms, context)
+    first = next((form for form in listed if form.id == context.page), listed[0])
+    first_page = first.make()
+    yield first_page
+    return PagedForm(context, title, "cluster settings", listed, first=(first.id, first_page))
 
 
 def node_settings(context: CommandContext) -> PagedForm:

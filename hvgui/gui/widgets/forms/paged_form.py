@@ -62,8 +62,12 @@ class PagedForm(Page):
         forms: Sequence[ListedForm],
         *,
         is_of_several: bool = False,
+        first: tuple[str, FormPage] | None = None,
     ) -> None:
-        """`is_of_several`: the fields show the first of several objects, so its value is a change for the others."""
+        """`is_of_several`: the fields show the first of several objects, so its value is a change for the others.
+
+        `first`: the ID of the form to begin with and its page, if an earlier step has built that.
+        """
         super().__init__(title, "", name)
         self.next_text = tr("Save")
         self._context, self._is_of_several = context, is_of_several
@@ -75,7 +79,11 @@ class PagedForm(Page):
             self.rows.add_page(key, form.title, form.icon)
         add_layout(self.column, hbox(self.rows, (self._stack, 1), spacing=0), 1)
         self.rows.chosen.connect(self._show)
-        self.rows.choose(context.page if context.page in self.forms else next(iter(self.forms)))
+        if first is not None:
+            self._add_page(*first)
+            self.rows.choose(first[0])
+        else:
+            self.rows.choose(context.page if context.page in self.forms else next(iter(self.forms)))
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._mark_changed)
         self._mark_changed()
@@ -124,14 +132,17 @@ class PagedForm(Page):
         is_edited = self._is_of_several and any(field.is_edited for field in page.fields)
         return is_edited or _values(page) != self._first[key]
 
+    def _add_page(self, key: str, page: FormPage) -> None:
+        self.pages[key] = page
+        self._first[key] = _values(page)
+        page.column.setContentsMargins(24, 16, 24, 16)
+        page.column.insertWidget(0, Label(self.forms[key].title, role="title"))
+        self._stack.addWidget(scrolled(page, self._stack))
+        page.changed.connect(self._take_change)
+
     def _show(self, key: str) -> None:
         if key not in self.pages:
-            page = self.pages[key] = self.forms[key].make()
-            self._first[key] = _values(page)
-            page.column.setContentsMargins(24, 16, 24, 16)
-            page.column.insertWidget(0, Label(self.forms[key].title, role="title"))
-            self._stack.addWidget(scrolled(page, self._stack))
-            page.changed.connect(self._take_change)
+            self._add_page(key, self.forms[key].make())
         self._stack.setCurrentIndex(list(self.pages).index(key))
 
     def _take_change(self) -> None:
