@@ -39,7 +39,7 @@ class _LazyCommands:
         return len(self.requests)
 
     def __contains__(self, command: object) -> bool:
-        return command in iter(self)
+        return any(command == written for written in self)
 
     def __iter__(self) -> Iterator[str]:
         for request in self.requests:

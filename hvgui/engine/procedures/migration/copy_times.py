@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections import Counter
 
+from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.engine.procedures.migration.storage_migration import StorageMigration
 from hvgui.engine.state.world import World
 from hvgui.engine.storage.transfers import FileWriting
-from hvgui.requests.migration.storage_migration import storage_migration_limit
 
 _MAX_TASKS = 100
 """The work grows with the square of their number, and is done for each frame."""
