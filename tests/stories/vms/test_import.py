@@ -20,6 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export
@@ -521,7 +522,10 @@ def test_import_on_a_realistic_cluster_leaves_the_stand_ins_equal_to_the_lab(
         dialog.form.source.open(write_export(grove, "SQL", tmp_path))
         answers["ExportFolder"] = EXPORT_FOLDER
     else:
-        _pick(qtbot, dialog, "TEST (ASH")
+        namesakes = (vm for vm in grove.vms.values() if vm.name == "TEST")
+        original = next(vm for vm in namesakes if grove.nodes[vm.owner].name.startswith("ASH"))
+        _pick(qtbot, dialog, vm_label(grove, original))
+        assert dialog.form.source.original == original.id
     dialog.form.generalised.value = False
     _click_remedy(qtbot, dialog, "Generalize the guest")
     _go(qtbot, dialog)
