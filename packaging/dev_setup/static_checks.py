@@ -13,8 +13,8 @@ from dev_setup.console import ROOT, print_heading, print_status
 from dev_setup.environment import Environment
 
 SYSTEM_MODULES = (
-    *("builtins", "ctypes", "errno", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing", "os", "pathlib"),
-    *("shutil", "signal", "socket", "stat", "subprocess", "sys", "tempfile", "time", "urllib", "zipfile"),
+    *("builtins", "ctypes", "errno", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing", "ntpath", "os"),
+    *("pathlib", "shutil", "signal", "socket", "stat", "subprocess", "sys", "tempfile", "time", "urllib", "zipfile"),
 )
 """The standard modules that hvgui uses and whose types differ between systems. A test keeps the list complete."""
 _IMPORT = re.compile(r"^ *(?:from \S+ import \([^)]*|from \S+ import .*|import .*)", re.MULTILINE)
