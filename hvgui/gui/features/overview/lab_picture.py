@@ -271,7 +271,8 @@ class PictureMaker:
             yield counted(len(cluster.vms_on_volume(volume.id)), "{count} virtual machine", "{count} virtual machines")
         elif ref.kind is Kind.TASK and ref.task in cluster.tasks:
             task = cluster.tasks[ref.task]
-            vm, target = self._view.vm_label(cluster.vms[task.vm]), node_name(cluster, task.target)
+            vm = self._view.vm_label(cluster.vms[task.vm])
+            target = node_name(cluster, task.target)
             yield tr("{kind} of {vm} to {node}", kind=tr(TASK_KINDS[task.kind]), vm=vm, node=target)
             yield from (self._line(task).label, tr("Click to open its graphs."))
 

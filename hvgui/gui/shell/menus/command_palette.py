@@ -247,7 +247,8 @@ class PaletteModel(QAbstractListModel):
         for vm in islice((vm for vm in vms if search.fits_vm(view, vm.id)), MAX_FOUND):
             fields = {fact_found_by(vm, search.anywhere), *(field for field, _ in search.terms)}
             facts = (f"{tr(fact.title)}: {fact.of(view, vm).text}" for key, fact in VM_FACTS.items() if key in fields)
-            ref, title = vm_ref(vm.id), tr("Go to {name}", name=view.vm_label(vm))
+            ref = vm_ref(vm.id)
+            title = tr("Go to {name}", name=view.vm_label(vm))
             entry = ObjectEntry(title, ref, cell_icon(view, ref), shortcut="; ".join(facts))
             rows.append(((Closeness.WORDS + 0.5, False, len(rows)), entry))
         return rows

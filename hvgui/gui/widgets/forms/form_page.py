@@ -230,7 +230,8 @@ def _caption(part: QWidget) -> tuple[QLabel, ...]:
 
 def form_of(rows: Iterable[QWidget], parent: QWidget | None = None) -> QWidget:
     """Return a widget with its own rows. For the `parent`, see `scrolled`."""
-    holder, form = QWidget(parent), rows_layout()
+    holder = QWidget(parent)
+    form = rows_layout()
     for row in rows:
         add_row(form, row)
     holder.setLayout(vbox(form, spring(), margins=0))
