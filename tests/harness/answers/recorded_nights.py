@@ -69,5 +69,10 @@ def _has_right_time(told: list[VmOutage], truth: list[TrueOutage]) -> bool:
         return told[-1].down_seconds is None
     if any(vm.down_seconds is None for vm in told) or told[-1].came_back_on != truth[-1].came_back_on:
         return False
-    true_seconds = sum((outage.running_ms or 0) - outage.stopped_ms for outage in truth) / 1000
-    return abs(sum(vm.down_seconds or 0 for vm in told) - true_seconds) <= 2 * READING_SECONDS
+    true_seconds = [((outage.running_ms or 0) - outage.stopped_ms) / 1000 for outage in truth]
+    told_seconds = [vm.down_seconds or 0 for vm in told]
+    if len(told) == len(truth):
+        pairs = zip(told_seconds, true_seconds, strict=True)
+        return all(abs(seconds - true) <= 2 * READING_SECONDS for seconds, true in pairs)
+    # An incident has the sum for a VM that was down twice, and each stop and each start falls between two readings.
+    return abs(sum(told_seconds) - sum(true_seconds)) <= 2 * READING_SECONDS * len(truth)
