@@ -51,6 +51,8 @@ class LabIncident(msgspec.Struct, frozen=True):
     has_all_vms: bool
     """False: further VMs may have been interrupted."""
     evidence: tuple[str, ...]
+    is_simulated: bool
+    """False: it's from the logs or the recording that the lab was made from."""
 
     def __repr__(self) -> str:
         return self.summary
@@ -106,6 +108,7 @@ def _lab_incident(told: DatedIncidents, account: IncidentAccount) -> LabIncident
         nodes=account.nodes,
         vms=Records("VM", account.vms, vm_columns, _lab_vm_outage),
         has_all_vms=account.has_all_vms,
+        is_simulated=account.is_simulated,
         evidence=tuple(f"{told.clock.exact(line.time_ns)} {line.sentence}" for line in account.evidence),
     )
 

@@ -128,6 +128,9 @@ class Lab(Verbs, Questions):
         self._first: World | None = None
         """The state before the first of `_commands`."""
         self._commands: list[LoggedRequest] = []
+        if _is_in_outage(world):
+            # The rest of that outage belongs to the lab's history, although no request has caused it.
+            self._first = world.fork()
 
     @classmethod
     def _of(cls, world: World, recorder: _Recorder) -> Lab:
@@ -249,8 +252,12 @@ class Lab(Verbs, Questions):
             reason = str(error).removeprefix(f"Can't open {path}: ").rstrip(".")
             raise LabError(f"Can't save {path} because it couldn't be opened again. {reason}.") from error
 
+    @property
+    def _has_history(self) -> bool:
+        return bool(self._commands) or (self._first is not None and _is_in_outage(self._first))
+
     def _history(self) -> LabHistory | None:
-        if self._first is None or not self._commands:
+        if self._first is None or not self._has_history:
             return None
         since = (event for event in self._told.events if event.serial > self._first.last_event)
         return LabHistory(self._first, self._commands, [event for event in since if event.code != "request-refused"])
@@ -426,6 +433,7 @@ class Lab(Verbs, Questions):
     def _ask(self, request: Request) -> LabTask | LabOperation | None:
         if not self._commands:
             self._finish_instant()
+        if not self._has_history:
             self._first = self.world.fork()
         command = LoggedRequest(
             len(self._commands) + 1, self.world.now_ns, request, title=request.title(self.world.cluster)
@@ -629,6 +637,10 @@ def _names_in(cluster: Cluster) -> set[tuple[str, int, str]]:
     """Return what each ID of a node or a VM stands for."""
     nodes = {("node", int(node.id), node.name) for node in cluster.nodes.values()}
     return nodes | {("VM", int(vm.id), vm.name) for vm in cluster.vms.values()}
+
+
+def _is_in_outage(world: World) -> bool:
+    return any(node.isolated_since_ns is not None for node in world.cluster.nodes.values())
 
 
 class _Recorder(Recorder):

@@ -52,7 +52,8 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
             JSON keys:
               cluster, summary
               incidents: the outages, oldest first: list of began, began_earlier, ended (null if it lasts or is
-                unknown), cause, nodes, vms, has_all_vms, lost_quorum, title, summary, parts, evidence, not_read
+                unknown), cause, nodes, vms, has_all_vms, lost_quorum, title, summary, parts, evidence, not_read,
+                is_simulated (whether it only happened in a lab)
                 vms: list of name, down_seconds (null if unknown), is_estimate, recovery, ran_on, came_back_on
               drains, maintenance, changes, gaps: lists with the same keys
               read: began, ended, sources
@@ -185,6 +186,7 @@ def _incident(told: DatedIncidents, incident: IncidentAccount) -> dict[str, obje
         "vms": [_vm(vm) for vm in incident.vms],
         "has_all_vms": incident.has_all_vms,
         "lost_quorum": incident.lost_quorum,
+        "is_simulated": incident.is_simulated,
         "title": incident_text.incident_title(incident),
         "summary": incident_text.incident_sentence(incident, told.clock.dated),
         "parts": [_part(part) for part in incident.parts],

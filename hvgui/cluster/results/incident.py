@@ -213,6 +213,8 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     """Of a gap: how many outages the logs tell for that time."""
     began_earlier: bool = False
     """Whether `began_ns` is only the first reading that showed it, after a time that wasn't followed."""
+    is_continuation: bool = False
+    """Whether it's the simulated rest of the outage that the lab's real cluster was in when it was read."""
 
     @property
     def cause(self) -> IncidentCause:

@@ -159,12 +159,18 @@ def incident_rating(incident: IncidentAccount) -> Rating:
 def tally_text(incidents: Iterable[IncidentAccount]) -> str:
     """Return `1 outage, 1 drain, 4 changes`. Empty: there are none."""
     counts: Counter[IncidentKind] = Counter()
+    has_continuation = False
     for incident in incidents:
-        if incident.kind is IncidentKind.CHANGES:
+        if incident.is_continuation:
+            has_continuation = True
+        elif incident.kind is IncidentKind.CHANGES:
             counts[incident.kind] += len(incident.evidence)
         else:
             counts[incident.kind] += 1
-    return ", ".join(_count(counts[kind], noun) for kind, noun in _KINDS.items() if counts[kind])
+    phrases = [_count(counts[kind], noun) for kind, noun in _KINDS.items() if counts[kind]]
+    if has_continuation:
+        phrases.append("the simulated rest of an outage")
+    return ", ".join(phrases)
 
 
 # What failed
@@ -184,7 +190,9 @@ def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str
     """Return a sentence for each failure, oldest first. There is at least one."""
     sentences = []
     for words, time_ns in _failures(incident):
-        if incident.began_earlier and time_ns <= incident.began_ns:
+        if incident.is_continuation and time_ns <= incident.began_ns:
+            sentences.append(f"{words}.")  # The lab's clock doesn't tell when it began.
+        elif incident.began_earlier and time_ns <= incident.began_ns:
             sentences.append(f"{words} before {_rounded_up(time_ns, moment)}.")
         else:
             sentences.append(f"{words} at {moment(time_ns)}.")
@@ -202,7 +210,7 @@ def cause_text(part: IncidentPart) -> str:
 
 def doubt_text(incident: IncidentAccount) -> str:
     """Return what isn't known about the cause of an outage. Empty: it's known."""
-    if incident.cause in _DOUBTFUL_CAUSES:
+    if incident.cause in _DOUBTFUL_CAUSES and not incident.is_continuation:
         return _CAUSES[incident.cause]
     return ""
 
@@ -243,9 +251,12 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
     together: dict[tuple[str, str, int], list[IncidentPart]] = {}
     for part in incident.parts:
         failed_ns = _failed_ns(incident, part)
+        pattern = _failure_pattern(part)
+        if incident.is_continuation and part.cause is IncidentCause.UNKNOWN and failed_ns <= incident.began_ns:
+            pattern = "The lab continues the outage of {name}"
         # A site stands for what is in it.
         if part.kind is IncidentPartKind.PLACE or failed_ns not in places_failed_ns:
-            together.setdefault((_failure_pattern(part), part.reached_from, failed_ns // NANOSECONDS), []).append(part)
+            together.setdefault((pattern, part.reached_from, failed_ns // NANOSECONDS), []).append(part)
     failures = []
     for (pattern, node, _), parts in together.items():
         names = list(dict.fromkeys(part.name for part in parts))

@@ -105,13 +105,16 @@ class _EventTeller:
         ended_ns = _end_of(outage)
         # What a guest does without its disks isn't simulated, until it fails.
         is_each_told = all(vm in outage.vms for vm in outage.without_disks)
+        began_earlier = not outage.first.serial
+        begins_the_lab = began_earlier and outage.first.time_ns == 0
         return replace(
             account,
             ended_ns=ended_ns,
             parts=tuple(self._failed_part(course, ended_ns) for course in outage.parts),
             has_all_vms=outage.has_all_vms and is_each_told,
             lost_quorum=outage.lost_quorum,
-            began_earlier=not outage.first.serial,
+            began_earlier=began_earlier,
+            is_continuation=begins_the_lab and self._cluster.gaps.is_recorded,
         )
 
     def _work(self, work: DrainIncident | Maintenance, account: IncidentAccount) -> IncidentAccount:

@@ -10,6 +10,7 @@ from hvgui.cli import main
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.incident_text import tally_text
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.quorum import quorum_status
@@ -198,3 +199,21 @@ def test_verdicts_do_not_keep_the_load_curves_of_all_earlier_readings(followed, 
         usual_peak.UsualPeak(followed.truth)
         usual_peak.hourly(LoadCurve(level=reading / 200))
     assert usual_peak.hourly.cache_info().currsize < 100
+
+
+@pytest.mark.parametrize("has_request", [False, pytest.param(True, marks=pytest.mark.thorough)])
+def test_continued_outage_is_told_apart_from_the_real_one_and_is_saved(followed, tmp_path, has_request):
+    followed.simulated.apply(CrashNode(2))
+    followed.read(8)
+    followed.session.close()
+    lab = Lab.load(tmp_path / "cluster.hvrec")
+    lab.run(minutes=10)
+    real, continued = lab.incidents()
+    assert (real.is_simulated, continued.is_simulated) == (False, True)
+    assert continued.summary.startswith(f"The lab continues the outage of {real.nodes[0]}. ")
+    assert tally_text(lab.what_happened().incidents) == "the simulated rest of an outage"
+    if has_request:
+        lab.ask(PauseNode(0))
+    lab.save(tmp_path / "continued.hvlab")
+    assert [incident.summary for incident in Lab.open(tmp_path / "continued.hvlab").incidents()] == [continued.summary]
+    assert main(["verify", str(tmp_path / "continued.hvlab")]) == 0
