@@ -160,6 +160,7 @@ class Topic(enum.Enum):
     HEARTBEATS = "heartbeats"
     PARTITION = "partition"
     """Which nodes can communicate over a network that Windows calls partitioned."""
+    WITNESS_FAULT = "witness fault"
     VM_FAULT = "vm fault"
     """Whether a running VM starts again despite a fault that isn't simulated."""
 
@@ -354,6 +355,8 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     checks: tuple[Check, ...] = ()
     """Those that the inventory had the facts for, from every node that answered."""
     last_known: tuple[LastKnown, ...] = ()
+    other_roles: tuple[str, ...] = ()
+    """The names of the roles that are no VMs, such as a file server."""
 
     @property
     def is_partial(self) -> bool:

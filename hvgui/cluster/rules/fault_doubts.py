@@ -17,7 +17,7 @@ from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.values.ids import NodeId, VmId
 
 SHARE_INSIDE = BadState.SHARE_INSIDE.finding_kind
-FAULT_TOPICS = (Topic.NODE_FAULT, Topic.VM_FAULT, Topic.PARTITION)
+FAULT_TOPICS = (Topic.NODE_FAULT, Topic.VM_FAULT, Topic.WITNESS_FAULT, Topic.PARTITION)
 """Their gaps follow from faults, which have findings of their own."""
 
 

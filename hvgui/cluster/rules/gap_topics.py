@@ -123,6 +123,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.HEALTH_FAULTS: TopicRules(_CLUSTER, (), "the faults of the Health Service"),
     Topic.HEARTBEATS: TopicRules(_CLUSTER, (), "the heartbeat settings"),
     Topic.PARTITION: TopicRules(_CLUSTER, _MOVES, "which nodes a partitioned network separates"),
+    Topic.WITNESS_FAULT: TopicRules(_CLUSTER, _QUORUM, "which node serves the witness share"),
     Topic.VM_FAULT: TopicRules(_VMS, _MOVES, "the effect of the fault"),
 }
 """The failure of a node asks several questions: failover, quorum and storage."""

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.fault_doubts import node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.gap_topics import TOPICS, About
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.numa import numa_gap
-from hvgui.cluster.rules.quorum import is_pair_without_witness
+from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
 from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_tried, origin_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -56,6 +56,7 @@ _REMEDIES = {
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
     Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
     Topic.VM_FAULT: "Follow the advice in Health.",
+    Topic.WITNESS_FAULT: "Move the witness to a server outside the cluster.",
     Topic.PARTITION: "Repair the network, and read the cluster again.",
     Topic.OTHER: "Read the cluster again.",
     Topic.NUMA: "Allow NUMA spanning there and read the cluster again, or make the VM smaller.",
@@ -178,6 +179,8 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
     yield from recorded.gaps
     yield from _noted_gaps(cluster)
     yield from _fault_gaps(cluster)
+    if is_witness_on_any_node(cluster):
+        yield FactGap(Topic.WITNESS_FAULT, GapCause.MISSING)
     if of_numa := numa_gap(cluster):
         yield of_numa
     is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
@@ -262,6 +265,7 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: "a question about the imported table is open",
+        Topic.WITNESS_FAULT: "the cluster serves its own witness share",
         Topic.OTHER: "an earlier version of hvgui had to assume some values",
         Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",

@@ -57,7 +57,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("witness-inside",),
             (Topic.WITNESS_STATE,),
             _QUORUM,
-            remark="If the share's server has the name of a node or a VM, or the address of a node",
+            remark="If the share's server has the name of the cluster, a node, a VM or a role, "
+            "or the address of a node or a VM",
         ),
         HealthCheck(
             "Witness share in DFS",

@@ -42,15 +42,27 @@ def node_with_share(cluster: Cluster, path: str) -> NodeId | None:
     return next((link.node for link in cluster.links.values() if link.address == server), None)
 
 
+def is_share_on_any_node(cluster: Cluster, path: str) -> bool:
+    """Return whether a path names the cluster or one of its roles, and so leads to whichever node owns that name."""
+    server = server_of(path)
+    if server in _ITSELF:
+        return True
+    if not server or node_with_share(cluster, path) is not None:
+        return False
+    name, _, domain = server.partition(".")
+    if domain and cluster.domain and domain != cluster.domain.casefold():
+        return False
+    own_names = (cluster.name, *cluster.gaps.other_roles)
+    return any(name == own_name.casefold() for own_name in own_names)
+
+
 def is_share_inside(cluster: Cluster, path: str) -> bool:
     """Return whether a node or a VM of the cluster serves a path."""
     server = server_of(path)
     if not server:
         return False
-    if server in _ITSELF or node_with_share(cluster, path) is not None:
+    if is_share_on_any_node(cluster, path) or node_with_share(cluster, path) is not None:
         return True
-    if server in (cluster.name.casefold(), f"{cluster.name}.{cluster.domain}".casefold()):
-        return True  # That name leads to whichever node has the core resources.
     namesakes = cluster.vms_with_host_name(without_domain(server))
     return any(cluster.vms[vm].can_run for vm in namesakes)
 

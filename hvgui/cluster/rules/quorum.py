@@ -15,7 +15,7 @@ from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dyn
 from hvgui.cluster.records.storage import LunUse, San
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.connectivity import Side, has_network, is_alive, sides
-from hvgui.cluster.rules.own_shares import node_with_share, without_domain
+from hvgui.cluster.rules.own_shares import is_share_on_any_node, node_with_share, without_domain
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 
@@ -136,6 +136,12 @@ def witness_node(cluster: Cluster) -> Node | None:
     """Return the node that the file share witness fails with, because it hosts the share or the VM that has it."""
     vm = witness_vm(cluster)
     return witness_host(cluster) if vm is None else cluster.nodes[vm.owner]
+
+
+def is_witness_on_any_node(cluster: Cluster) -> bool:
+    """Return whether the cluster serves its own witness share, under a name that can move from node to node."""
+    quorum = cluster.quorum
+    return quorum.model is QuorumModel.NODE_AND_SHARE and is_share_on_any_node(cluster, quorum.witness_share)
 
 
 def is_witness_in_dfs(cluster: Cluster) -> bool:

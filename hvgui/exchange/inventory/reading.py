@@ -154,9 +154,9 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
         return findings.origin(what, subject_of(subject)) or _USUAL_ORIGINS.get(what, READ)
 
     record = msgspec.structs.replace(record, first_day=first_day, sources=sources_of(record, origin))
-    cluster = Cluster(record)
+    cluster = Cluster(replace(record, gaps=FactGaps(other_roles=parts.other_roles)))
     lacking, faults = inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts)
-    not_known = FactGaps(lacking, faults, is_recorded=True, checks=possible_checks(parts))
+    not_known = replace(cluster.gaps, gaps=lacking, faults=faults, is_recorded=True, checks=possible_checks(parts))
     not_known = with_pending(with_last_known(not_known, cluster, parts, findings), root)
     found = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))

@@ -138,7 +138,10 @@ def inventory_of(
             _host(record, node) | {"Switches": _switches(cluster, node.id)} | old_hosts.get(node.id, {})
             for node in members
         ],
-        "groups": [_group(record, vm, role) for vm, role in clustered],
+        "groups": [
+            *(_group(record, vm, role) for vm, role in clustered),
+            *({"Name": name, "GroupType": "Unknown"} for name in record.gaps.other_roles),
+        ],
         "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_passed_disks(clustered)],
         "sharedVolumes": [_shared_volume(record, volume) for volume in record.volumes if not volume.share],
         "faultDomains": fault_domains_table(record.nodes),

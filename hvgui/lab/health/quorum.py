@@ -12,6 +12,7 @@ from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommende
 from hvgui.cluster.rules.gaps import gap_remedy
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
 from hvgui.cluster.rules.quorum import (
+    is_witness_on_any_node,
     members,
     model_of,
     quorum_status,
@@ -29,6 +30,7 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 _ELSEWHERE = "or choose your own under Configure Cluster Quorum Settings"
 
+_MOVE_WITNESS = HealthFix("Move the witness to a server outside the cluster.")
 _UNREAD_QUORUM = FactGap(Topic.QUORUM, GapCause.MISSING)
 
 
@@ -82,8 +84,24 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             running,
             explains=("witness-down", "witness-inaccessible", "witness-disk-inaccessible", "disk-only-quorum"),
         )
+    elif is_witness_on_any_node(cluster):
+        yield _witness_on_any_node(cluster, running)
     else:
         yield from _witness_inside(evidence, running)
+
+
+def _witness_on_any_node(cluster: Cluster, running: int) -> HealthFinding:
+    return HealthFinding(
+        "witness-inside",
+        WARNING,
+        "The cluster serves its own witness share",
+        "If the node that serves it fails, the witness is lost with it.",
+        (of_cluster(cluster),),
+        _MOVE_WITNESS,
+        Urgency.ON_FAILURE,
+        running,
+        details=(f"The server in {cluster.quorum.witness_share} is the cluster or one of its roles.",),
+    )
 
 
 def _witness_inside(evidence: HealthEvidence, running: int) -> Iterator[HealthFinding]:
@@ -102,7 +120,7 @@ def _witness_inside(evidence: HealthEvidence, running: int) -> Iterator[HealthFi
         f"The witness share is on the cluster's own {'VM' if server.kind == 'vm' else 'node'} {server.name}",
         f"If {host.name} fails, the witness is lost with it{', and the cluster stops' if stops else ''}.",
         (server, of_cluster(cluster)),
-        HealthFix("Move the witness to a server outside the cluster."),
+        _MOVE_WITNESS,
         Urgency.ON_FAILURE,
         running,
         details=(f"The server in {cluster.quorum.witness_share} was recognized by its name or address.",),

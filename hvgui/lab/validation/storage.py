@@ -21,6 +21,7 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.past_use import days_until_full
 from hvgui.cluster.rules.quorum import (
     is_witness_in_dfs,
+    is_witness_on_any_node,
     model_of,
     reaches_witness,
     witness_host,
@@ -374,6 +375,9 @@ def _misplaced_share(cluster: Cluster) -> Iterator[ValidationFinding]:
     if server := witness_host(cluster) or witness_vm(cluster):
         text = f"The witness {share} is on {server.name}, which is part of the cluster itself and fails with it."
         yield warning_finding(share, text, remedy, code="witness-inside", of=(server,))
+    elif is_witness_on_any_node(cluster):
+        text = f"The witness {share} is served by the cluster itself, and fails with it."
+        yield warning_finding(share, text, remedy, code="witness-inside")
     elif is_witness_in_dfs(cluster):
         text = f"The witness {share} seems to be in a DFS namespace."
         yield warning_finding(share, text, remedy, code="witness-in-dfs")

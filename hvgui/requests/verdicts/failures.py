@@ -43,7 +43,7 @@ MAX_PAIRS = 150
 """Pairs of nodes that are judged one by one. If more are in doubt, two nodes aren't promised."""
 _PLACED_FOR_PAIRS = 500
 
-_OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE)
+_OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE, Topic.WITNESS_FAULT)
 _OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA, Topic.VM_FAULT)
 """Gaps on some VMs that only matter if their own node fails."""
 OF_ROOM = (Topic.NODE, Topic.NODES, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS)

@@ -106,3 +106,19 @@ def test_share_inside_is_recognized_by_a_guests_address_or_the_clusters_name() -
         assert ("witness-inside" in kinds, "share-inside" in kinds) == (is_inside, is_inside)
     own_share = f"\\\\{complete()['cluster']['Name']}\\D$"
     assert "share-inside" in kinds_of(read(setting("vms.0", ConfigurationLocation=own_share)))
+
+
+@pytest.mark.quick_cases("fs01")
+@pytest.mark.parametrize("server", ["fs01", "FS01.werk.example", "FS01.elsewhere.example", "FS010"])
+def test_share_of_a_clustered_file_server_is_inside(server: str) -> None:
+    def add_role(inventory) -> None:
+        inventory["groups"].append({"Name": "FS01", "GroupType": "FileServer", "State": "Online", "OwnerNode": "HV1"})
+
+    share = f"\\\\{server}\\Files"
+    witness = setting("quorum", ResourceType="File Share Witness", SharePath=share)
+    new_kinds = kinds_of(read(both(add_role, witness, setting("vms.0", ConfigurationLocation=share))))
+    new_kinds -= kinds_of(read(add_role))
+    if server in ("fs01", "FS01.werk.example"):
+        assert new_kinds == {"witness-inside", "share-inside"}
+    else:
+        assert new_kinds == set()

@@ -38,6 +38,15 @@ def _sample(**values: object) -> Change:
     return setting("", samples=[{"ComputerName": "HV1", "Start": "2026-03-14T08:00:00Z", "Seconds": 30, **values}])
 
 
+def _unequal_sockets(inventory: Json) -> None:
+    host = inventory["hosts"][1]
+    host["VMHost"].pop("LogicalProcessorCount", None)
+    host["Processors"].append(host["Processors"][0] | {"NumberOfCores": 1, "NumberOfLogicalProcessors": 1})
+
+
+_UNBOUND = setting(
+    "hosts.1.Switches.0", NetAdapterNames=[], NetAdapterInterfaceDescriptions=[], NetAdapterInterfaceDescription=None
+)
 _GUID = "b7e1c0de-0001-4000-8000-0000000000ff"
 _NO_VOLUME = "C:\\ClusterStorage\\Gone"
 _NO_LEVEL = setting("cluster", ClusterFunctionalLevel=None)
@@ -66,16 +75,14 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "an interface of no network": (Topic.NETWORKS, _twice("networkInterfaces", Network="Gone")),
     "a node without switches": (Topic.SWITCHES, setting("hosts.1", Switches=[])),
     "a switch without a name": (Topic.SWITCHES, setting("hosts.1.Switches.0", Name="")),
-    "a switch without a type": (
-        Topic.SWITCHES,
-        setting(
-            "hosts.1.Switches.0",
-            SwitchType=None,
-            NetAdapterNames=[],
-            NetAdapterInterfaceDescriptions=[],
-            NetAdapterInterfaceDescription=None,
-        ),
+    "a switch without a type": (Topic.SWITCHES, both(_UNBOUND, setting("hosts.1.Switches.0", SwitchType=None))),
+    "an external switch without adapters": (Topic.SWITCHES, _UNBOUND),
+    "a space after a switch's name": (Topic.SWITCHES, setting("hosts.1.Switches.0", Name="LAN ")),
+    "fewer processors than the sockets have": (
+        Topic.NODE_PROCESSORS,
+        setting("hosts.1.VMHost", LogicalProcessorCount=2),
     ),
+    "a smaller second socket": (Topic.NODE_PROCESSORS, _unequal_sockets),
     "a configuration on no volume": (Topic.VM_FOLDERS, setting("vms.0", ConfigurationLocation=_NO_VOLUME)),
     "a parent on no volume": (
         Topic.DISK_CHAINS,
@@ -149,6 +156,7 @@ HARMLESS: dict[str, Change] = {
     "a VM that is starting": setting("vms.0", State="Starting"),
     "a preferred owner that was evicted": setting("groups.0", PreferredOwners=["HV9"]),
     "an excluded network that is gone": setting("cluster", MigrationExcludeNetworks=_GUID),
+    "a space after a switch's name on all nodes": setting("hosts.*.Switches.0", Name="LAN "),
     "a second interface": _twice("networkInterfaces"),
     "an invalid MAC address": setting("vms.0.NetworkAdapters.0", MacAddress="12-34"),
     "a period of 0 hours": setting("groups.0", FailoverPeriod=0),

@@ -135,3 +135,13 @@ def test_stars_count_the_usual_peak_whatever_was_asked_before(
     check = NMinus1Check(cluster_of(busy(NODE1, 0, 6), busy(NODE2, 1, 6), nodes=2, quorum=SHARE, sources=IMPORTED))
     answers = [check.changed_by(busy(NODE1, 9, vcpus), NODE1, leaves=False) for vcpus in (4, 5) * 150]
     assert ["no" in answer.values() for answer in answers] == [False, True] * 150
+
+
+@pytest.mark.parametrize(("nodes", "value"), [(2, "unknown"), (3, "yes"), (4, "yes")])
+def test_witness_that_the_cluster_serves_itself_is_not_counted_on(nodes: int, value: str) -> None:
+    cluster = cluster_of(vm_on(NODE1), nodes=nodes, release="2022", quorum=SHARE)
+    for server in (cluster.name.lower(), "localhost"):
+        cluster.put(replace(SHARE, witness_share=f"\\\\{server}\\witness"))
+        assert of_node1(cluster).value == value
+    cluster.put(SHARE)
+    assert of_node1(cluster).value == "yes"

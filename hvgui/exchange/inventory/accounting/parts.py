@@ -8,6 +8,7 @@ from functools import cached_property
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.measurements import Measurements
+from hvgui.exchange.inventory.sections.failover import core_groups
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
 from hvgui.exchange.inventory.sections.storage import InventoryStorage
@@ -49,6 +50,14 @@ class ImportedParts:
     def cluster_group(self) -> PsObject | None:
         """Return the entry of the cluster's own group."""
         return cluster_group(self.groups)
+
+    @cached_property
+    def other_roles(self) -> tuple[str, ...]:
+        """Return the names of the groups that are neither VMs nor the cluster's own."""
+        known = {role.name.lower() for role in self.vms.roles.values()}
+        known |= core_groups(self.root.quietly())
+        names = {group.text("Name") for group in self.groups}
+        return tuple(sorted(name for name in names if name and name.lower() not in known))
 
     @cached_property
     def of_roles(self) -> dict[str, dict[VmId, PsObject]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ipaddress
+from collections import Counter
 from collections.abc import Mapping
 
 from msgspec.structs import replace
@@ -258,6 +259,11 @@ def _ids_in(text: str) -> tuple[str, ...]:
     return tuple(one.strip().lower() for one in text.split(";") if one.strip())
 
 
+def _lists_adapters(switch: PsObject) -> bool:
+    properties = ("NetAdapterNames", "NetAdapterInterfaceDescriptions", "NetAdapterInterfaceDescription")
+    return any(switch.raw(name) for name in properties)
+
+
 class InventorySwitches:
     """The switches of all hosts by name. Hosts that list none are assumed to have all of them."""
 
@@ -268,9 +274,14 @@ class InventorySwitches:
         self._by_name: dict[str, VirtualSwitch] = {}
         listed = {nodes.find(key): list(host.objects("Switches")) for key, host in nodes.hosts.items()}
         self._told = [node for node, switches in listed.items() if node is not None and switches]
+        namesakes: dict[str, list[tuple[NodeId, PsObject]]] = {}
         for node in self._told:
-            for one in listed[node]:
-                self._add(node, one)
+            for entry in listed[node]:
+                self._add(node, entry)
+                namesakes.setdefault(entry.text("Name"), []).append((node, entry))
+        for name in self._by_name:
+            self._compare_spellings(name, namesakes[name])
+            self._compare_adapters(name, namesakes[name])
         for key, host in nodes.hosts.items():
             if self._told and host.has("Switches") and not any(host.quiet_objects("Switches")):
                 text = "It lists no virtual switches. Those of the other nodes were assumed."
@@ -304,10 +315,31 @@ class InventorySwitches:
                 before = replace(self._made(name, kind, one, node), nodes=before.nodes)
         self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
 
+    def _compare_spellings(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
+        """Names are trimmed when they are read, but a VM finds its switch on another node by name."""
+        spellings = Counter(str(entry.raw("Name")) for _, entry in entries)
+        usual = max(spellings, key=lambda spelling: (spellings[spelling], spelling == name))
+        for node, entry in entries:
+            if str(entry.raw("Name")) != usual:
+                text = (
+                    f"The name of its virtual switch {name} differs from that on other nodes by a space or an "
+                    "invisible character. Give it the same name on all nodes."
+                )
+                self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
+
+    def _compare_adapters(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
+        """If no node lists adapters for a switch, the file's source doesn't tell them."""
+        if not any(_lists_adapters(entry) for _, entry in entries):
+            return
+        for node, entry in entries:
+            is_external = entry.quietly().one_of(SWITCH_KINDS, "SwitchType") is SwitchKind.EXTERNAL
+            if is_external and not _lists_adapters(entry):
+                text = f"Its external switch {name} lists no network adapter. Check that it's bound to one."
+                self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
+
     def _assumed_kind(self, node: NodeId, switch: PsObject) -> SwitchKind:
         """Only an external switch has physical adapters. Without them, it may as well be private."""
-        properties = ("NetAdapterNames", "NetAdapterInterfaceDescriptions", "NetAdapterInterfaceDescription")
-        if not any(switch.raw(name) for name in properties):
+        if not _lists_adapters(switch):
             text = f"The type of the virtual switch {switch.text('Name')} isn't specified. External was assumed."
             self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
         return SwitchKind.EXTERNAL

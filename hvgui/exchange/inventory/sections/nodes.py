@@ -247,6 +247,7 @@ class InventoryNodes:
         vendor = processor_vendor(first.text("Manufacturer"), model)
         cores = first.count("NumberOfCores", most=10_000) or 1
         threads = max(1, (first.count("NumberOfLogicalProcessors", most=100_000) or cores) // cores)
+        self._compare_counts(name, sockets, len(sockets) * cores * threads, logical)
         self._findings.assumed(
             "Windows doesn't list processor features. They were inferred from the processor name.",
             name,
@@ -256,6 +257,16 @@ class InventoryNodes:
         told = first.flag("SecondLevelAddressTranslationExtensions")
         slat = bool(told) or assumed_slat(vendor, model)
         return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
+
+    def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, of_hyper_v: int | None) -> None:
+        """The lab takes every socket to be like the first, and Hyper-V to use them all."""
+        by_socket = [socket.quietly().count("NumberOfLogicalProcessors") for socket in sockets]
+        fewest = of_hyper_v or assumed
+        if all(by_socket):
+            fewest = min(fewest, sum(filter(None, by_socket)))
+        if fewest < assumed:
+            text = f"It reports {fewest:,} logical processors, but its sockets suggest {assumed:,}, which was assumed."
+            self._findings.unsure(Topic.NODE_PROCESSORS, name, text)
 
 
 def isolation_table(node: Node) -> dict[str, Value]:
