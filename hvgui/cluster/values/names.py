@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Sequence
 
 _NOT_IN_FILE_NAMES = re.compile(r'[<>:"/\\|?*]')
+_DEVICE_NAME = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
 
 
 def list_names(names: Sequence[str], limit: int = 3, *, word: str = "and", commas_only: bool = False) -> str:
@@ -29,6 +30,11 @@ def plural(count: int, for_one: str, for_many: str) -> str:
 def as_file_name(name: str) -> str:
     """Return a name without the characters that Windows forbids in files. The VMs of real clusters may have any."""
     return _NOT_IN_FILE_NAMES.sub("_", name)
+
+
+def is_device_name(file_name: str) -> bool:
+    """Return whether Windows reserves a name for a device, which it also does if an extension follows."""
+    return _DEVICE_NAME.fullmatch(file_name) is not None
 
 
 def unique_name(

@@ -23,6 +23,7 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.versions import version_of
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import is_device_name
 from hvgui.exchange.export.configuration import ConfigurationContext, encode_exported_vm, exported_vm, file_key
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, MAX_BYTES, SECTOR_BYTES
@@ -37,7 +38,6 @@ _NAME_BYTES = 200
 _CONFIGURATION_BYTES = 64 * 1024
 _TABLES_BYTES = 4 * 1024 * 1024
 """Headers, log and tables of a disk file, as a VHDX has them. A VHD needs less."""
-_RESERVED = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
 
 PIECE_BYTES = 4096
 _OURS = uuid.uuid5(uuid.NAMESPACE_DNS, "exports.hvgui")
@@ -206,7 +206,7 @@ def safe_file_name(name: str) -> str:
     made = _NOT_IN_NAMES.sub("_", name).strip(" .")[:100]
     made = made.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore").strip(" .")
     made = made or "unnamed"
-    return f"_{made}" if _RESERVED.fullmatch(made) else made
+    return f"_{made}" if is_device_name(made) else made
 
 
 def export_folder(plan: ExportPlan, into: Path) -> Path:

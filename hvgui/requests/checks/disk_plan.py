@@ -38,11 +38,11 @@ from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, dvd_slots_of
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
-from hvgui.cluster.values.names import as_file_name, plural
+from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2016
-from hvgui.requests.core.problems import Problem, lun_name, vm_names, volume_name, warning
+from hvgui.requests.core.problems import Problem, blockers, lun_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
 
 MAX_VHD_BYTES = 2040 * GIB
@@ -292,7 +292,7 @@ class DiskPlan:
         elif new.kind is not DiskKind.DIFFERENCING:
             found.extend(self._size_problems(new, size))
             size += -size % _SECTOR_BYTES  # A disk has whole sectors.
-        if found:
+        if blockers(found):
             return None, found
         file_name = f"{new.name}.{extension(self.cluster)}"
         if new.vhd_set:
@@ -314,7 +314,7 @@ class DiskPlan:
             return None, [Problem("file-exists", f"The file {disk.path} already exists.", "Enter another name.")]
         self._made.add(disk.key)
         self._need[(disk.volume, disk.lun)] = self._need.get((disk.volume, disk.lun), 0) + disk.file_bytes
-        return disk, []
+        return disk, found
 
     def _existing(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         detached = self.cluster.detached_disks.get(existing.key)
@@ -369,6 +369,9 @@ class DiskPlan:
         if not name.strip() or name != one_line(name) or len(name) > 120 or any(one in name for one in '<>:"/\\|?*'):
             text = f"Can't use '{one_line(name)[:60]}' as a file name."
             yield Problem("name", text, 'Enter 1 to 120 characters without < > : " / \\ | ? *.')
+        elif is_device_name(name):
+            text = f"Creating the file can fail, because Windows reserves the name {name} for a device."
+            yield warning("name", text, "Enter another name.")
 
     def _option_problems(self, new: NewDisk) -> Iterator[Problem]:
         if new.vhd_set and not (new.shared and is_2016(self.cluster)):

@@ -30,6 +30,7 @@ from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.added_disk_warnings import is_replicated
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
@@ -116,6 +117,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             *_disk_problems(cluster, vm, seen.disk),
             *self._size_problems(cluster, seen.disk),
             *self._guest_problems(seen.disk, seen.contents),
+            *_replica_warnings(vm, seen.disk),
         )
         return blockers(found)[:1] or found
 
@@ -204,6 +206,16 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> I
     if vm.is_running and (why := why_not_while_running(cluster, disk)):
         text = f"{refusal} while {vm.name} is running, because {why}."
         yield Problem("must-be-off", text, "Shut down the virtual machine first.")
+
+
+def _replica_warnings(vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
+    """See Microsoft, "Online resize of virtual disks attached to replicating virtual machines"."""
+    replication = vm.protection.replication
+    if replication is None or not is_replicated(vm):
+        return
+    if disk.slot not in (replication.unreplicated or ()):
+        text = f"The replica of {disk.name} keeps its size, so replication fails when the guest uses the new space."
+        yield warning("replica-keeps-size", text, "Expand the replica's disk too, before you extend the volume.")
 
 
 class CancelExpandDisk(CancelRequest, frozen=True, tag="cancel-expand-disk"):

@@ -11,6 +11,7 @@ from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, free_disk_nam
 from hvgui.requests.conditions.add_disk import ADD_DISK
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.storage.disks import AddDisks, CancelAddDisks
+from hvgui.requests.storage.expand_disk import ExpandDisk
 
 
 def keys_in(state, cluster, request):
@@ -115,3 +116,19 @@ def test_fixed_disk_that_fits_nowhere_is_offered_as_a_dynamic_one_with_its_warni
     fix = fix_for(grove.cluster, request, request.refusals(grove.cluster)[0])
     assert fix.instead == grove.adding("WEB", size_bytes=60_000 * GIB)
     assert "overcommitted" in [problem.code for problem in fix.instead.check(grove.cluster)]
+
+
+def test_name_of_a_device_is_a_warning(tmp_path):
+    grove = Grove(tmp_path)
+    for name, is_reserved in (("CON", True), ("com1.data", True), ("console", False)):
+        grove.carry_out(grove.adding("SQL", name=name))
+        assert ("name" in [problem.code for problem in grove.lab.warnings]) == is_reserved
+        assert grove.vm("SQL").disks[-1].name == f"{name}.vhdx"
+
+
+def test_expanding_warns_that_a_replica_keeps_its_size(tmp_path):
+    grove = Grove(tmp_path)
+    for name, is_replicated in (("MAIL", True), ("SQL", False)):
+        disk = grove.vm(name).disks[0]
+        grove.carry_out(ExpandDisk(grove.vm(name).id, disk.slot, disk.size_bytes + GIB))
+        assert ("replica-keeps-size" in [problem.code for problem in grove.lab.warnings]) == is_replicated
