@@ -140,7 +140,7 @@ def inventory_of(
         ],
         "groups": [
             *(_group(record, vm, role) for vm, role in clustered),
-            *({"Name": name, "GroupType": "Unknown"} for name in record.gaps.other_roles),
+            *map(_other_group, record.gaps.other_roles),
         ],
         "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_passed_disks(clustered)],
         "sharedVolumes": [_shared_volume(record, volume) for volume in record.volumes if not volume.share],
@@ -286,6 +286,10 @@ def _adapter(record: ClusterRecord, link: Link) -> dict[str, Value]:
         "DefaultIPGateway": [link.address.rpartition(".")[0] + ".1"] if gateway else [],
         "Speed": round(link.bytes_per_second * 8),
     }
+
+
+def _other_group(name: str) -> Value:
+    return {"Name": name, "GroupType": "Unknown"}
 
 
 def _group(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str, Value]:

@@ -292,7 +292,7 @@ class DiskPlan:
         elif new.kind is not DiskKind.DIFFERENCING:
             found.extend(self._size_problems(new, size))
             size += -size % _SECTOR_BYTES  # A disk has whole sectors.
-        if blockers(found):
+        if blockers(tuple(found)):
             return None, found
         file_name = f"{new.name}.{extension(self.cluster)}"
         if new.vhd_set:
