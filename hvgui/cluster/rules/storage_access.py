@@ -26,7 +26,8 @@ durations and the SAN's bandwidth already include the latency.
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Iterator
+from itertools import islice
 from math import inf
 
 from msgspec.structs import replace
@@ -37,7 +38,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.connectivity import are_joined
-from hvgui.cluster.rules.own_shares import is_server_down
+from hvgui.cluster.rules.own_shares import is_server_down, node_with_share, shares_on
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
 
@@ -128,6 +129,35 @@ def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
     up."""
     presented = lun.paths is None or node in lun.paths
     return presented and lun.up and path_is_up(cluster, node, lun.san)
+
+
+def luns_lost_with(cluster: Cluster, nodes: Collection[NodeId]) -> list[LunId]:
+    """Return what these nodes serve to others: their shares, and volumes whose last paths to the SAN are theirs."""
+    luns = [volume.lun for volume in shares_on(cluster, nodes)]
+    for volume in cluster.volumes.values():
+        if volume.share or any(node not in nodes for node in _connected_to(cluster, volume)):
+            continue
+        is_online = next(_connected_to(cluster, volume), None) is not None
+        users = (cluster.vms[vm].owner for vm in cluster.vms_on_volume(volume.id))
+        if is_online and any(user not in nodes for user in users):
+            luns.append(volume.lun)
+    return luns
+
+
+def may_lose_storage_with(cluster: Cluster, node_count: int) -> bool:
+    """Return whether `luns_lost_with` can find anything for so many nodes."""
+    for volume in cluster.volumes.values():
+        if volume.share:
+            if node_with_share(cluster, volume.share) is not None:
+                return True
+        elif 0 < len(list(islice(_connected_to(cluster, volume), node_count + 1))) <= node_count:
+            return True
+    return False
+
+
+def _connected_to(cluster: Cluster, volume: Volume) -> Iterator[NodeId]:
+    lun = cluster.luns[volume.lun]
+    return (node.id for node in cluster.nodes.values() if node.is_up and reaches_lun(cluster, node.id, lun))
 
 
 def is_working(cluster: Cluster, node: NodeId) -> bool:

@@ -21,10 +21,10 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.gaps import gap_clause
-from hvgui.cluster.rules.own_shares import shares_on
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import present_outage, repair_progress
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
+from hvgui.cluster.rules.storage_access import luns_lost_with
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.volume_facts import unread_volumes
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
@@ -256,7 +256,7 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
         if why:
             return WhatIfOutcome(case, refused=why)
     _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
-    if case.sans or _offline(world.cluster) or shares_on(before, case.nodes):
+    if case.sans or _offline(world.cluster) or luns_lost_with(before, case.nodes):
         sink.since.update({vm: since_ns for vm, since_ns in world.waiting_for_disk.items() if vm not in sink.since})
     fates = [_fate(before, world.cluster, vm, sink) for vm in sorted(sink.since) if vm in world.cluster.vms]
     has_quorum = bool(quorum_status(world.cluster).active)

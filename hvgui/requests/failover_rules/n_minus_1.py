@@ -22,10 +22,9 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.verdict import Answer, Reason, ReasonCode
 from hvgui.cluster.rules.connectivity import is_alive
-from hvgui.cluster.rules.own_shares import shares_on
 from hvgui.cluster.rules.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
-from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.rules.storage_access import luns_lost_with, reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.checks.host_needs import meets_needs, needs_key
@@ -236,7 +235,7 @@ class SpareCapacity:
         if luns := offline_then(cluster, nodes):
             return self.result_for(Reason(ReasonCode.VOLUMES_OFFLINE, luns=tuple(luns)))
         luns = [lun.id for lun in cluster.luns.values() if lun.san in sans] if sans else []
-        luns += [volume.lun for volume in shares_on(cluster, nodes)]
+        luns += luns_lost_with(cluster, nodes)
         if stored := _stored_on(cluster, luns):
             return self.result_for(Reason(ReasonCode.STORAGE_LOST, tuple(stored), luns=tuple(luns)))
         return None

@@ -31,6 +31,7 @@ from hvgui.cluster.rules.quorum import (
     sans_in,
     tally_of,
 )
+from hvgui.cluster.rules.storage_access import may_lose_storage_with
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
@@ -155,6 +156,7 @@ class FailureVerdicts:
         # The witness may be lost together with two nodes.
         has_votes = len(quorum.active) == len(self.up) and quorum.tally.spare >= 2 + quorum.has_witness
         is_safe = has_votes and not self._gaps and (not cluster.pool.exists or survives_any_two(cluster))
+        is_safe = is_safe and not may_lose_storage_with(cluster, 2)
         pairs = self.spare.pairs_in_doubt(self.up) if is_safe else combinations(self.up, 2)
         return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
 
