@@ -77,6 +77,7 @@ from hvgui.exchange.inventory.sections.pool import with_inventory_pool
 from hvgui.exchange.inventory.sections.protection import InventoryProtection
 from hvgui.exchange.inventory.sections.quorum import (
     WitnessState,
+    doubt_missing_votes,
     quorum_of,
     with_dynamic_quorum,
     with_failed_witness,
@@ -334,6 +335,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         findings.fault("quorum", "The witness isn't online. It has failed in the lab too.")
         record = with_failed_witness(record, root)
     record = with_san_paths(record, root, nodes, storage.listed, findings)
+    doubt_missing_votes(record, findings)
     return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness, measured)
 
 

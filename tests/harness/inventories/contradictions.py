@@ -59,6 +59,11 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "a newer format": (Topic.DETAILS, setting("", version=2)),
     "memory that may be gigabytes": (Topic.VM_MEMORY, setting("vms.0", MemoryStartup=64, MemoryAssigned=64)),
     "a disk that is only a text": (Topic.VM_DISKS, setting("vms.0", HardDrives=["HardDiskDrive"])),
+    "a role of a VM that isn't clustered": (Topic.ROLES, setting("vms.0", IsClustered=False)),
+    "nodes that are up without votes": (
+        Topic.VOTES,
+        both(setting("nodes.1", DynamicWeight=0), setting("nodes.2", DynamicWeight=0)),
+    ),
     "a role twice": (Topic.ROLES, _twice("groups")),
     "a resource without a role": (Topic.ROLES, _twice("resources", OwnerGroup="Gone", VmId="")),
     "impossible heartbeats": (Topic.HEARTBEATS, setting("cluster", SameSubnetThreshold=1)),

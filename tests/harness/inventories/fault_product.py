@@ -126,6 +126,8 @@ _CAUSES_OF_SYMPTOMS = (
     (("sharedVolumes.State", "sharedVolumes.SharedVolumeInfo.FaultState"), _DETACHED),
 )
 """A symptom alone is unknown, because nothing explains it. With its cause, there is only that one fault."""
+_BOTH_SOURCES = {"fewer processors than the sockets have": (": processors", ": Get-VMHost")}
+"""Two queries that give the same fact. If one fails, the other's value counts, and nothing contradicts it."""
 
 
 class Case(NamedTuple):
@@ -223,7 +225,7 @@ def _is_symptom(name: str, *, of: str) -> bool:
 def _with_failed_query(case: Case) -> Json | None:
     inventory = spoiled(case.bad_value, has_pool=case.has_pool)
     places = FAILURES[case.query](inventory)
-    if not places:
+    if not places or case.query in _BOTH_SOURCES.get(case.bad_value, ()):
         return None
     return inventory | {"problems": [{"where": where, "message": "Access is denied."} for where in places]}
 

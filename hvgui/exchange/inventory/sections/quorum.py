@@ -171,6 +171,18 @@ def with_votes(nodes: list[Node], root: PsObject, profile: Profile) -> list[Node
     return [_with_vote(node, listed.get(node.name.lower()), profile) for node in nodes]
 
 
+def doubt_missing_votes(record: ClusterRecord, findings: Findings) -> None:
+    """Note votes that the lab would give back. Dynamic quorum only takes one, from an even number of nodes."""
+    if not record.profile.features.dynamic_quorum or record.quorum.model is QuorumModel.DISK_ONLY:
+        return
+    able = [node for node in record.nodes if node.is_up and node.may_vote]
+    without = [node for node in able if not node.has_vote]
+    if len(without) == 1 and len(able) % 2 == 0:
+        return
+    for node in without:
+        findings.unsure(Topic.VOTES, node.name, "It's up but has no vote. It was assumed to get one.")
+
+
 def with_yielded_vote(record: ClusterRecord) -> ClusterRecord:
     """Return the cluster with the node that dynamic quorum has really taken the vote from, if the lab would choose
     another. Of two nodes without a witness, only that one can fail."""

@@ -344,6 +344,9 @@ class InventoryVms:
     def _is_clustered(self, entry: PsObject, name: str, role: Role | None) -> bool:
         said = entry.flag("IsClustered")
         if role is not None:
+            if said is False:
+                text = f"Hyper-V says that it isn't clustered, but the cluster has the role {role.name}."
+                self._findings.unsure(Topic.ROLES, name, f"{text} It was imported as a clustered VM.")
             return True
         if said is None:
             if self._roles.known:
