@@ -109,6 +109,8 @@ class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
     """Of a network or storage: the node whose link or path to it has failed. Empty: it has failed itself."""
     is_partitioned: bool = False
     """Of a network: it's split, not down. Without a name, that's all networks."""
+    failed_ns: int | None = None
+    """Of a part without spans: when it failed."""
 
 
 class VmRecovery(enum.Enum):
@@ -212,7 +214,7 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     logged_outages: int = 0
     """Of a gap: how many outages the logs tell for that time."""
     began_earlier: bool = False
-    """Whether `began_ns` is only the first reading that showed it, after a time that wasn't followed."""
+    """Whether `began_ns` is only its first sign: a reading after a gap, or the next start of a node."""
     is_continuation: bool = False
     """Whether it's the simulated rest of the outage that the lab's real cluster was in when it was read."""
 

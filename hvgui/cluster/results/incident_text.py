@@ -267,9 +267,13 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
 
 
 def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:
-    if part is incident.parts[0] or not part.spans:
+    if part is incident.parts[0]:
         return incident.began_ns
-    return part.spans[0].began_ns
+    if part.spans:
+        return part.spans[0].began_ns
+    if part.failed_ns is not None:
+        return part.failed_ns
+    return incident.began_ns
 
 
 def _failure_pattern(part: IncidentPart) -> str:

@@ -13,11 +13,11 @@ class ComingCourse(msgspec.Struct, frozen=True):
 
     spans: tuple[StateSpan, ...]
     node: str = ""
-    """Where a VM runs in the end."""
+    """Where a VM runs in the end. Empty: it stays down."""
 
 
 class RecoveryForecast(msgspec.Struct, frozen=True):
-    """It omits the VMs that don't come back within the forecast, and the nodes that stay up."""
+    """It omits the VMs whose fate is open when the forecast ends, and the nodes that stay up."""
 
     vms: dict[VmId, ComingCourse] = {}
     nodes: dict[NodeId, ComingCourse] = {}

@@ -175,7 +175,9 @@ class _VmRows:
         alike: dict[tuple[object, ...], list[VmOutage]] = {}
         for vm in vms:
             first_state = vm.spans[0].state if vm.spans else None
-            fate = (vm.recovery, first_state, vm.down_seconds is None, self._course(vm) is None)
+            course = self._course(vm)
+            is_expected_back = course is not None and bool(course.node)
+            fate = (vm.recovery, first_state, vm.down_seconds is None, course is None, is_expected_back)
             alike.setdefault((_priority(vm), *fate), []).append(vm)
         for likeness, members in alike.items():
             groups = [group for wave in self._waves(members) for group in _by_downtime(wave)]
@@ -224,6 +226,8 @@ class _VmRows:
         course = self._course(vm)
         if course is None:
             return row
+        if not course.node:
+            return row._replace(coming=course.spans)
         return row._replace(coming=course.spans, ending=f"Expected on {course.node}")
 
     def _spans(self, vm: VmOutage) -> tuple[StateSpan, ...]:

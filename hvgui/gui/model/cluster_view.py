@@ -136,6 +136,7 @@ class ClusterView(QObject):
         self.progress: dict[TaskId, MigrationProgress] = {}
         self.running_since_ns: dict[VmId, int] = {}
         """Start times of VMs that started while the lab was open."""
+        self._last_event_ns: dict[VmId | None, int] | None = None
         self._has_vm_changed = False
         self._unanswered = {node.id for node in self.cluster.nodes.values() if node.unanswered_since_ns is not None}
         self._owners = {vm.id: vm.owner for vm in vms}
@@ -261,6 +262,17 @@ class ClusterView(QObject):
         )
         self._turns = -1
         self.flush()
+
+    def undisturbed_since_ns(self, vm: VmId) -> int:
+        """Return the latest moment at which a VM can have started before the lab, or its past, was opened."""
+        events = self.bridge.opening_events
+        if self._last_event_ns is None:
+            self._last_event_ns = {event.vm: event.time_ns for event in events}
+        if vm in self._last_event_ns:
+            return self._last_event_ns[vm]
+        if events and events[0].serial > 1:  # Its start may be among the events that are left out.
+            return events[0].time_ns
+        return 0
 
     def _take_steps(self) -> None:
         """The buttons of all views depend on whether a followed cluster takes changes."""

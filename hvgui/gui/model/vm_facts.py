@@ -128,12 +128,12 @@ def _uptime(view: ClusterView, vm: VirtualMachine) -> FactValue:
         return FactValue(tr("{span} when read", span=format_seconds(read_seconds)), read_seconds)
     if is_imported(view.cluster):
         return _unknown()
-    return _time_in_lab(in_seconds(view.time_ns))
+    return _time_in_lab(in_seconds(view.time_ns - view.undisturbed_since_ns(vm.id)))
 
 
 def _time_in_lab(seconds: float) -> FactValue:
-    """The uptime of a made-up VM that has been running from the start."""
-    if seconds == 0:
+    """The uptime of a made-up VM whose start the window hasn't seen."""
+    if seconds <= 0:
         return FactValue("–")
     return FactValue(tr("more than {span}", span=format_seconds(seconds)), seconds, is_at_least=True)
 

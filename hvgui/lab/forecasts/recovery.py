@@ -31,25 +31,37 @@ def forecast_recovery(
     began_seconds = time.process_time()
     waiting: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
     of_nodes: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
-    back: dict[VmId, ComingCourse] = {}
+    of_vms: dict[VmId, ComingCourse] = {}
     while True:
         for node, spans in of_nodes.items():
             _note_state(spans, _node_state(cluster.nodes[node]), fork.now_ns)
         for vm, spans in list(waiting.items()):
             _note_state(spans, _vm_state(cluster, cluster.vms[vm]), fork.now_ns)
             if spans and spans[-1].ended_ns is not None:
-                back[vm] = ComingCourse(tuple(waiting.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name)
+                of_vms[vm] = ComingCourse(tuple(waiting.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name)
         used_share = (time.process_time() - began_seconds) / MAX_MILESTONE_SECONDS
-        if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS or not _is_in_progress(fork, waiting):
+        if not _is_in_progress(fork, waiting):
+            for vm, spans in waiting.items():
+                if _stays_down(cluster, cluster.vms[vm]):
+                    of_vms[vm] = ComingCourse(tuple(spans))
+            break
+        if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS:
             break
         on_progress(used_share)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, Silent())
-    return RecoveryForecast(back, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
+    return RecoveryForecast(of_vms, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
+
+
+def _stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM has no node to start on. Any other may only be waiting for its automatic start."""
+    if _vm_state(cluster, vm) is not SpanState.DOWN:
+        return False
+    return bool(vm.pending) or not cluster.nodes[vm.owner].has_power
 
 
 def _is_in_progress(world: World, waiting: Iterable[VmId]) -> bool:
     cluster = world.cluster
-    if world.drains or has_restarts(world) or nodes_wait(world):
+    if world.drains or has_restarts(world) or nodes_wait(world) or run.starts_in_order(world):
         return True
     if any(node.isolated_since_ns is not None for node in cluster.nodes.values()):
         return True

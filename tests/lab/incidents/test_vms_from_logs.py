@@ -241,3 +241,20 @@ def test_isolation_without_a_logged_end_lasts_until_a_failover(started_on: str, 
     logs.add(1400, "C", 1062, "CLUSTER")
     spans = logs.incident().parts[0].spans
     assert [span.ended_ns for span in spans if span.state is SpanState.ISOLATED] == [isolated_until_ns]
+
+
+def test_vm_that_fails_again_after_its_failover_has_its_own_time() -> None:
+    logs = crashed_c()
+    logs.add(1000, "A B", 1681, "C", "SQL")
+    logs.vm(1280, "B", 18500, "SQL")
+    logs.add(1300, "B", 1069, *SQL_FAILED)
+    sentence = incident_sentence(logs.incident(), lambda time_ns: str(time_ns // 10**9))
+    assert sentence.startswith("C crashed at 980. SQL failed at 1300.")
+
+
+def test_next_start_is_not_told_as_the_time_of_a_crash() -> None:
+    logs = WrittenLogs()
+    logs.unclean_start(1500, "C", "307")
+    assert incident_sentence(logs.incident(), lambda time_ns: str(time_ns // 10**9)).startswith(
+        "C crashed before 1500."
+    )

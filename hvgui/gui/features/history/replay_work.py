@@ -105,7 +105,7 @@ class ReplayWork(QObject):
         """Have a lab saved in which the outage happens again."""
         if self._outage is None:
             return
-        name = tr("Replay: {incident}", incident=incident_title(self._outage))
+        name = tr("Replay - {incident}", incident=incident_title(self._outage))
         if precaution is not None:
             name = f"{name} ({precaution.title})"
         order = ReplayLabOrder(name, precaution)

@@ -82,6 +82,7 @@ class LogAccountWriter:
             lost_quorum=any(failure.lost_quorum for failure in failures),
             evidence=evidence_lines(entries, self._logs.node_names, self.in_ns, cut_off),
             blind_spots=self.blind_spots(unread),
+            began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, hits, last_ms):
             return replace(account, ended_ns=None)
@@ -153,6 +154,8 @@ class LogAccountWriter:
             reached_from=failure.reached_from,
             is_partitioned=failure.first_signs[0].event.number == _PARTITIONED,
         )
+        if not failure.states:
+            part = replace(part, failed_ns=self.in_ns(failure.began_ms))
         if failure.kind is IncidentPartKind.VOLUME:
             return replace(part, spans=self._spans(failure.states, max(last_ms, failure.ended_ms or 0)))
         is_still_down = False
