@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.values.ids import NodeId
 
-_ITSELF = ("localhost", "127.0.0.1")
+LOOPBACK_SERVERS = ("localhost", "127.0.0.1")
 
 
 def server_of(path: str) -> str:
@@ -45,7 +45,7 @@ def node_with_share(cluster: Cluster, path: str) -> NodeId | None:
 def is_share_on_any_node(cluster: Cluster, path: str) -> bool:
     """Return whether a path names the cluster or one of its roles, and so leads to whichever node owns that name."""
     server = server_of(path)
-    if server in _ITSELF:
+    if server in LOOPBACK_SERVERS:
         return True
     if not server or node_with_share(cluster, path) is not None:
         return False

@@ -22,6 +22,7 @@ from hvgui.cluster.records.gaps import BadState, GapCause, Topic
 from hvgui.cluster.records.guest_report import guest_addresses
 from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
 from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.own_shares import LOOPBACK_SERVERS
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
@@ -65,6 +66,7 @@ _PLAIN = re.compile(
 _VERSION = re.compile(r"\d{1,2}\.\d{1,2}\.\d{4,6}(\.\d+)?")
 _PROCESSOR = re.compile(r"(Intel|AMD|Genuine Intel|QEMU|Virtual)\b[\w ()@.,+/-]{0,100}")
 _SYSTEM = re.compile(r"(Microsoft |Hyper-V |Windows |Azure )[\w ().,-]{0,80}")
+_SHARE = re.compile(r"\\\\(?:\?\\UNC\\)?([^\\?.][^\\]*)", re.IGNORECASE)
 _WINDOWS_GUEST = re.compile(r"Windows (Server 20\d\d( R2)?|1[01]|8\.1)\b")
 _ENDINGS = re.compile(r"\.(vhdx?|avhdx?|vhds|iso|vfd|vsv|bin|vmcx|xml)$", re.IGNORECASE)
 _VOLUME = re.compile(r"Volume\{([0-9a-f-]+)\}", re.IGNORECASE)
@@ -523,7 +525,26 @@ def _path(names: ReplacedNames, text: str) -> str:
     match = _PASSED_THROUGH.match(text)
     if match:
         return f"Disk {match[1]}"
-    return "\\".join(_folder(names, part) for part in text.replace("/", "\\").split("\\"))
+    path = text.replace("/", "\\")
+    start = ""
+    if share := _SHARE.match(path):
+        start = "\\\\" + _server(names, share[1])
+        path = path[share.end() :]
+    return start + "\\".join(_folder(names, part) for part in path.split("\\"))
+
+
+def _server(names: ReplacedNames, text: str) -> str:
+    """Replace the server of a share, so that Health still recognizes it as a node, a VM, a role or the domain."""
+    if text.lower() in LOOPBACK_SERVERS:
+        return text
+    if address := _guest_address(names, text):
+        return address
+    short, _, domain = text.partition(".")
+    if not domain:
+        return names.name(short, "server")
+    if names.knows(text):
+        return _domain(names, text)
+    return f"{names.name(short, 'server')}.{_domain(names, domain)}"
 
 
 def _folder(names: ReplacedNames, part: str) -> str:

@@ -18,6 +18,7 @@ from hvgui.cluster.records.gaps import GapCause
 from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory import reading
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
@@ -122,3 +123,16 @@ def test_share_of_a_clustered_file_server_is_inside(server: str) -> None:
         assert new_kinds == {"witness-inside", "share-inside"}
     else:
         assert new_kinds == set()
+
+
+@pytest.mark.quick_cases("hv1.werk.example")
+@pytest.mark.parametrize("server", ["hv1.werk.example", "?\\UNC\\HV1", "10.9.8.7", "localhost", "werk.example"])
+def test_misplaced_witness_is_still_found_after_anonymizing(server: str, tmp_path: Path) -> None:
+    inventory = complete()
+    inventory["vms"][1]["NetworkAdapters"][0]["IPAddresses"] = ["10.9.8.7"]
+    inventory["quorum"].update(ResourceType="File Share Witness", SharePath=f"\\\\{server}\\Secret")
+    path = tmp_path / "inventory.json"
+    path.write_text(json.dumps(inventory), encoding="utf-8")
+    content, _ = anonymize_inventory(path)
+    assert [word for word in (b"hv1", b"werk", b"10.9.8.7", b"secret") if word in content.lower()] == []
+    assert kinds_of(reading.read_inventory(path, content=content)) & {"witness-inside", "witness-in-dfs"}
