@@ -121,6 +121,16 @@ def test_imported_lab_is_only_quiet_since_its_logs_begin(tmp_path: Path) -> None
     assert [(spot.began_ns, spot.ended_ns) for spot in lab.what_happened().blind_spots] == [(0, 7 * 3600e9)]
 
 
+def test_quiet_logs_are_not_green_beside_a_node_that_is_down(tmp_path: Path) -> None:
+    lab = Lab.new(nodes=3, vms=3)
+    lab.crash("NODE3")
+    lab.run(minutes=10)
+    logs = WrittenLogs("NODE1 NODE2 NODE3", seconds=9 * 3600).excerpts()
+    write_inventory(lab.world.cluster.record(), tmp_path / "down.json", datetime(2026, 11, 2, 9, tzinfo=UTC), logs=logs)
+    happened = Lab.inventory(tmp_path / "down.json").what_happened()
+    assert (happened.absent_when_read, quiet_rating(happened)) == (("NODE3",), Rating.WARNING)
+
+
 def test_lab_that_was_saved_without_its_history_says_nothing_of_that_time(tmp_path: Path) -> None:
     lab = Lab.new(nodes=3, vms=9)
     lab.crash("NODE1")

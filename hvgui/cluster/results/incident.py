@@ -8,6 +8,7 @@ negative before its first day.
 from __future__ import annotations
 
 import enum
+import math
 
 import msgspec
 from msgspec.structs import replace
@@ -132,6 +133,8 @@ class VmOutage(msgspec.Struct, frozen=True, kw_only=True):
     recovery: VmRecovery
     down_seconds: float | None
     """From its stop until it ran again. None: that isn't known, or it doesn't run yet."""
+    least_down_seconds: float | None = None
+    """If it had stopped before a lab's events begin: the part of that time which the lab knows."""
     is_estimate: bool = False
     spans: tuple[StateSpan, ...] = ()
     ran_on: str = ""
@@ -235,6 +238,15 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
         """Return the names of the nodes that failed or were drained."""
         return tuple(dict.fromkeys(part.name for part in self.parts if part.kind is IncidentPartKind.NODE))
 
+    @property
+    def visible_ns(self) -> int:
+        """Return the first moment that shows it. A followed outage begins with the last reading before it."""
+        readings_ns = [line.time_ns for line in self.evidence if line.source is EvidenceSource.READING]
+        if self.kind is not IncidentKind.OUTAGE or not self.nodes or self.began_earlier:
+            return self.began_ns
+        ended_ns = self.ended_ns or math.inf
+        return min((time_ns for time_ns in readings_ns if self.began_ns < time_ns < ended_ns), default=self.began_ns)
+
     def down_at(self, time_ns: int) -> list[str]:
         """Return the names of its nodes and VMs that are known not to have been up at a moment."""
         courses = [(part.name, part.spans) for part in self.parts if part.kind is IncidentPartKind.NODE]
@@ -258,6 +270,8 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     """Of an imported lab, whose clock begins before its cluster was read: where each of its two accounts ends."""
     still_down: tuple[str, ...] = ()
     """The nodes and VMs that earlier outages had left down when this time began."""
+    absent_when_read: tuple[str, ...] = ()
+    """The nodes that were out of the cluster when an inventory was read."""
 
     def since(self, time_ns: int) -> WhatHappened:
         """Return what wasn't over before a moment."""

@@ -386,6 +386,8 @@ def down_text(vms: Sequence[VmOutage]) -> str:
     """Return how long VMs were down: `49 s`, `about 5 to 7 min` or `an unknown time`."""
     seconds = [vm.down_seconds for vm in vms if vm.down_seconds is not None]
     if not seconds:
+        if least_seconds := min((vm.least_down_seconds or 0 for vm in vms), default=0):
+            return f"at least {duration_text(math.floor(least_seconds))}"
         return "an unknown time"
     if any(vm.is_estimate for vm in vms):
         text = f"about {_range_text(_rough_seconds(min(seconds)), _rough_seconds(max(seconds)))}"
@@ -592,6 +594,8 @@ def quiet_sentence(happened: WhatHappened, moment: MomentText) -> str:
     answer = _what_was_read(happened, moment)
     if down := happened.still_down:
         answer += f" An earlier outage had left {list_names(down)} down."
+    elif absent := happened.absent_when_read:
+        answer += f" When the cluster was read, it was without {list_names(absent)}."
     return answer
 
 
@@ -614,7 +618,7 @@ def _what_was_read(happened: WhatHappened, moment: MomentText) -> str:
 
 def quiet_rating(happened: WhatHappened) -> Rating:
     """Return the rating of a time without an outage. It's only good if everything was read and understood."""
-    if happened.still_down:
+    if happened.still_down or happened.absent_when_read:
         return Rating.WARNING
     if happened.blind_spots or happened.uninterpreted or not happened.sources:
         return Rating.UNKNOWN

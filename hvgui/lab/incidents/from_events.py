@@ -106,7 +106,7 @@ class _EventTeller:
         # What a guest does without its disks isn't simulated, until it fails.
         is_each_told = all(vm in outage.vms for vm in outage.without_disks)
         began_earlier = not outage.first.serial
-        begins_the_lab = began_earlier and outage.first.time_ns == 0
+        begins_the_lab = began_earlier and not self._log.known_from_ns
         return replace(
             account,
             ended_ns=ended_ns,
@@ -129,11 +129,13 @@ class _EventTeller:
         return account
 
     def _vm(self, vm: VmId, course: VmCourse) -> VmOutage:
-        down_seconds = priority = None
+        down_seconds = least_down_seconds = priority = None
         came_back_on = ""
         if course.recovery in (VmRecovery.RESTARTED, VmRecovery.RESUMED):
             came_back_on = self._names.node(self._cluster, course.came_back_on, course.first)
-            if not course.is_stop_unknown:
+            if course.is_stop_unknown:
+                least_down_seconds = in_seconds(course.down_ns)
+            else:
                 down_seconds = in_seconds(course.down_ns)
         if vm in self._cluster.vms:
             priority = self._cluster.vms[vm].priority
@@ -141,6 +143,7 @@ class _EventTeller:
             name=self._names.vm(self._cluster, vm, course.first),
             recovery=course.recovery,
             down_seconds=down_seconds,
+            least_down_seconds=least_down_seconds,
             spans=course.spans,
             ran_on=self._names.node(self._cluster, course.ran_on, course.first),
             came_back_on=came_back_on,

@@ -71,7 +71,9 @@ def _told_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -> W
 def _told(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
     from hvgui.lab.incidents.from_logs.account import what_logs_tell  # noqa: PLC0415  other labs don't wait for it
 
-    return what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
+    happened = what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
+    absent = (node.name for node in cluster.nodes.values() if node.is_member and not node.is_up)
+    return replace(happened, absent_when_read=tuple(absent))
 
 
 def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHappened:

@@ -7,7 +7,7 @@ Failures that overlap are one outage: a new one only begins when no VM or node o
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 
 from msgspec.structs import replace
@@ -39,6 +39,7 @@ _MAX_EVENTS = 128_000
 _MAX_TASKS = 1_000
 """How many finished tasks a saved state includes."""
 _MAX_INCIDENTS = 2_000
+_ISOLATION_ENDS = ("isolation-over", "isolation-ended")
 _CHANGES_TOGETHER_NS = nanoseconds(600.0)
 
 
@@ -82,14 +83,15 @@ class IncidentLog:
         """Return the incidents of a moment, from the events and finished tasks up to it."""
         log = cls()
         tasks = tuple(ended)
+        events = tuple(events)
+        log._assume_first_isolations(cluster, events)
         log.take(cluster, events, tasks)
         # A lab can begin in the middle of an incident, and the first event of a long one may be too far back.
         if cluster.maintenance.present is not None and (log.maintenance is None or log.maintenance.ending):
             log._take(_assumed("maintenance-began", cluster.maintenance.began_ns), {})
         for node in cluster.nodes.values():
             if node.isolated_since_ns is not None and (log.outage is None or node.id not in log.outage.absent):
-                failed = [vm for vm in sorted(cluster.vms_on(node.id)) if cluster.vms[vm].state is VmState.CRITICAL]
-                log._assume_isolation(node.id, max(0, node.isolated_since_ns), failed)
+                log._assume_isolation(node.id, max(0, node.isolated_since_ns), _failed_on(cluster, node.id))
             if node.drain is DrainState.IN_PROGRESS and log._open_drain(node.id) is None:
                 log._take(_assumed("drain-began", now_ns, node.id), {})
         if len(tasks) >= _MAX_TASKS:
@@ -189,8 +191,6 @@ class IncidentLog:
     # Outages
 
     def _take_failure(self, event: Event) -> Outage | None:
-        if event.code in ("isolation-over", "isolation-ended") and event.node is not None and self.outage is None:
-            self._assume_isolation(event.node, self.known_from_ns)
         code, outage = event.code, self.outage
         if code in codes.CAUSES:
             outage = self._add_cause(event)
@@ -237,6 +237,21 @@ class IncidentLog:
         elif not self._failed.has_node(event.node) and reason_of(event) is not EventReason.NO_QUORUM_ANYWHERE:
             self._failed.fail_node(outage, event, IncidentCause.CUT_OFF)
         return outage
+
+    def _assume_first_isolations(self, cluster: Cluster, events: Sequence[Event]) -> None:
+        """Add the nodes that were isolated before the first event, so that they explain what stops on them."""
+        marks_ns = [event.time_ns for event in events if event.code in (codes.FILE_BEGAN, codes.LEFT_OUT)]
+        first_ns = next((event.time_ns for event in events if event.serial > 0), 0)
+        first_codes: dict[NodeId | None, str] = {}
+        for event in events:
+            if event.code in codes.REMOVALS or event.code in _ISOLATION_ENDS:
+                first_codes.setdefault(event.node, event.code)
+        for node in cluster.nodes.values():
+            since_ns = node.isolated_since_ns
+            if first_codes.get(node.id) in _ISOLATION_ENDS:
+                self._assume_isolation(node.id, max(marks_ns, default=0))
+            elif node.id not in first_codes and since_ns is not None and since_ns <= first_ns:
+                self._assume_isolation(node.id, max(0, since_ns), _failed_on(cluster, node.id))
 
     def _assume_isolation(self, node: NodeId, time_ns: int, failed: Iterable[VmId] = ()) -> None:
         """Add the failure that the cluster was already in before its first event."""
@@ -285,7 +300,9 @@ class IncidentLog:
             outage.note(event)
         else:
             outage.waiting.setdefault(vm, event.time_ns)
-            self._stopped.stop(outage, vm, event, node)
+            course = self._stopped.stop(outage, vm, event, node)
+            if not outage.first.serial and _was_absent_before(outage, node):
+                course.is_stop_unknown = True
         return outage
 
     def _take_failover(self, outage: Outage, event: Event, vm: VmId, *, is_recent: bool) -> None:
@@ -432,6 +449,15 @@ def _is_turn_of_plan(plan: Maintenance, began: Event) -> bool:
         return True
     latest = plan.drains[-1]
     return latest.is_past or latest.first.time_ns == began.time_ns or latest.node == began.node
+
+
+def _failed_on(cluster: Cluster, node: NodeId) -> list[VmId]:
+    return [vm for vm in sorted(cluster.vms_on(node)) if cluster.vms[vm].state is VmState.CRITICAL]
+
+
+def _was_absent_before(outage: Outage, node: NodeId | None) -> bool:
+    """Return whether a node had left the cluster before the first event."""
+    return any(part.first.node == node and not part.first.serial for part in outage.parts)
 
 
 def _goes_on(outage: Outage, time_ns: int) -> bool:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from followed_night import READING_SECONDS, VICTIM, FollowedNight
+from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.incident import (
     BlindSpotKind,
     EvidenceSource,
@@ -19,7 +20,9 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
+from hvgui.exchange.recording.happenings import Change, JobOutcome
 from hvgui.lab.batch.dated_incidents import recorded_incidents
+from hvgui.lab.incidents.from_readings.account import told_changes
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
@@ -278,3 +281,15 @@ def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
 def test_drain_of_the_last_node_that_only_saved_its_vms_isnt_complete(tmp_path):
     _, happened, _ = recorded_night(5028, tmp_path)
     assert [told.ending for told in happened.incidents if told.kind is IncidentKind.DRAIN] == [WorkEnding.INTERRUPTED]
+
+
+def test_outage_is_visited_at_a_reading_that_shows_it(crash):
+    outage = crash.outage
+    isolation = next(span for span in outage.parts[0].spans if span.state is SpanState.ISOLATED)
+    assert outage.began_ns < outage.visible_ns == isolation.began_ns
+
+
+def test_only_an_import_that_succeeded_has_added_a_vm():
+    endings = {"NEW": TaskState.SUCCEEDED, "BROKEN": TaskState.FAILED}
+    jobs = [JobOutcome(9, TaskKind.IMPORT, "id", name, "HV1", "", 1, state) for name, state in endings.items()]
+    assert [(seen.change, seen.vm_name) for seen in told_changes(jobs)] == [(Change.VM_ADDED, "NEW")]

@@ -26,6 +26,7 @@ from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.gui.features.history.incidents.page import WhatHappenedPage
 from hvgui.gui.features.new_lab.readings import ReadingsPage
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.lab.incidents.from_logs import account as log_account
@@ -125,6 +126,11 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
 
     press(qtbot, page, "go to incident")
     qtbot.waitUntil(lambda: morning.view.bridge.is_in_past and morning.view.time_ns == nanoseconds(10))
+
+    morning.view.bridge.session.look_at(nanoseconds(400))
+    qtbot.waitUntil(lambda: morning.view.time_ns == nanoseconds(400))
+    uptime = VM_FACTS["uptime"].of(morning.view, morning.view.cluster.vms[0])
+    assert 0 < uptime.amount <= 400 - result.spans[-1].began_ns / NANOSECONDS
 
 
 def test_night_is_listed_newest_first_and_saved_as_a_report(

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.results.incident import (
     BlindSpot,
@@ -18,7 +19,7 @@ from hvgui.cluster.results.incident import (
     WhatHappened,
 )
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.recording.happenings import Happening, SeenChange
+from hvgui.exchange.recording.happenings import Change, Happening, JobOutcome, SeenChange
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_history import state_history
 from hvgui.lab.incidents.from_logs.account import what_logs_tell
@@ -41,7 +42,14 @@ def what_recording_tells(recording: Recording, *, zero_ms: int, cluster: Cluster
 
 def told_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
     """Return the happenings that an account lists as changes."""
-    return [seen for seen in happenings if isinstance(seen, SeenChange) and seen.change in CHANGE_SENTENCES]
+    changes = []
+    for seen in happenings:
+        if isinstance(seen, SeenChange) and seen.change in CHANGE_SENTENCES:
+            changes.append(seen)
+        elif isinstance(seen, JobOutcome) and seen.kind is TaskKind.IMPORT and seen.state is TaskState.SUCCEEDED:
+            # A VM that appears with its job leaves no change of its own.
+            changes.append(SeenChange(seen.time_ms, Change.VM_ADDED, seen.vm, seen.vm_name, seen.node))
+    return changes
 
 
 class ReadingsAccount:

@@ -125,7 +125,7 @@ class IncidentDetail(Panel):
         self.go_to.setVisible(self.account is not None)
         if self.account is None:
             return
-        self.go_to.setText(tr("Go to {time}", time=clock_of(self._view).short(self.account.began_ns)))
+        self.go_to.setText(tr("Go to {time}", time=clock_of(self._view).short(self.account.visible_ns)))
         reason = self._why_not_shown(self.account)
         self.go_to.setEnabled(not reason)
         self.go_to.setToolTip(reason or tr("Shows the cluster as it was at that moment."))
@@ -147,7 +147,7 @@ class IncidentDetail(Panel):
 
     def _go_to_beginning(self) -> None:
         if self.account is not None:
-            self.time_wanted.emit(self.account.began_ns)
+            self.time_wanted.emit(self.account.visible_ns)
 
     # The forecast
 
