@@ -85,7 +85,11 @@ def test_votes_follow_the_platform(tmp_path: Path) -> None:
     nodes = (replace(before.nodes[0], has_vote=False), *before.nodes[1:])
     assert [node.has_vote for node in _round_trip(replace(before, nodes=nodes), tmp_path).nodes] == [False, True, True]
     today = replace(before, nodes=nodes, profile=PROFILES["2022"])
-    assert [node.has_vote for node in _round_trip(today, tmp_path).nodes] == [False, True, True]
+    write_inventory(today, tmp_path / "today.json")
+    imported = read_inventory(tmp_path / "today.json")
+    assert [node.has_vote for node in imported.record.nodes] == [False, True, True]
+    # Dynamic quorum takes no vote from one of three nodes.
+    assert [finding.where for finding in imported.findings if finding.severity > Level.INFORMATION] == ["HV01"]
 
 
 def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
