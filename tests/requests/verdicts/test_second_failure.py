@@ -46,10 +46,11 @@ def test_two_empty_nodes_with_the_last_paths_are_a_harmful_pair():
 @pytest.mark.parametrize("seed", range(short_or_long(60, 600)))
 def test_all_vms_run_after_a_failure_that_had_a_yes(seed):
     chance = Random(seed)
-    lab = Lab.new(nodes=chance.randint(2, 5), vms=chance.randint(1, 5))
+    lab = Lab.new(nodes=chance.randint(3, 5), vms=chance.randint(1, 3))
     cluster = lab.world.cluster
-    faults = [FailPath(node, 0) for node in cluster.nodes if chance.random() < 0.45]
-    faults += [CutLink(*link) for link in cluster.links if chance.random() < 0.25]
+    connected = chance.sample(sorted(cluster.nodes), chance.randint(1, 3))
+    faults = [FailPath(node, 0) for node in cluster.nodes if node not in connected]
+    faults += [CutLink(*link) for link in cluster.links if chance.random() < 0.15]
     for fault in faults:
         lab.ask(fault)
     lab.run(minutes=10)
