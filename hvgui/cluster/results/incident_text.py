@@ -253,7 +253,7 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
         failed_ns = _failed_ns(incident, part)
         pattern = _failure_pattern(part)
         if incident.is_continuation and part.cause is IncidentCause.UNKNOWN and failed_ns <= incident.began_ns:
-            pattern = "The lab continues the outage of {name}"
+            pattern = "{name} {was} out when the lab began"
         # A site stands for what is in it.
         if part.kind is IncidentPartKind.PLACE or failed_ns not in places_failed_ns:
             together.setdefault((pattern, part.reached_from, failed_ns // NANOSECONDS), []).append(part)

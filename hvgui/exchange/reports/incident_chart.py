@@ -297,6 +297,8 @@ class _IncidentDrawing(MarkDrawing):
             self._legend["Forecast"] = bar._replace(span=None)
         elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
             wait = duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))
+            if self._account.began_earlier and bar.span.began_ns <= self._account.began_ns:
+                wait = f"at least {wait}"
             texts = [f"{word}: the cluster waited {wait}", f"{word} for {wait}", word]
         for text in texts:
             if self._measure(text, False) + 2 * _PADDING <= width:

@@ -216,7 +216,7 @@ class _VmRows:
     def _group_ending(self, members: list[VmOutage], slowest: VmOutage) -> str:
         if expected := self._expected_downtime(slowest):
             return f"Expected within {expected}"
-        if slowest.down_seconds is None:
+        if slowest.down_seconds is None and slowest.least_down_seconds is None:
             return ""
         return f"After {down_text(members)}"
 

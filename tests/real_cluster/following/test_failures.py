@@ -210,7 +210,7 @@ def test_continued_outage_is_told_apart_from_the_real_one_and_is_saved(followed,
     lab.run(minutes=10)
     real, continued = lab.incidents()
     assert (real.is_simulated, continued.is_simulated) == (False, True)
-    assert continued.summary.startswith(f"The lab continues the outage of {real.nodes[0]}. ")
+    assert continued.summary.startswith(f"{real.nodes[0]} was out when the lab began. ")
     assert " down for at least 4 min" in continued.summary
     assert tally_text(lab.what_happened().incidents) == "the simulated rest of an outage"
     if has_request:

@@ -49,9 +49,9 @@ def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follo
     lab = Lab.open(followed.rehearsals[0])
     lab.run(seconds=60)
     assert lab.nodes[2].state == "isolated"
-    assert lab.incidents()[-1].summary == "The lab continues the outage of NODE3. 2 VMs are paused."
+    assert lab.incidents()[-1].summary == "NODE3 was out when the lab began. 2 VMs are paused."
     lab.run(minutes=10)
-    assert lab.incidents()[-1].summary.startswith("The lab continues the outage of NODE3. 2 VMs were down for at least")
+    assert lab.incidents()[-1].summary.startswith("NODE3 was out when the lab began. 2 VMs were down for at least")
 
 
 def _rows(view, ref: Ref) -> dict[str, dict[str, str]]:
