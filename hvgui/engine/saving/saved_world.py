@@ -172,7 +172,9 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
         format=loading.FORMAT,
         cluster=cluster,
         # Omit stale entries, because whether they have been discarded yet depends on what has been queried.
-        agenda=sorted((item for item in world.agenda.heap if item[3].counts(world)), key=lambda item: item[:3]),
+        agenda=sorted(
+            (item for item in world.agenda.heap if world.agenda.counts(item, world)), key=lambda item: item[:3]
+        ),
         agenda_serial=world.agenda.serial,
         procedures=list(world.procedures.values()),
         tick=guests.tick,

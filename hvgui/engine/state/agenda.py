@@ -51,38 +51,65 @@ _NOTHING: Item = (NEVER, 0, 0, AgendaEntry())
 
 
 class Agenda:
-    """All planned events."""
+    """All planned events.
 
-    __slots__ = ("heap", "serial")
+    An entry that no longer counts may stay in the heap, but isn't saved. So it must never count again, or a loaded
+    world would differ from the one that was saved. A timer that is stopped and set to the same time again would revive
+    it. That's why a new entry replaces an equal one of the same time.
+    """
+
+    __slots__ = ("_newest", "heap", "serial")
 
     def __init__(self, heap: list[Item] | None = None, serial: int = 0) -> None:
         self.heap: list[Item] = heap if heap is not None else []
         self.serial = serial
+        self._newest: dict[tuple[int, AgendaEntry], int] = {}
+        """By time and entry: the serial of the one that counts."""
+        for time_ns, _, entry_serial, entry in sorted(self.heap, key=lambda item: item[2]):
+            if _can_expire(entry):
+                self._newest[time_ns, entry] = entry_serial
 
     def fork(self) -> Agenda:
         """Return an independent copy."""
-        return Agenda(self.heap.copy(), self.serial)
+        copy = Agenda(serial=self.serial)
+        copy.heap = self.heap.copy()
+        copy._newest = self._newest.copy()
+        return copy
 
     def add(self, time_ns: int, order: Class, entry: AgendaEntry) -> None:
         """Schedule an event."""
         self.serial += 1
         heapq.heappush(self.heap, (time_ns, order._value_, self.serial, entry))
+        if _can_expire(entry):
+            self._newest[time_ns, entry] = self.serial
 
     def first(self) -> Item:
         """Return the next event without removing it. An empty agenda has one that never comes."""
         return self.heap[0] if self.heap else _NOTHING
 
-    def drop_obsolete(self, world: World) -> None:
-        """Remove the next events for as long as they don't apply anymore."""
-        while self.heap:
-            _, _, _, entry = self.heap[0]
-            if entry.counts(world):
-                return
+    def counts(self, item: Item, world: World) -> bool:
+        """Return whether one of the planned events still applies."""
+        time_ns, _, serial, entry = item
+        if not _can_expire(entry):
+            return True
+        return self._newest.get((time_ns, entry)) == serial and entry.counts(world)
+
+    def drop_obsolete(self, world: World, until_ns: int = NEVER) -> None:
+        """Remove the next events up to a time, for as long as they don't apply anymore."""
+        while self.heap and self.heap[0][0] <= until_ns and not self.counts(self.heap[0], world):
             self.pop()
 
     def pop(self) -> Item:
         """Remove the next event and return it."""
-        return heapq.heappop(self.heap)
+        item = heapq.heappop(self.heap)
+        time_ns, _, serial, entry = item
+        if _can_expire(entry) and self._newest.get((time_ns, entry)) == serial:
+            del self._newest[time_ns, entry]
+        return item
+
+
+def _can_expire(entry: AgendaEntry) -> bool:
+    return type(entry).counts is not AgendaEntry.counts
 
 
 def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:

@@ -252,8 +252,8 @@ class SharedDisksDue(AgendaEntry, frozen=True, gc=False, tag="shared-disks"):
     vm: VmId
 
     def counts(self, world: World) -> bool:
-        vm = world.cluster.vms.get(self.vm)
-        return vm is not None and any(disk.away for disk in vm.disks)
+        # Not only while a disk is away: that can become true again, and an entry must never come back. See `Agenda`.
+        return self.vm in world.cluster.vms
 
 
 def detach_lost(world: World, vm: VirtualMachine) -> None:

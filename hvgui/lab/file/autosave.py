@@ -300,6 +300,7 @@ class Autosave:
     def begin_at(self, world: World) -> None:
         """Continue with another state of the lab."""
         self._making = self._thinning = self._asked_ns = None
+        self._events.clear()
         self._thinned_ns = 0
         self._fine, self._coarse = _Rows(), _Rows()
         self._kept_ns = world.now_ns
@@ -437,12 +438,14 @@ class Autosave:
         return self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS and self._has_moved(world)
 
     def _write(self, file: LabFile, now_ns: int | None) -> None:
-        if self._events:
-            file.add_events(self._events)
+        # The events of an unfinished instant wait for it, because the lab may go to another moment instead.
+        due = [event for event in self._events if event.time_ns <= self._kept_ns]
+        if due:
+            file.add_events(due)
         if now_ns is not None and not file.undone:
             file.reach(now_ns)
         file.commit()
-        self._events.clear()
+        del self._events[: len(due)]
         self._batch.clear()
 
     def _write_saved_state(self, file: LabFile, making: _Making, data: bytes) -> None:

@@ -426,6 +426,7 @@ class UndoHistory:
 
     def _become(self, world: World) -> None:
         self._loop.world = world
+        self._loop.is_amid = False
         self.past = self._looking = None
 
     def _settle_down(self, world: World) -> None:
