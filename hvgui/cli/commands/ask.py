@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import result_label
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.values.ids import TaskId
@@ -134,11 +135,19 @@ def _wait(lab: UnattendedLab, tasks: dict[int, AskedOutcome], operations: dict[T
         running = {one.id for one in lab.cluster.operations.running}
         return sum(task in lab.ended for task in tasks) + sum(one not in running for one in operations)
 
+    def are_operations_over(cluster: Cluster) -> bool:
+        return not any(operation.id in operations for operation in cluster.operations.running)
+
     with progress("Waiting") as bar:
-        lab.wait_until(lambda: ended() >= total, lambda _: bar.reached(ended(), total, format_clock(lab.now_ns)))
+
+        def show_progress(_cluster: Cluster) -> None:
+            bar.reached(ended(), total, format_clock(lab.now_ns))
+
+        if lab.wait_for([TaskId(task) for task in tasks], show_progress):
+            lab.wait_until(are_operations_over, show_progress)
         # A VM that was created may still have to start.
         vms = {lab.ended[TaskId(task)].vm for task in tasks if TaskId(task) in lab.ended}
-        lab.wait_until(lambda: not any(one.vm in vms for one in lab.cluster.tasks.values()), lambda _: None)
+        lab.wait_until(lambda cluster: not any(task.vm in vms for task in cluster.tasks.values()), show_progress)
     for task, outcome in tasks.items():
         end = lab.ended.get(TaskId(task))
         outcome.result = "unfinished" if end is None else end.state.value

@@ -58,26 +58,37 @@ class UnattendedLab:
 
     def wait_for(self, tasks: Collection[TaskId], watch: Watcher) -> bool:
         """Let time pass until these requests have finished. Returns False if they never will. Raises LabError."""
-        wanted = set(tasks)
-        return self.wait_until(lambda: self.ended.keys() >= wanted, watch)
+        waiting = list(tasks)
 
-    def wait_until(self, is_done: Callable[[], bool], watch: Watcher) -> bool:
-        """Let time pass until a condition is met. Returns False if it never will be. Raises LabError."""
-        until_ns = self.now_ns + MAX_SECONDS * NANOSECONDS
+        def have_ended(cluster: Cluster) -> bool:
+            # It's asked after every event, so each task is only looked at until it has ended.
+            while waiting and waiting[-1] not in cluster.tasks:
+                waiting.pop()
+            return not waiting
+
+        return self.wait_until(have_ended, watch)
+
+    def wait_until(self, is_done: Callable[[Cluster], bool], watch: Watcher) -> bool:
+        """Let time pass up to the first moment at which a condition is met. Returns False if it never will be.
+
+        Raises LabError.
+        """
+        latest_ns = self.now_ns + MAX_SECONDS * NANOSECONDS
         self._session.set_speed(AS_FAST_AS_POSSIBLE)
-        self._session.play()
-        while not is_done() and self.now_ns < until_ns:
-            self._turn()
-            watch(self.cluster)
-        self._session.pause()
-        self._session.work()
-        self._take()
-        return is_done()
-
-    def _turn(self) -> None:
-        if not self._session.work():
+        self._session.play_until(latest_ns, is_done)
+        has_work = True
+        try:
+            while has_work:
+                has_work = self._session.work()
+                self._take()
+                watch(self.cluster)
+        finally:
+            self._session.pause()
+        if is_done(self.cluster):
+            return True
+        if self.now_ns < latest_ns:
             raise LabError(self._stopped)
-        self._take()
+        return False
 
     @property
     def _stopped(self) -> str:

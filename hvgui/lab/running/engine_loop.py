@@ -20,6 +20,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui import __version__
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event, Level
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import metrics, run
@@ -102,6 +103,8 @@ class EngineLoop:
         self._rehearsal: tuple[tuple[Request, ...], Future[Receipt]] | None = None
         """The requests to make when that moment is reached, and who waits for them."""
         self._stages: StagesInProgress | None = None
+        self._end_of_play: tuple[int, Callable[[Cluster], bool]] | None = None
+        """The arguments of `play_until`, while that lasts."""
         self.is_amid = False
         """Whether the current instant is unfinished.
 
@@ -247,6 +250,20 @@ class EngineLoop:
         if self._may_go_on():
             self._pacer.play(self._clock(), self.world.now_ns)
 
+    def play_until(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
+        """See Session.play_until."""
+        self.play()
+        self._end_of_play = (latest_ns, is_done)
+
+    def _play_to_end(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
+        if self.is_amid:
+            # Only a finished instant can tell whether the end has come.
+            self._advance(self.world.now_ns)
+        elif self.world.now_ns >= latest_ns or is_done(self.world.cluster):
+            self.pause()
+        else:
+            self._advance(latest_ns, lambda: is_done(self.world.cluster))
+
     def _may_go_on(self) -> bool:
         """Return whether time may pass. Undone requests are first moved to a separate branch."""
         if self.has_crashed:
@@ -260,6 +277,7 @@ class EngineLoop:
     def pause(self) -> None:
         """Stop time."""
         self._stepping = False
+        self._end_of_play = None
         self._cancel_rehearsal()
         if self._pacer.playing:
             self.past.stands()
@@ -383,6 +401,8 @@ class EngineLoop:
             return
         if self._stepping:
             self._go_to_next_event()
+        elif self._pacer.playing and self._end_of_play is not None:
+            self._play_to_end(*self._end_of_play)
         elif self._pacer.playing:
             now = self._clock()
             due_ns = self._pacer.due_ns(now, self.world.now_ns)

@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -212,6 +213,13 @@ class Session(ClusterSession):
     def play(self) -> None:
         """Let time pass."""
         self._post(self._loop.play)
+
+    def play_until(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
+        """Let time pass as fast as possible, and pause at the first moment at which a condition is met.
+
+        `is_done` is called on the simulation's thread after each event, so that moment is the same on every computer.
+        """
+        self._post(partial(self._loop.play_until, latest_ns, is_done))
 
     def pause(self) -> None:
         """Stop time. A skip with hours to go first runs ten more minutes, so that the graphs of those are whole."""

@@ -46,8 +46,8 @@ def test_request_is_run_to_completion_and_saved(lab: Path) -> None:
 def test_endless_request_is_abandoned(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "MAX_SECONDS", 5)
     with open_unattended(lab) as opened:
-        assert not opened.wait_for([TaskId(99)], lambda _: None)
-        assert opened.now_ns >= 5 * 10**9
+        assert not opened.wait_until(lambda _: False, lambda _: None)
+        assert opened.now_ns == 5 * 10**9
         assert opened.ask(PauseVm(VmId(0))).accepted
         assert opened.cluster.vms[VmId(0)].state is VmState.PAUSED
 

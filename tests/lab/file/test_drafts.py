@@ -93,7 +93,7 @@ def test_full_disk_leaves_an_unattended_lab_unchanged(lab: Path, disk: Limit) ->
     before = lab.read_bytes()
     disk(14)
     with pytest.raises(LabError, match="because the disk is full") as refused, open_unattended(lab) as opened:
-        opened.wait_for([99], lambda _: None)  # type: ignore[list-item]
+        opened.wait_until(lambda _: False, lambda _: None)
     assert str(lab) in str(refused.value)
     assert ".part" not in str(refused.value)
     assert lab.read_bytes() == before
