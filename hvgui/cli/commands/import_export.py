@@ -114,10 +114,14 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--generalised", action="store_true", help="give the guest of a copy a new computer name and SID"
     )
-    parser.add_argument(
+    connection = parser.add_mutually_exclusive_group()
+    connection.add_argument(
         "--connect-anyway",
         action="store_true",
-        help="connect a copy that isn't generalized, as --network does; otherwise it stays off the network",
+        help="connect a copy that isn't generalized in runbooks too, as --network does",
+    )
+    connection.add_argument(
+        "--disconnected", action="store_true", help="keep a copy that isn't generalized off the lab's network too"
     )
     parser.add_argument("--without-memory", action="store_true", help="discard the saved memory")
     parser.add_argument("--processors", type=int, metavar="N", help="another number of virtual processors")
@@ -280,7 +284,6 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
         location = _find_by_name("volume or LUN", options.volume, locations)
         volume, lun = (location.id, None) if isinstance(location, Volume) else (None, location.id)
     networks = _parse_networks(options.network, cluster)
-    has_chosen_network = any(network is not None for network in networks.values())
     choices = ImportChoices(
         node=nodes[0],
         in_place=options.in_place,
@@ -290,10 +293,22 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
         networks=networks,
         generalised=options.generalised,
         without_memory=options.without_memory,
-        connect_anyway=options.connect_anyway or has_chosen_network,
+        connect_anyway=_connects_twin(options, networks),
         processors=options.processors,
     )
     return choices, nodes
+
+
+def _connects_twin(options: argparse.Namespace, networks: dict[str, NetworkId | None]) -> bool | None:
+    """Return the choice for `ImportVm.connect_anyway`."""
+    has_chosen_network = any(network is not None for network in networks.values())
+    if options.disconnected and has_chosen_network:
+        raise BadInputError("--disconnected can't be used with a network in --network. Leave out one of them.")
+    if options.disconnected:
+        return False
+    if options.connect_anyway or has_chosen_network:
+        return True
+    return None
 
 
 class _HasName(Protocol):

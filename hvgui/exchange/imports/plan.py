@@ -64,8 +64,8 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     """Whether a copy's guest runs setup again and gets its own computer name and SID."""
     without_memory: bool = False
     """Discard the saved memory and import the VM as off."""
-    connect_anyway: bool = False
-    """Whether a copy that isn't generalized is connected too."""
+    connect_anyway: bool | None = None
+    """See `ImportVm`."""
     processors: int | None = None
     """The number of virtual processors. None: as in the export."""
 

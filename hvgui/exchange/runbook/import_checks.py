@@ -20,7 +20,7 @@ def _scripted(request: ImportVm | CloneVm, cluster: Cluster) -> IncomingVm | Non
     """Return the incoming VM, unless a person imports it."""
     if isinstance(request, CloneVm) and not request.has_its_objects(cluster):
         return None
-    incoming = request.incoming(cluster)
+    incoming = request.incoming(cluster).on_real_cluster
     if is_by_hand(cluster, incoming):
         return None
     return incoming

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.corrections import with_vm_size
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, VM_NEEDS
 from hvgui.exchange.runbook.checks import left_if
-from hvgui.requests.checks.memory_checks import is_resized_while_running
+from hvgui.requests.checks.memory_checks import is_resized_while_running, rounded_settings
 from hvgui.requests.core.powershell import get_vm, stop_if
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
@@ -22,9 +22,9 @@ def _can_have_the_sizes(
     request: SetMemory | RestartWithMemory | ResizeVm, cluster: Cluster, vm: VirtualMachine
 ) -> Iterator[str]:
     if isinstance(request, SetMemory | RestartWithMemory):
-        settings = request.settings
+        settings = rounded_settings(vm, request.settings)
     else:
-        settings = with_vm_size(vm, request.memory_bytes).memory.settings
+        settings = with_vm_size(vm, request.rounded_bytes(vm)).memory.settings
     yield from _sizes_stay_in_order(vm, settings)
     yield from _node_has_the_rest(cluster, vm, settings)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import unique_name
@@ -47,7 +49,8 @@ class IncomingVm:
     """The VM of this cluster that is exported first. None: the export already exists."""
     copies_files: bool = True
     then_start: bool = False
-    connect_anyway: bool = False
+    connect_anyway: bool | None = None
+    """None: nobody has chosen. Programs expect a connected copy then, but a real network mustn't get a twin unasked."""
     processors: int | None = None
 
     @property
@@ -63,7 +66,19 @@ class IncomingVm:
     @property
     def stays_disconnected(self) -> bool:
         """Return whether it's kept off the network, where it would conflict with the original."""
-        return self.is_twin and not self.connect_anyway
+        return self.is_twin and self.connect_anyway is False
+
+    @property
+    def is_connected_only_in_lab(self) -> bool:
+        """Return whether it's a twin for which nobody has chosen."""
+        return self.is_twin and self.connect_anyway is None
+
+    @property
+    def on_real_cluster(self) -> IncomingVm:
+        """Return it as a script makes it."""
+        if self.is_connected_only_in_lab:
+            return dataclasses.replace(self, connect_anyway=False)
+        return self
 
     @cached_property
     def vm(self) -> VirtualMachine:
@@ -73,9 +88,13 @@ class IncomingVm:
             # Saved memory only fits the processors that it was saved with.
             vm = replace(without_saved_memory(vm), vcpus=self.processors)
         if self.stays_disconnected:
-            adapters = tuple(replace(adapter, network=None, switch=None) for adapter in vm.adapters)
-            vm = replace(vm, adapters=adapters)
+            vm = replace(vm, adapters=tuple(map(disconnected, vm.adapters)))
         return vm
+
+
+def disconnected(adapter: NetworkAdapter) -> NetworkAdapter:
+    """Return a network adapter without its switch."""
+    return replace(adapter, network=None, switch=None)
 
 
 def without_saved_memory(vm: VirtualMachine) -> VirtualMachine:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -12,7 +14,7 @@ from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move, shrinking_problems
 from hvgui.requests.checks.storage_checks import memory_file_room
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, warning
 
 MIN_BYTES = 32 * MIB
 BUFFER_PERCENT = (5, 2000)
@@ -46,7 +48,6 @@ def setting_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySetti
 def _size_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
     limits = cluster.profile.limits
     limit_bytes = limits.memory_bytes_of(vm.generation)
-    old_sizes = sizes_by_name(vm.memory.settings)
     for name, size_bytes in sizes_by_name(settings).items():
         if not MIN_BYTES <= size_bytes <= limit_bytes:
             size, limit = format_compared_bytes(size_bytes, limit_bytes)
@@ -54,20 +55,49 @@ def _size_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
             if limit_bytes < limits.memory_per_vm_bytes:
                 supported += " in generation 1"
             yield Problem("memory-range", f"The {name} memory of {vm.name} can't be {size}. {supported}.")
-        elif size_bytes != old_sizes.get(name):  # Only changed sizes are sent.
-            yield from odd_size_problems(vm.name, name, size_bytes)
     older_limit_bytes = limits.memory_bytes_of(1)
     if older_limit_bytes < settings.most_bytes <= limit_bytes and not has_version(cluster, vm, LARGE_VM_VERSION):
         yield older_version(cluster, vm, f"more than {format_bytes(older_limit_bytes)} of memory", LARGE_VM_VERSION)
 
 
-def odd_size_problems(vm_name: str, name: str, size_bytes: int) -> Iterator[Problem]:
-    """Check that one of the `sizes_by_name` is a multiple of 2 MB."""
-    missing_bytes = -size_bytes % MEMORY_STEP_BYTES
-    if missing_bytes:
-        size = f"{size_bytes / MIB:,.6f}".rstrip("0").rstrip(".")
-        text = f"The {name} memory of {vm_name} can't be {size} MB because Hyper-V only takes multiples of 2 MB."
-        yield Problem("memory-step", text, f"Enter {(size_bytes + missing_bytes) // MIB:,} MB.")
+def rounded_up(size_bytes: int) -> int:
+    """Return the next size of memory that Hyper-V takes."""
+    return size_bytes + -size_bytes % MEMORY_STEP_BYTES
+
+
+def _changed_sizes(vm: VirtualMachine, settings: MemorySettings) -> dict[str, int]:
+    old_sizes = sizes_by_name(vm.memory.settings)
+    return {name: size for name, size in sizes_by_name(settings).items() if size != old_sizes.get(name)}
+
+
+def rounded_settings(vm: VirtualMachine, settings: MemorySettings) -> MemorySettings:
+    """Return the settings that a VM gets. Sizes that it keeps aren't sent to Hyper-V, so they stay as they are."""
+    changed = _changed_sizes(vm, settings).values()
+
+    def rounded(size_bytes: int) -> int:
+        # By value, so that equal sizes stay equal and in order.
+        return rounded_up(size_bytes) if size_bytes in changed else size_bytes
+
+    return replace(
+        settings,
+        startup_bytes=rounded(settings.startup_bytes),
+        minimum_bytes=rounded(settings.minimum_bytes),
+        maximum_bytes=rounded(settings.maximum_bytes),
+    )
+
+
+def rounding_warnings(vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    """Warn of each size that `rounded_settings` changes."""
+    for name, size_bytes in _changed_sizes(vm, settings).items():
+        yield from odd_size_warnings(vm.name, name, size_bytes)
+
+
+def odd_size_warnings(vm_name: str, name: str, size_bytes: int) -> Iterator[Problem]:
+    """Warn if one of the `sizes_by_name` is rounded up."""
+    if size_bytes % MEMORY_STEP_BYTES:
+        size = f"{rounded_up(size_bytes) // MIB:,} MB"
+        text = f"The {name} memory of {vm_name} is rounded up to {size}, because Hyper-V only takes multiples of 2 MB."
+        yield warning("memory-step", text, f"Enter {size}.")
 
 
 def _order_problems(vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

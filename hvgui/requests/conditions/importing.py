@@ -120,7 +120,7 @@ def _avoid_a_twin(cluster: Cluster, request: ImportRequest, _problem: Problem) -
     incoming = request.incoming(cluster)
     if not incoming.is_twin:
         return None
-    if request.connect_anyway:
+    if not incoming.stays_disconnected:
         return Fix("Keep it disconnected", instead=replace(request, connect_anyway=False))
     if incoming.vm.guest.is_domain_controller:
         return None

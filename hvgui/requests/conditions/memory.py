@@ -189,7 +189,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Y2",
         "The sizes are in order, in range and multiples of 2 MB",
         Handling.REFUSES,
-        "Correct or round them.",
+        "Correct them. Odd sizes are rounded up.",
         codes=("memory-range", "memory-order", "memory-step", "weight-step"),
         fix=_fix_sizes,
     ),

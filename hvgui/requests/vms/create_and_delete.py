@@ -29,7 +29,7 @@ from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock, reg
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
-from hvgui.requests.checks.memory_checks import odd_size_problems
+from hvgui.requests.checks.memory_checks import odd_size_warnings, rounded_up
 from hvgui.requests.checks.needed_files import (
     needed_file_problems,
     unread_user_warnings,
@@ -103,7 +103,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         if self.node not in cluster.nodes:
             return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
         found = [*self._own_problems(cluster), *self._guest_problems(cluster)]
-        if found:
+        if blockers(tuple(found)):
             return tuple(found)
         machine = new_machine(cluster, self)
         found += machine_problems(cluster, machine)
@@ -128,17 +128,22 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             text = f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory."
             yield Problem("no-dynamic-memory", text, "Use static memory.")
 
+    @property
+    def startup_bytes(self) -> int:
+        """The memory that the VM gets."""
+        return rounded_up(self.memory_bytes)
+
     def memory_settings(self, cluster: Cluster) -> MemorySettings:
         """Return the memory settings that the VM gets."""
         if not self.dynamic_memory:
-            return MemorySettings(self.memory_bytes)
+            return MemorySettings(self.startup_bytes)
         # Before 2012, Hyper-V Manager has no minimum apart from the startup memory.
         minimum_bytes = 0
         if is_2012(cluster):
-            minimum_bytes = min(_USUAL_MINIMUM_BYTES, self.memory_bytes)
-        limit_bytes = max(self.memory_bytes, cluster.profile.limits.memory_bytes_of(self.generation))
-        maximum_bytes = min(2 * self.memory_bytes, limit_bytes)
-        return MemorySettings(self.memory_bytes, minimum_bytes, maximum_bytes, dynamic=True)
+            minimum_bytes = min(_USUAL_MINIMUM_BYTES, self.startup_bytes)
+        limit_bytes = max(self.startup_bytes, cluster.profile.limits.memory_bytes_of(self.generation))
+        maximum_bytes = min(2 * self.startup_bytes, limit_bytes)
+        return MemorySettings(self.startup_bytes, minimum_bytes, maximum_bytes, dynamic=True)
 
     def _own_problems(self, cluster: Cluster) -> Iterator[Problem]:
         if self.generation not in (1, 2):
@@ -152,7 +157,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         if self.memory_bytes < MIN_MEMORY_BYTES:
             yield Problem("memory", "A virtual machine needs at least 8 MB of memory.", "Enter more memory.")
         else:
-            yield from odd_size_problems(self.name, "startup", self.memory_bytes)
+            yield from odd_size_warnings(self.name, "startup", self.memory_bytes)
         if self.vcpus < 1:
             yield Problem("processors", "A virtual machine needs at least 1 processor.", "Enter 1 or more.")
         if self.volume is not None and self.lun is not None:
@@ -183,7 +188,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             return steps(*map(comment, self._by_hand(cluster)))
         is_there = self.volume is None or self.volume in cluster.volumes
         disk = new_machine(cluster, self).disks[0].path if self.size_bytes and is_there else ""
-        create = f"New-VM -Name {name} -MemoryStartupBytes {self.memory_bytes} -Generation {self.generation}"
+        create = f"New-VM -Name {name} -MemoryStartupBytes {self.startup_bytes} -Generation {self.generation}"
         # The configuration is stored with the disk, because a node that takes over the VM needs both.
         create += f" -Path {quoted(_root_of(disk))} -VHDPath {quoted(disk)}" if disk else " -NoVHD"
         if not disk and self.volume is not None and is_there:
@@ -207,7 +212,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
 
     def _by_hand(self, cluster: Cluster) -> Iterator[str]:
         where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
-        yield f"{where}, create {self.name} with {self.memory_bytes // MIB:,} MB of memory."
+        yield f"{where}, create {self.name} with {self.startup_bytes // MIB:,} MB of memory."
         if self.dynamic_memory:
             memory = self.memory_settings(cluster)
             yield f"Turn on Dynamic Memory, from {memory.least_bytes // MIB:,} to {memory.most_bytes // MIB:,} MB."
@@ -286,7 +291,7 @@ def _with_workload(machine: VirtualMachine, workload: Workload, wish: NewVm) -> 
     if machine.adapters[0].network is None:
         load = replace(load, network_bytes_per_second=LoadCurve())
         clients = Clients(0)
-    regions = regions_of(workload.regions, wish.memory_bytes)
+    regions = regions_of(workload.regions, wish.startup_bytes)
     memory = replace(machine.memory, regions=regions, cold_zero_share=workload.cold_zero_share)
     return replace(machine, load=load, clients=clients, memory=memory)
 

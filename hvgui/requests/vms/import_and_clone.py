@@ -50,8 +50,8 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
     """Whether the files are copied to their locations, which takes time. False: they are already there."""
     then_start: bool = False
     """The VM is started once its files are complete."""
-    connect_anyway: bool = False
-    """A copy that isn't generalized is connected too. By default it stays off the network."""
+    connect_anyway: bool | None = None
+    """Whether a copy that isn't generalized is connected. None: it is in a lab, but not on a real cluster."""
     processors: int | None = None
     """The number of virtual processors. None: as in the export."""
     export: ExportFacts = ExportFacts()
@@ -150,8 +150,8 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
     """The guest gets a computer name and a SID of its own (sysprep); else it has those of the original."""
     then_start: bool = False
     """The copy is started once its files are complete."""
-    connect_anyway: bool = False
-    """A copy that isn't generalized is connected too. By default it stays off the network."""
+    connect_anyway: bool | None = None
+    """Whether a copy that isn't generalized is connected. None: it is in a lab, but not on a real cluster."""
     processors: int | None = None
     """The number of virtual processors. None: that of the original."""
 

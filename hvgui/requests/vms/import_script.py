@@ -3,7 +3,7 @@
 1. It finds the export by its ID, and stops if a file would be overwritten.
 2. Compare-VM creates a planned VM, which gets its own name and addresses and is disconnected. So a failure during the
    long copy never leaves a twin of the original.
-3. Import-VM copies the files, and the VM gets its role.
+3. Import-VM copies the files. Saved memory that isn't wanted is discarded, and the VM gets its role.
 4. It's connected last, after a person has generalized it if that was asked for.
 
 Runbooks and real steps check more before they begin: see `exchange/runbook/import_checks.py`.
@@ -69,6 +69,7 @@ _DEVICE_NOUNS = {DeviceKind.ASSIGNED: "VMAssignableDevice", DeviceKind.PARTITION
 
 def import_script(cluster: Cluster, incoming: IncomingVm) -> str:
     """Return the commands, or the instructions for a person where no commands can do it."""
+    incoming = incoming.on_real_cluster
     if is_by_hand(cluster, incoming):
         return steps(*map(comment, _instructions(cluster, incoming)))
     if incoming.original is None:
@@ -77,6 +78,7 @@ def import_script(cluster: Cluster, incoming: IncomingVm) -> str:
         arrival = _from_original(cluster, incoming, incoming.original)
     return steps(
         *arrival,
+        *_discard_memory(incoming.vm),
         settled(cluster, incoming.vm, moves_disks=incoming.copies_files),
         *_into_service(cluster, incoming),
     )
@@ -254,7 +256,7 @@ def _import(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
 def _adjust_hardware(incoming: IncomingVm) -> Iterator[str]:
     vm = incoming.vm
     if vm.state is VmState.OFF:
-        # The export of a running VM has its memory too, and a saved VM can't be changed.
+        # A saved VM can't be changed. Hyper-V may ignore this for a planned VM, so see `_discard_memory`.
         yield "if ($planned.State -eq 'Saved') { $planned | Remove-VMSavedState }"
     if incoming.export.has_pass_through_disks:
         without_file = "$planned | Get-VMHardDiskDrive | Where-Object { $_.Path -notmatch '\\.a?vhd[xs]?$' }"
@@ -284,6 +286,15 @@ def _adjust_identity(incoming: IncomingVm) -> Iterator[str]:
     for number, adapter in enumerate(vm.adapters):
         if adapter.static_mac and not adapter.mac:
             yield f"{adapters} | Select-Object -Index {number} | Set-VMNetworkAdapter -DynamicMacAddress"
+
+
+def _discard_memory(vm: VirtualMachine) -> Iterator[str]:
+    """The export of a running VM has its memory too. With that, a copy would resume as the original."""
+    if vm.state is not VmState.OFF:
+        return
+    is_saved = f"({_GET_NEW}).State -eq 'Saved'"
+    yield f"if ({is_saved}) {{ {_GET_NEW} | Remove-VMSavedState }}"
+    yield stop_if(is_saved, f"{vm.name} still has saved memory. Delete its saved state before you start it.")
 
 
 def home_folder(cluster: Cluster, machine: VirtualMachine) -> str:

@@ -17,7 +17,13 @@ from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.checks.host_rules import older_version
-from hvgui.requests.checks.memory_checks import setting_problems, state_problems
+from hvgui.requests.checks.memory_checks import (
+    rounded_settings,
+    rounded_up,
+    rounding_warnings,
+    setting_problems,
+    state_problems,
+)
 from hvgui.requests.checks.memory_warnings import WEIGHT_STEP, memory_warnings, needs_wmi
 from hvgui.requests.checks.start_checks import reserve_problems, small_node_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -58,10 +64,15 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
         return super().check(cluster)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        mistakes = tuple(setting_problems(cluster, vm, self.settings))
+        settings = rounded_settings(vm, self.settings)
+        mistakes = tuple(setting_problems(cluster, vm, settings))
         if mistakes:
             return mistakes
-        return (*state_problems(cluster, vm, self.settings), *memory_warnings(cluster, vm, self.settings))
+        return (
+            *state_problems(cluster, vm, settings),
+            *rounding_warnings(vm, self.settings),
+            *memory_warnings(cluster, vm, settings),
+        )
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         # Dynamic Memory may be configured locally.
@@ -70,12 +81,14 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
         old_parameters = {}
+        settings = self.settings
         if vm is not None:
             old_parameters = _memory(vm.memory.settings)
-        command = setting("Set-VMMemory", changes(old_parameters, _memory(self.settings)))
+            settings = rounded_settings(vm, settings)
+        command = setting("Set-VMMemory", changes(old_parameters, _memory(settings)))
         if not command and vm is not None and vm.memory.settings.weight != self.settings.weight:
             return comment(f"Set the Weight of the memory of {vm.name} to {self.settings.weight} through WMI.")
-        return on_vm(cluster, self.vm, command, _memory_by_hand(cluster, self.settings))
+        return on_vm(cluster, self.vm, command, _memory_by_hand(cluster, settings))
 
 
 def _memory_by_hand(cluster: Cluster, settings: MemorySettings) -> str:
@@ -213,6 +226,12 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
     vcpus: int = 0
     """0: as it is."""
 
+    def rounded_bytes(self, vm: VirtualMachine) -> int:
+        """Return the startup memory that the VM gets. 0: as it is."""
+        if self.memory_bytes == vm.memory.settings.startup_bytes:
+            return self.memory_bytes
+        return rounded_up(self.memory_bytes)
+
     def _changes(self, vm: VirtualMachine) -> tuple[SetMemory, SetProcessors]:
         """Return the requests that give the VM its size while it's off."""
         resized = with_vm_size(vm, self.memory_bytes, self.vcpus)
@@ -226,7 +245,7 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
         off = replace(vm, state=VmState.OFF, assigned_bytes=0)
         problems = tuple(problem for change in self._changes(vm) for problem in change.problems_of(cluster, off))
         wrong = blockers(problems)
-        more = with_vm_size(vm, self.memory_bytes).assigned_bytes - vm.assigned_bytes
+        more = with_vm_size(vm, self.rounded_bytes(vm)).assigned_bytes - vm.assigned_bytes
         if wrong:
             yield from wrong
         elif more > max(0, cluster.free_bytes_on(vm.owner)):

@@ -10,6 +10,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.corrections import resized
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.core.problems import Problem, blockers
@@ -51,7 +52,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         problems = self.change.problems_of(cluster, off)
         if blockers(problems):
             return problems
-        problems += StartVm(self.vm).further_problems(cluster, resized(off, self.settings))
+        problems += StartVm(self.vm).further_problems(cluster, resized(off, rounded_settings(off, self.settings)))
         return tuple(dict.fromkeys(problems))
 
     def powershell(self, cluster: Cluster) -> str:

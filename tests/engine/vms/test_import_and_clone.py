@@ -255,7 +255,7 @@ def test_clone_duplicates_the_identity_until_generalized() -> None:
 
 def test_copy_that_is_not_generalized_stays_off_the_network() -> None:
     one = Lab(storage_record(off()))
-    one.ask(clone())
+    one.ask(clone(connect_anyway=False))
     one.until_quiet()
     assert one.world.cluster.vms[COPY].adapters[0].network is None
     for number in (ORIGINAL, COPY):

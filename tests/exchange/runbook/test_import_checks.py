@@ -11,8 +11,11 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.imports.found_vms import SourceFormat
 from hvgui.exchange.runbook.steps import step_of
+from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.import_and_clone import CloneVm
 from import_labs import EXPORT_FOLDER, NEW_ID, import_of, put_export, read_export, vm_named
 from powershell_stand_ins import Run, StandInCluster
@@ -64,7 +67,8 @@ def test_copy_is_changed_before_the_import_and_connected_last(real: StandInClust
     run = run_import(real, rehearsal)
     assert run.code == 0, run.said
     before_import = run.commands[: run.commands.index("Import-VM")]
-    assert {"Remove-VMSavedState", "Rename-VM", "Set-VMNetworkAdapter"} <= set(before_import)
+    assert {"Rename-VM", "Set-VMNetworkAdapter"} <= set(before_import)
+    assert "Remove-VMSavedState" in run.commands[len(before_import) : run.commands.index("Start-VM")]
     assert run.commands[-4:] == ["Start-VM", "by hand", "Connect-VMNetworkAdapter", "Start-VM"]
     assert [place for place in differences(real.state(), rehearsal.after) if EXPORT_FOLDER not in place] == []
 
@@ -112,6 +116,43 @@ def test_twin_is_only_connected_on_request(connect_anyway: bool, real: StandInCl
     assert run.code == 0, run.said
     assert ("Connect-VMNetworkAdapter" in run.commands) is connect_anyway
     assert differences(real.state(), copied.after) == {}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("then_start", [False, True])
+def test_copy_of_a_running_vm_loses_its_memory(then_start: bool, real: StandInCluster, grove: Cluster) -> None:
+    request = CloneVm(vm_named(grove, "FILES").id, "COPY", NEW_ID, then_start=then_start, connect_anyway=False)
+    copied = rehearsed(grove.record(), request)
+    real.begin(copied.before, copied.script, copied.profile, skipsPreflight=True)
+    run = real.run()
+    assert run.code == 0, run.said
+    assert run.commands[run.commands.index("Import-VM") + 1 :].count("Remove-VMSavedState") == 1
+    assert differences(real.state(), copied.after) == {}
+
+
+@pytest.mark.thorough
+def test_copy_that_keeps_its_memory_is_never_started(real: StandInCluster, rehearsal: Rehearsed) -> None:
+    run = run_import(real, rehearsal, ignores="Remove-VMSavedState")
+    assert run.code == 1
+    assert "COPY still has saved memory" in run.said
+    assert "Start-VM" not in run.commands
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("is_connected_later", [False, True])
+def test_twin_without_a_choice_is_only_connected_by_a_later_step(
+    is_connected_later: bool, real: StandInCluster, grove: Cluster
+) -> None:
+    original, twin = vm_named(grove, "FILES"), VmId(grove.last_vm_id + 1)
+    switch = switch_name(grove, original.adapters[0])
+    later = SetAdapter(twin, 0, switch=switch if is_connected_later else None, vlan=7)
+    second = CloneVm(twin, "SECOND", NEW_ID[:-1] + "f", connect_anyway=True)
+    copied = rehearsed(grove.record(), CloneVm(original.id, "COPY", NEW_ID), second, later)
+    assert "COPY stays off the network" in copied.script
+    real.begin(copied.before, copied.script, copied.profile, skipsPreflight=True)
+    run = real.run()
+    assert run.code == 0, run.said
+    assert run.commands.count("Connect-VMNetworkAdapter") == int(is_connected_later)
 
 
 def test_what_hyper_v_cannot_import_is_a_step_by_hand_with_every_option(grove: Cluster, tmp_path: Path) -> None:

@@ -747,7 +747,8 @@ $Commands = @{
     'Save-VM' = { $vm.State = 'Saved' }
     'Suspend-VM' = { $vm.State = 'Paused' }
     'Resume-VM' = { $vm.State = 'Running' }
-    'Remove-VMSavedState' = { $vm.State = 'Off' }
+    # The module takes a planned VM for off, and changes nothing.
+    'Remove-VMSavedState' = { if (@($Real.planned) -notcontains $vm) { $vm.State = 'Off' } }
     'Update-VMVersion' = { Assert-Off $vm; $vm.Version = $Real.newVms['1'].Version }
     'Set-VM' = {
         Set-Present $b $vm 'Notes', 'AutomaticStartAction', 'AutomaticStartDelay', 'AutomaticStopAction', 'CheckpointType',

@@ -67,7 +67,7 @@ _STATIC = "Use static memory"
 
 CASES = (
     MemoryCase("Y1", "WEB", _WIDER, "it is saved", _SAVED, is_refused=True),
-    MemoryCase("Y2", "ERP", {"startup_bytes": 9001 * MIB}, "multiples of 2 MB", is_refused=True, fix="Round up"),
+    MemoryCase("Y2", "ERP", {"startup_bytes": 9001 * MIB}, "multiples of 2 MB", fix="Round up"),
     MemoryCase("Y2", "WEB", {"maximum_bytes": 64 * MIB}, "its startup", is_refused=True, fix="Raise the maximum"),
     MemoryCase("Y3", "SPARE", _DYNAMIC, "GPU partition", _GPU, is_refused=True, fix=_STATIC),
     MemoryCase("Y4", "NESTED", {"startup_bytes": 10 * GIB}, "resizing its memory fails"),

@@ -68,7 +68,7 @@ class Case:
 
 
 REFUSED, WARNED, UNKNOWN = Rating.BAD, Rating.WARNING, Rating.UNKNOWN
-TWIN = {"generalised": False}
+TWIN = {"generalised": False, "connect_anyway": False}
 SAVED = vm_with(state=VmState.SAVED, saved_bytes=8 * GIB)
 FOREIGN_TPM = vm_with(tpm_guardians=(TpmGuardian("AA", "BB"),))
 CASES = (

@@ -5,13 +5,11 @@ from __future__ import annotations
 import pytest
 
 from collected_inventories import cluster_of
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.create_and_delete import NewVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm
-from memory_cases import CASES, change_of, vm_named
+from memory_cases import CASES, change_of
 from realistic_inventory import realistic_inventory
 
 
@@ -68,17 +66,7 @@ def test_facts_that_an_older_collector_left_out_never_pass(tmp_path):
     assert states_of(cluster, change_of(cluster, "ERP", startup_bytes=10 * GIB))["Y12"] is ConditionState.UNKNOWN
 
 
-def test_resizing_refuses_an_odd_size_before_its_shutdown(cluster):
-    (problem,) = ResizeVm(vm_named(cluster, "ERP").id, 4097 * MIB).check(cluster)
-    assert (problem.code, problem.remedy) == ("memory-step", "Enter 4,098 MB.")
-
-
 def test_weight_between_two_priorities_is_not_dropped_silently(cluster):
     request = change_of(cluster, "WEB", weight=5050)
     assert [problem.code for problem in request.check(cluster)] == ["weight-step"]
     assert "5050" in request.powershell(cluster)
-
-
-def test_new_vm_cannot_have_an_odd_size_either(cluster):
-    request = NewVm("NEW", "11111111-2222-4333-8444-555555555555", min(cluster.nodes), 4097 * MIB)
-    assert [problem.code for problem in request.check(cluster)] == ["memory-step"]

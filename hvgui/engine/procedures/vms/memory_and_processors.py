@@ -10,7 +10,7 @@ from hvgui.cluster.rules.corrections import resized, with_vm_size
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.checks.memory_checks import resizes_while_running
+from hvgui.requests.checks.memory_checks import resizes_while_running, rounded_settings
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
 
 if TYPE_CHECKING:
@@ -21,13 +21,13 @@ if TYPE_CHECKING:
 def set_memory(world: World, request: SetMemory) -> None:
     """Change the memory settings of a VM."""
     vm = world.cluster.vms[request.vm]
-    if resizes_while_running(world.cluster, vm) and not request.settings.dynamic:
-        vm = replace(vm, assigned_bytes=request.settings.startup_bytes)
+    settings = rounded_settings(vm, request.settings)
+    if resizes_while_running(world.cluster, vm) and not settings.dynamic:
+        vm = replace(vm, assigned_bytes=settings.startup_bytes)
         world.pending.capacity_freed(vm.owner)
-    register.keep_vm(world, resized(vm, request.settings))
+    register.keep_vm(world, resized(vm, settings))
     # It may now be able to release more memory for a waiting VM.
     world.retry_failed_vms()
-    settings = request.settings
     what = f"{format_bytes(settings.startup_bytes)} startup memory"
     if settings.dynamic:
         what += f", {format_bytes(settings.least_bytes)} to {format_bytes(settings.most_bytes)}"
@@ -52,7 +52,8 @@ def set_processors(world: World, request: SetProcessors) -> None:
 @handles(ResizeVm)
 def resize(world: World, request: ResizeVm) -> None:
     """Give a running VM another size at once."""
-    vm = with_vm_size(world.cluster.vms[request.vm], request.memory_bytes, request.vcpus)
+    vm = world.cluster.vms[request.vm]
+    vm = with_vm_size(vm, request.rounded_bytes(vm), request.vcpus)
     register.keep_vm(world, vm)
     world.pending.capacity_freed(vm.owner)
     world.pending.placement_changed()

@@ -18,6 +18,7 @@ from hvgui.engine.procedures.vms.memory_and_processors import set_memory
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import procedure_fields
+from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -32,7 +33,7 @@ def _restart(world: World, request: RestartWithMemory) -> TaskId:
     cluster = world.cluster
     vm = cluster.vms[request.vm]
     task = register.open_task(world, TaskKind.MEMORY_RESTART, vm, vm.owner, Phase.SHUTTING_DOWN)
-    cluster.put(replace(cluster.tasks[task], new_memory=request.settings))
+    cluster.put(replace(cluster.tasks[task], new_memory=rounded_settings(vm, request.settings)))
     procedure = ShutDownForMemory(**procedure_fields(world, task, vm, vm.owner))
     lifecycle.begin_shut_down(world, procedure, cluster.vms[vm.id])
     return task

@@ -38,6 +38,7 @@ from hvgui.lab.batch.runbook_making.timing import (
     spans_between,
     start_of_part_ns,
 )
+from hvgui.lab.batch.runbook_making.twins import DisconnectedTwins, with_safe_choice
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import ImplementTip
@@ -144,6 +145,7 @@ class RunbookReplay:
         self._asked: list[_ReplayedRequest] = []
         self._open: list[_Open] = []
         self._first = first
+        self._twins = DisconnectedTwins()
         self._stops: dict[VmId, _Open] = {}
         """The request that stopped each VM last."""
         self._in_turn: dict[VmId, World] = {}
@@ -184,6 +186,7 @@ class RunbookReplay:
         self._settle()
         cluster, request = self._world.cluster, command.request
         meant = (request.migration(cluster) if isinstance(request, ImplementTip) else None) or request
+        chosen, meant = meant, with_safe_choice(meant, cluster)
         vm: VmId | None = getattr(meant, "vm", None)
         saved = users_of(cluster, meant.volume) if isinstance(meant, LeaveRequest) else ()
         earlier = [lived.asked for lived in self._open if lived.vm == vm]
@@ -210,7 +213,12 @@ class RunbookReplay:
         self._follow(meant)
         self.nodes.note(meant, before)
         self._were_running.update(saved)
-        remarks = tuple(str(problem) for problem in outcome.problems)
+        problems = outcome.problems
+        if meant is not chosen:
+            self._twins.add(cluster.vms[VmId(cluster.last_vm_id)])
+            problems = meant.check(before)
+        self._twins.follow(meant, before, cluster)
+        remarks = tuple(str(problem) for problem in problems)
         if isinstance(meant, PatchNodes):
             self._asked.append(asked)
             self._maintenance = _Maintenance(asked, meant, before, stopped, remarks)
@@ -328,11 +336,11 @@ class RunbookReplay:
             stop.asked.checks_for_later.append((asked, early_checks(request, step, opened.before, stop.before)))
 
     def _as_real(self, world: World, *vms: VmId | None) -> Cluster:
-        """Return a copy of the cluster in which these VMs have no IDs that only exist in the lab."""
+        """Return a copy of the cluster in which these VMs have no IDs or connections that only exist in the lab."""
         named = world.cluster.fork()
         for vm in vms:
             if vm is not None and vm not in self._real and vm in named.vms:
-                named.put(replace(named.vms[vm], guid=""))
+                named.put(replace(self._twins.as_real(named.vms[vm]), guid=""))
         return named
 
     def stopped(self) -> tuple[VmId, ...]:

@@ -47,7 +47,7 @@ class ImportStep(KindOfStep[ImportVm]):
             yield only_as_runbook("import a VM other than as an unchanged copy with a new ID")
 
     def goal(self, request: ImportVm, before: Cluster, after: Cluster) -> StepGoal:
-        new = request.incoming(before).vm
+        new = request.incoming(before).on_real_cluster.vm
         return StepGoal(
             self.recorded_as,
             before.nodes[new.owner].name,

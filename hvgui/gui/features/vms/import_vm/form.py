@@ -485,7 +485,7 @@ class ImportForm(FormPage):
             if copy.vm.state is not incoming.vm.state:
                 self.without_memory.value = True
         self.generalised.value = incoming.is_generalized
-        self.connect_anyway.value = request.connect_anyway
+        self.connect_anyway.value = bool(request.connect_anyway)
         self.processors.value = request.processors or 0
         self.then_start.value = request.then_start
 
