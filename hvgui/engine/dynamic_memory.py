@@ -165,8 +165,9 @@ def change_memory(world: World, vm_id: VmId, step_bytes: int) -> None:
     world.guests.assign(vm_id, vm.assigned_bytes)
     world.memory.visible[vm_id] = max(world.memory.visible[vm_id], vm.assigned_bytes)
     if step_bytes < 0:
-        world.pending.capacity_freed(vm.owner)
         world.without_file_room.pop(vm_id, None)
+        if world.awaits_room:
+            world.pending.capacity_freed(vm.owner)
 
 
 def start_waiting_vms(world: World) -> None:

@@ -72,10 +72,6 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
         _succeed(world, self)
 
     @property
-    def only_waits(self) -> bool:
-        return self.flow is None and self.step is not FailoverStep.WAITING
-
-    @property
     def waits_to_start(self) -> bool:
         return self.step is FailoverStep.QUEUED
 

@@ -103,7 +103,8 @@ class DemandBlocks:
             return last
         every, count = 1, 1
         if for_task:
-            count = _SECONDS_FOR_TASK
+            was_used_up = last is not None and last.ticks.step == 1 and tick == last.ticks.stop
+            count = max(_SECONDS_FOR_TASK, 2 * len(last.ticks)) if last and was_used_up else _SECONDS_FOR_TASK
         elif last is not None and tick > last.ticks[-1]:
             every = tick - last.ticks[-1]
             if every == last.ticks.step:
@@ -113,6 +114,14 @@ class DemandBlocks:
         vms = max(1, len(curves.vms))
         count = min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms), longest_block(vms))
         return self._calculate(curves, range(tick, tick + count * every, every), seed)
+
+    def for_task_from(self, curves: Curves, tick: int, seed: int) -> Column:
+        """Return the demands of consecutive seconds of a task from this one on, for as long as a block lasts."""
+        block = self.block(curves, tick, seed, for_task=True)
+        row = block.ticks.index(tick)
+        if block.ticks.step != 1:
+            return block.values[row : row + 1]
+        return block.values[row:]
 
     def every_second_from(self, curves: Curves, tick: int, seed: int, all_vms: int) -> Column:
         """Return the demands of consecutive seconds from this one on, for as long as a block lasts."""

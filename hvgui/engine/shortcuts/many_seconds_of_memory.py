@@ -6,7 +6,7 @@ Compared with one second after the other in: tests/engine/shortcuts/test_memory_
 
 from __future__ import annotations
 
-from math import ceil
+from math import ceil, inf
 from typing import NamedTuple
 
 import numpy as np
@@ -17,6 +17,7 @@ from hvgui.engine.physics.balloon import AVERAGED_SHARE, BAND_BYTES, BAND_SHARE,
 
 _FEW_A_SECOND = 24
 """Up to this many averages per second, plain Python is faster than numpy."""
+_NEVER_CALM = (inf, inf)
 
 
 def counts_at_once(before: Column, demand: Column, assigned: Column) -> NDArray[np.bool_]:
@@ -67,6 +68,7 @@ class GuestState(NamedTuple):
     factor: float
     low: float
     high: float
+    can_change: bool = True
 
 
 def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[tuple[int, int]]]:
@@ -75,22 +77,57 @@ def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[t
     These are `effective_demand`, `wanted` and `steps` for one guest on a node that has enough memory, bit for bit.
     A change of 0 bytes means that the memory has stopped changing.
     """
-    average, before, assigned, visible, moving, factor, low, high = guest
+    average, before, assigned, visible, moving, factor, low, high, can_change = guest
     averages, changes, rests = [], [], False
+    calm_from, calm_to = _NEVER_CALM
     for second, demand in enumerate(demands):
+        mean = average + AVERAGED_SHARE * (demand - average)
+        if calm_from < mean < calm_to and before != demand <= assigned:
+            # Nearly all seconds are like this one, and need no target.
+            average, before, rests = mean, demand, False
+            averages.append(mean)
+            continue
         steady = demand == before
         if not (steady and rests):
             lacks = demand > assigned
-            average = demand if steady or lacks or average <= 0.0 else average + AVERAGED_SHARE * (demand - average)
-            want = ceil(round(average * factor / QUANTUM_BYTES * 1e6) / 1e6) * QUANTUM_BYTES
-            gap = min(max(want, low), high) - assigned
-            if moving or (
-                gap and (steady or (lacks and gap > 0.0) or abs(gap) > max(BAND_SHARE * visible, BAND_BYTES))
-            ):
-                step = min(max(gap, -BALLOON_BYTES_PER_SECOND), HOT_ADD_BYTES_PER_SECOND)
+            average = demand if steady or lacks or average <= 0.0 else mean
+            # In this loop, `min` and `max` would take longer than everything else.
+            want: float = ceil(round(average * factor / QUANTUM_BYTES * 1e6) / 1e6) * QUANTUM_BYTES
+            want = low if want < low else want
+            gap = (high if want > high else want) - assigned
+            if gap and can_change and not moving:
+                moving = steady or (lacks and gap > 0.0) or abs(gap) > _band_bytes(visible)
+            if moving:
+                step = HOT_ADD_BYTES_PER_SECOND if gap > HOT_ADD_BYTES_PER_SECOND else gap
+                step = -BALLOON_BYTES_PER_SECOND if step < -BALLOON_BYTES_PER_SECOND else step
                 changes.append((second, int(step)))
                 assigned, moving = assigned + step, bool(step)
-                visible = max(visible, assigned)
+                visible = assigned if assigned > visible else visible
             before, rests = demand, steady and not moving
+            if moving or steady or lacks or average <= 0.0:
+                calm_from, calm_to = _NEVER_CALM
+            else:
+                calm_from, calm_to = _calm_range(guest, assigned, visible)
         averages.append(average)
     return averages, changes
+
+
+def _band_bytes(visible: float) -> float:
+    return max(BAND_SHARE * visible, BAND_BYTES)
+
+
+def _calm_range(guest: GuestState, assigned: float, visible: float) -> tuple[float, float]:
+    """Return between which averages a guest's target surely stays within the band around its memory.
+
+    The present target must be within that band, unless the memory can't change.
+    """
+    if not guest.can_change:
+        return 0.0, inf
+    band = _band_bytes(visible)
+    margin = 2.0 * QUANTUM_BYTES  # for the rounding of the target
+    calm_from, calm_to = 0.0, inf
+    if guest.low < assigned - band + margin:
+        calm_from = max(0.0, (assigned - band + margin) / guest.factor)
+    if guest.high > assigned + band - margin:
+        calm_to = (assigned + band - margin) / guest.factor
+    return calm_from, calm_to

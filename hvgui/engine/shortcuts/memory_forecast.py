@@ -1,7 +1,8 @@
 """Calculates Dynamic Memory for many seconds at once, either ahead of time or afterward.
 
 `MemoryAhead`: while every node has enough memory, VMs don't affect each other, and most of them don't change at all.
-Their coming changes are calculated once, and then made when their second comes.
+Their coming changes are calculated once, and then made when their second comes. If a VM starts, stops or migrates,
+only its own are calculated again.
 `MemoryRest`: while no guest can want more than its minimum, the averages of demands affect nothing. They are only
 calculated when somebody reads them.
 
@@ -34,6 +35,8 @@ _FIRST_SECONDS, _LONGER = 16, 4
 """The length of the first forecast after a change, and how many times as long each further one is."""
 _MAX_RESTLESS = 200
 """If the memory of more VMs may change, following them one by one takes longer than calculating each second."""
+_MAX_OUTDATED = 16
+"""If more VMs have to be calculated again at once, a new forecast is quicker."""
 _REMEMBERED_SECONDS = 1024
 """After so long, a moving average has usually forgotten where it began, down to its last bit."""
 _SETTINGS = ("startup", "minimum", "maximum", "buffer_factor", "weight")
@@ -107,7 +110,7 @@ class FastMemory(MemoryColumns):
     def guest(self, vm: int, assigned: Column) -> GuestState:
         """Return the values of one VM."""
         columns = (self.average, self.last_demand, assigned, self.visible, self.moving)
-        settings = (self.buffer_factor, self.minimum, self.maximum)
+        settings = (self.buffer_factor, self.minimum, self.maximum, self.can_change)
         return GuestState._make(column.item(vm) for column in (*columns, *settings))
 
     # Resting
@@ -181,23 +184,28 @@ class FastMemory(MemoryColumns):
     def _set_state(self, vm: VirtualMachine, *, can_change: bool) -> None:
         if self.rest is not None and (not can_change or vm.assigned_bytes == self.minimum.item(vm.id)):
             self.rest.update_vm(vm)
-        elif not self._forecast_survives(vm, can_change=can_change):
+        else:
             self.catch_up()
-            self.forecast = None
+            self._tell_forecast(vm, can_change=can_change)
         super()._set_state(vm, can_change=can_change)
         self._any_can_change = True if can_change else None
         if self.forecast is not None and not self.any_can_change:
             self.forecast = None  # From now on no demand is recorded, but the forecast would go on doing so.
 
-    def _forecast_survives(self, vm: VirtualMachine, *, can_change: bool) -> bool:
+    def _tell_forecast(self, vm: VirtualMachine, *, can_change: bool) -> None:
         forecast, row = self.forecast, vm.id
-        if forecast is None or not 0 < vm.assigned_bytes == forecast.assigned[row]:
-            return False
-        if self.can_change[row] == can_change:
-            return True
-        # A migration freezes a VM's memory, which makes no difference if it wouldn't have changed anyway.
+        if forecast is None:
+            return
+        has_same_memory = 0 < vm.assigned_bytes == forecast.assigned.item(row)
+        if has_same_memory and self.can_change.item(row) == can_change:
+            return
+        forecast.assigned[row] = vm.assigned_bytes
         forecast.doubt_room()
-        return forecast.leaves_alone(row) and not self.moving[row]
+        # A migration freezes a VM's memory, which makes no difference if it wouldn't have changed anyway.
+        if vm.memory.settings.dynamic and (row in forecast.restless or not has_same_memory):
+            forecast.outdated.add(row)
+            if len(forecast.outdated) > _MAX_OUTDATED:
+                self.forecast = None
 
     def grow(self, rows: int) -> None:
         self._give_up()
@@ -262,7 +270,7 @@ class MemoryAhead:
     curves and free memory (`holds_for`), and for this memory of VMs. See `still_has_room` for other free memory.
     """
 
-    _TABLES = ("_held_back", "_highest", "assigned", "average", "changes", "demand", "owner")
+    _TABLES = ("_highest", "assigned", "average", "changes", "demand", "outdated", "owner", "restless")
     __slots__ = (*_TABLES, "_last_tick", "first_tick", "holds_for", "span")
 
     def __init__(self, first_tick: int, holds_for: tuple[int, int], owner: Rows, assigned: Column) -> None:
@@ -275,8 +283,10 @@ class MemoryAhead:
         self.span = _FIRST_SECONDS
         self._highest: Column = np.zeros(0)
         """By VM with dynamic memory: its highest target in these seconds."""
-        self._held_back: list[int] = []
-        """The VMs whose memory might change if they weren't busy."""
+        self.restless: set[int] = set()
+        """The VMs whose memory may change in these seconds, or might if they weren't busy."""
+        self.outdated: set[VmId] = set()
+        """The VMs that `follow_outdated` has to calculate again before the next second."""
 
     @property
     def end_tick(self) -> int:
@@ -301,10 +311,6 @@ class MemoryAhead:
         seconds = tick - self.first_tick
         self.average, self.demand, self.changes = self.average[:seconds], self.demand[:seconds], []
         self._last_tick = tick + _FIRST_SECONDS
-
-    def leaves_alone(self, vm: VmId) -> bool:
-        """Return whether a VM keeps its memory in the remaining seconds, whether it's busy or not."""
-        return vm not in self._held_back and all(change.vm != vm for change in self.changes)
 
     def doubt_room(self) -> None:
         """Have `still_has_room` asked before the next second."""
@@ -331,17 +337,33 @@ class MemoryAhead:
         widest = np.abs(gaps).max(axis=0)
         begins = (widest > memory.band[vms]) | ((widest > 0.0) & at_once.any(axis=0))
         restless = np.flatnonzero((begins & can_change) | memory.moving[vms]).tolist()
-        self._held_back, seconds = vms[begins & ~can_change].tolist(), 0
+        self.restless, seconds = set(vms[begins | memory.moving[vms]].tolist()), 0
         if len(restless) <= _MAX_RESTLESS:
             for column in restless:
-                vm = VmId(vms.item(column))
-                average[:, column], steps = course(memory.guest(vm, self.assigned), demand[:, column].tolist())
-                self.changes += [MemoryChange(self.first_tick + at, step > 0, vm, step) for at, step in steps]
+                average[:, column] = self._follow(memory, VmId(vms.item(column)), self.first_tick, demand[:, column])
             self.changes.sort()
             seconds = self._seconds_with_room(memory, average, free)
         self.average, self.demand = average[:seconds], demand[:seconds]
         # A node is usually short for a while, so the seconds after that aren't worth another look.
         self._last_tick = self.end_tick - 1 + (_FIRST_SECONDS if seconds < len(demand) else 0)
+
+    def follow_outdated(self, memory: FastMemory, tick: int) -> None:
+        """Calculate the outdated VMs again from a second on, which `memory` is just before."""
+        row, vms = tick - self.first_tick, memory.dynamic_vms
+        self.changes = [change for change in self.changes if change.vm not in self.outdated]
+        for vm in self.outdated:
+            column = int(vms.searchsorted(vm))
+            self.average[row:, column] = self._follow(memory, vm, tick, self.demand[row:, column])
+        self.changes.sort()
+        self._highest = memory.targets_of(vms, self.average[row:].max(axis=0))
+        self.restless.update(self.outdated)
+        self.outdated.clear()
+
+    def _follow(self, memory: FastMemory, vm: VmId, tick: int, demands: Column) -> list[float]:
+        """Add the changes of one VM from a second on, unsorted, and return its averages."""
+        averages, steps = course(memory.guest(vm, self.assigned), demands.tolist())
+        self.changes += [MemoryChange(tick + second, step > 0, vm, step) for second, step in steps]
+        return averages
 
     def _seconds_with_room(self, memory: FastMemory, average: Column, free: dict[NodeId, int]) -> int:
         """Return for how many seconds all nodes have room for the targets of their VMs, and for each change."""

@@ -17,7 +17,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics.balloon import Column
-from hvgui.engine.physics.guest_load import Curves, Use, have_room, share_processors
+from hvgui.engine.physics.guest_load import Curves, Use, have_room
 from hvgui.engine.shortcuts.demand_blocks import DemandBlock, DemandBlocks
 from hvgui.engine.shortcuts.shared_settings import fork_sharing, own_columns
 from hvgui.engine.state.guests import Guests, SharingTerms
@@ -57,8 +57,22 @@ class FastGuests(Guests):
     # Postponing
 
     def advance_to_second(self, tick: int, cluster: Cluster, seed: int, *, counts_work: bool = True) -> None:
-        super().advance_to_second(tick, cluster, seed, counts_work=counts_work)
         self._counts_work = counts_work
+        if counts_work and tick > self.tick + 1:
+            self._work_until(tick - 1, cluster, seed)
+        super().advance_to_second(tick, cluster, seed, counts_work=counts_work)
+
+    def _work_until(self, tick: int, cluster: Cluster, seed: int) -> None:
+        """Go through seconds in which only the demands change. Their work is added in order, so it's rounded alike."""
+        curves = self.demands.curves(Use.CPU, cluster)
+        terms, work, pace = self._known_terms(curves), self.work.copy(), self.pace
+        while self.tick < tick:
+            demand = self.demands.for_task_from(curves, self.tick + 1, seed)[: tick - self.tick]
+            for next_pace in terms.pace(terms.share_many(demand)):
+                work += pace
+                pace = next_pace
+            self.tick += len(demand)
+        self.work, self._pace = work, pace
 
     def _share_processors(self, cluster: Cluster, seed: int) -> None:
         curves = self.demands.curves(Use.CPU, cluster)
@@ -71,8 +85,7 @@ class FastGuests(Guests):
 
     def shares_of(self, demand: Column, cluster: Cluster) -> Column:
         """Return what `delivered` will be in seconds with these demands (row: second), if nothing else changes."""
-        terms = self._known_terms(self.demands.curves(Use.CPU, cluster))
-        return share_processors(terms.wanted_processors(demand), terms.owner, terms.left_for_guests, terms.claims)
+        return self._known_terms(self.demands.curves(Use.CPU, cluster)).share_many(demand)
 
     def _catch_up(self, terms: SharingTerms, curves: Curves, seed: int) -> None:
         self._postponed = None

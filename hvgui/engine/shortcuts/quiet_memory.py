@@ -109,6 +109,8 @@ def _still_holds(world: FastWorld, forecast: MemoryAhead, tick: int) -> bool:
         return True
     if forecast.holds_for[0] != world.cluster.load_changes or tick >= forecast.end_tick:
         return False
+    if forecast.outdated:
+        forecast.follow_outdated(world.memory, tick)
     if not forecast.still_has_room(world.memory, world.guests.owner, world.cluster.free_bytes()):
         return False
     forecast.holds_for = _revisions(world)

@@ -2,7 +2,7 @@
 
 Everything that acts on whole seconds is a `PeriodicWork` in the table of `run`. Each says when it may next affect
 anything else, and time jumps to the earliest of these seconds. What only adds up until then (memory, samples of loads,
-the sizes of disk files) is entered for the whole stretch.
+the sizes of disk files, the work of guests that migrate) is entered for the whole stretch.
 
 Caches: nothing of its own.
 Compared with a world that calculates every second in: tests/engine/shortcuts/test_quiet_seconds.py.
@@ -73,14 +73,12 @@ class QuietSeconds:
         following, latest = world.guests.tick + 1, latest_ns // NANOSECONDS
         if latest == following or world.undelivered_events or world.pending.has_consequences:
             return following
-        # Most tasks depend on the guests' work and traffic in every second, and most sinks show their progress.
-        if world.procedures and not (
-            getattr(sink, "ignores_progress", False)
-            and all(procedure.only_waits for procedure in world.procedures.values())
-        ):
+        if world.procedures and not _ignores_progress(sink, may_be_stopped=may_be_stopped):
             return following
         if every := _watched_every_seconds(sink, may_be_stopped=may_be_stopped):
-            at_once = min(getattr(sink, "samples_at_once", 0), skipped_metrics.most_samples(world))
+            at_once = 0 if world.procedures else getattr(sink, "samples_at_once", 0)
+            if at_once:
+                at_once = min(at_once, skipped_metrics.most_samples(world))
             latest = min(latest, world.next_multiple(every) + at_once * every)
         for next_due in self._next_dues:
             if latest == following:
@@ -94,7 +92,21 @@ class QuietSeconds:
         return latest
 
 
+def _ignores_progress(sink: Sink, *, may_be_stopped: bool) -> bool:
+    """Return whether the caller can do without the seconds of a task. See `Sink`."""
+    ignores_progress: bool | None = getattr(sink, "ignores_progress", None)
+    if ignores_progress is None:
+        return not may_be_stopped and not _has_own_tick(sink)
+    return ignores_progress
+
+
 def _watched_every_seconds(sink: Sink, *, may_be_stopped: bool) -> int:
     """Return the interval at which the caller has to see the world. 0: it doesn't. See `Sink`."""
-    has_own_tick = getattr(sink.tick, "__func__", None) is not Silent.tick
-    return getattr(sink, "every_seconds", 1 if may_be_stopped or has_own_tick else 0)
+    every_seconds: int | None = getattr(sink, "every_seconds", None)
+    if every_seconds is None:
+        return int(may_be_stopped or _has_own_tick(sink))
+    return every_seconds
+
+
+def _has_own_tick(sink: Sink) -> bool:
+    return getattr(sink.tick, "__func__", None) is not Silent.tick

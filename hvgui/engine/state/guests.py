@@ -28,9 +28,11 @@ from hvgui.engine.physics.guest_load import (
     Claims,
     Curves,
     Use,
+    have_room,
     processor_capacity,
     processor_overhead,
     share_one_second,
+    share_processors,
 )
 from hvgui.engine.state.vm_columns import VmColumns
 
@@ -72,12 +74,21 @@ class SharingTerms(NamedTuple):
         """Return how many logical processors each VM gets."""
         return share_one_second(self.wanted_processors(demand), self.owner, self.left_for_guests, self.claims)
 
+    def share_many(self, demand: Column) -> Column:
+        """Return what `share` does for several seconds (row: second, column: VM)."""
+        wanted = self.wanted_processors(demand)
+        if have_room(np.maximum.reduce(wanted), self.owner, self.left_for_guests):
+            return wanted
+        return share_processors(wanted, self.owner, self.left_for_guests, self.claims)
+
     def pace(self, delivered: Column) -> Column:
-        """Return the seconds of work that each VM does in a second."""
+        """Return the seconds of work that each VM does in a second. `delivered` may have a row for each second."""
         usual = self.usual_processors
         if self.pace_without_load is None:
             return delivered / usual
-        pace: Column = np.divide(delivered, usual, out=self.pace_without_load.copy(), where=usual > 0.0)
+        pace = np.empty(delivered.shape)
+        pace[...] = self.pace_without_load
+        np.divide(delivered, usual, out=pace, where=usual > 0.0)
         return pace
 
 
@@ -130,7 +141,7 @@ class Guests(VmColumns):
     # One second
 
     def advance_to_second(self, tick: int, cluster: Cluster, seed: int, *, counts_work: bool = True) -> None:
-        """Begin a later whole second. With `counts_work` it must be the next one, and without it work restarts at 0."""
+        """Begin a later whole second. Without `counts_work`, work restarts at 0."""
         self.work = self.work + self.pace if counts_work else np.zeros(len(self.work))
         self.tick = tick
         self._share_processors(cluster, seed)

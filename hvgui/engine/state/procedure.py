@@ -90,11 +90,6 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         """Called when the VM's disks are accessible, possibly over a different path."""
 
     @property
-    def only_waits(self) -> bool:
-        """Return whether nothing that happens on whole seconds affects it before its next step."""
-        return False
-
-    @property
     def waits_to_start(self) -> bool:
         """Return whether its VM starts on the target once fewer others are starting there."""
         return False

@@ -19,14 +19,18 @@ from hvgui.engine.state.agenda import Agenda
 from hvgui.engine.state.disk_layout import LayoutReader
 from hvgui.engine.state.flows import Flows, LinkRows
 from hvgui.engine.state.guests import Guests
-from hvgui.engine.state.in_progress import Drain, Recovery, Return, Shutdown, Stream
+from hvgui.engine.state.in_progress import Drain, DrainKind, Recovery, Return, Shutdown, Stream
 from hvgui.engine.state.load_columns import LoadColumns
 from hvgui.engine.state.memory_columns import MemoryColumns
 from hvgui.engine.state.pending import PendingWork
 from hvgui.engine.state.procedure import Procedure
+from hvgui.requests.checks.migration_checks import free_places
 from hvgui.requests.failover_rules.rooms import PlainRooms
 
 RedirectionKey = tuple[NodeId, VolumeId]
+
+_END_WITH_MOVES = frozenset(("drain-node", "resume-node", "patch-nodes", "upgrade-nodes"))
+"""Operations that wait for nothing but drains, returns and timers."""
 
 
 class PlainState(msgspec.Struct, kw_only=True, eq=False):
@@ -230,9 +234,22 @@ class World(PlainState, kw_only=True, eq=False):
     def awaits_room(self) -> bool:
         """Return whether anything is in progress that may continue when memory becomes free on a node."""
         plan = self.cluster.maintenance
-        moves = self.procedures or self.drains or self.disconnected_vms or self.returns or self.shutdowns
-        waits = self.failed_vms or self.preempted or self.cluster.operations.running
-        return bool(moves or waits or plan.saved or plan.resting or plan.present is not None)
+        starts = self.failed_vms or self.preempted or self.waiting_for_memory or plan.saved or plan.resting
+        if starts or self.queued_migrations or self.disconnected_vms or self.shutdowns:
+            return True
+        for operation in self.cluster.operations.running:
+            if operation.request not in _END_WITH_MOVES:
+                return True
+        # VMs that move back after a drain are tried once, and so never wait for memory.
+        return any(map(self._drain_awaits_room, self.drains))
+
+    def _drain_awaits_room(self, node: NodeId) -> bool:
+        """Return whether a drain has VMs left that don't just wait for a slot."""
+        cluster = self.cluster
+        if self.drains[node].kind is DrainKind.PAUSE and free_places(cluster, node) <= 0:
+            return False
+        vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
+        return any(vm.task is None and vm.highly_available for vm in vms)
 
     def retry_failed_vms(self) -> None:
         """Look for a node for the failed VMs again, if there are any, after a setting has changed."""
@@ -266,7 +283,7 @@ class Sink(Protocol):
 
     A sink that doesn't need every second has an attribute `every_seconds`: `tick` is then called at least at the
     multiples of this number (0: at none), and at the last whole second before each event and before time stops.
-    It's also called in every second of a task, unless the sink has `ignores_progress` and the task only waits.
+    It's also called in every second of a task, unless the sink has `ignores_progress`.
     One that only reads performance data can also be a `shortcuts.quiet_seconds.SampleSink`.
     """
 

@@ -107,6 +107,7 @@ class CanLoseWatcher(Silent):
     """
 
     every_seconds = _AGAIN_SECONDS
+    ignores_progress = True
 
     def __init__(self, world: World) -> None:
         self._world = world

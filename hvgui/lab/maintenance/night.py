@@ -58,6 +58,7 @@ class _Hourly(Silent):
     """Lets the engine pass over seconds although it's asked to pause now and then."""
 
     every_seconds = 3600
+    ignores_progress = True
 
 
 def _on() -> None:

@@ -65,6 +65,7 @@ class _Quiet(Silent):
     """Lets the engine pass over seconds although it's watched."""
 
     every_seconds = 0
+    ignores_progress = True
 
 
 def _follow(world: World, until_ns: int, sink: Sink, pause: Pause, is_over: Callable[[], bool]) -> None:

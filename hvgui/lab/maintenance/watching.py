@@ -102,6 +102,8 @@ class Trouble:
 class NightWatch(Silent):
     """Call `look` after every step of the simulation. Without `is_thorough`, it only notes what VMs go through."""
 
+    ignores_progress = True
+
     def __init__(self, world: World, *, is_thorough: bool = True) -> None:
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
@@ -129,6 +131,8 @@ class NightWatch(Silent):
         self._is_thorough = is_thorough
         self._running = {vm.id: vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING}
         """The VMs that have run, each as it was when it last ran."""
+        self._has_restless_memory = any(map(_is_above_its_minimum, self._running.values()))
+        """Whether Dynamic Memory is at work, so that nodes also fill up between events."""
         self._has_sites = len({node.site for node in world.cluster.nodes.values()}) > 1
         self._plan, self._checked_ns, self._has_moved = world.cluster.maintenance, world.now_ns, False
         self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
@@ -143,7 +147,9 @@ class NightWatch(Silent):
     @property
     def every_seconds(self) -> int:
         """Return how often it has to see the world. After a VM has moved, the rules are checked within a minute."""
-        return 60 if self._is_thorough and self._has_moved else 3600
+        if self._is_thorough and (self._has_moved or self._has_restless_memory):
+            return 60
+        return 3600
 
     def task_ended(self, task: Task) -> None:
         """Count a migration, and note whether clients have noticed it."""
@@ -295,6 +301,10 @@ class NightWatch(Silent):
             )
             for vm in sorted(self.before.vms.values(), key=lambda one: one.id)
         )
+
+
+def _is_above_its_minimum(vm: VirtualMachine) -> bool:
+    return vm.assigned_bytes > vm.memory.settings.least_bytes
 
 
 def _troubles(world: World) -> list[Statement]:

@@ -80,8 +80,13 @@ def test_restart_of_a_node_does_not_rebuild_the_layout_of_sound_storage() -> Non
 
 
 def test_processors_of_nodes_with_room_are_not_shared_out_each_second() -> None:
-    calls, _ = _maintenance()
-    assert calls["share_one_second"] + calls["have_room"] <= calls["Guests.advance_to_second"] / 2
+    calls, sink = _maintenance()
+    assert calls["share_one_second"] + calls["have_room"] <= 4 * len(sink.tasks)
+
+
+def test_seconds_of_a_migration_are_skipped_if_nobody_watches() -> None:
+    calls, sink = _maintenance()
+    assert calls["QuietSeconds.tick"] <= 5 * len(sink.tasks)
 
 
 def test_automatic_balancer_does_not_forecast_its_moves() -> None:
