@@ -575,6 +575,8 @@ class _ChartBuilder(ChartDrawing):
     def _summary(self) -> str:
         rows = [row[0].text.partition("\n")[0] for row in self._spots]
         count = len(self._night.nodes)
+        if self._is_unfinished and self._done == count:
+            return "Unfinished: the night is still being checked."
         if self._is_unfinished:
             return f"Unfinished: {self._done:,} of {count:,} nodes have been simulated."
         return " ".join((*rows[count:], *(f"{text}." for text in rows[:count])))

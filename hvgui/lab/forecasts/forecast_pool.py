@@ -181,8 +181,9 @@ class ForecastPool:
 
 
 def _be_warm() -> None:
-    """Import what a forecast needs."""
-    import_module("hvgui.lab.forecasts.forecast")
+    """Import what a forecast and the first answer of a plan need."""
+    for module in ("forecasts.forecast", "forecasts.balancing", "maintenance.background"):
+        import_module(f"hvgui.lab.{module}")
 
 
 def _fail(answer: Future[Forecast], error: BaseException) -> None:

@@ -30,6 +30,7 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.maintenance.choices import filled_in, window_of
+from hvgui.lab.maintenance.first_estimate import is_worth_estimating
 from hvgui.lab.maintenance.night import Job
 from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, Results, run_job
 from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
@@ -41,7 +42,7 @@ _Calculate = Callable[[bytes, Job], RemoteCalculation[object]]
 _MAX_VMS_BESIDE_FORECASTS = 1000
 """The night of a larger cluster would keep forecasts waiting for longer than a process takes to start."""
 _JOBS_OF_FIRST_RESULT = 2
-"""Running to the window's start, and the night itself."""
+"""Running to the window's start, and the night itself. An estimate comes on top."""
 _SHARES = {Stage.FIRST_RUN: 0.3, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.35, Stage.RISKS: 0.1, Stage.SHORTCUTS: 0.2}
 """How much of the progress bar each stage gets. The first gets more than its time, because users wait for it."""
 _SHARE_BEFORE_START = 0.2
@@ -65,6 +66,8 @@ class PlanInProgress:
         self.fraction = 0.0
         """The progress of all stages, 0..1."""
         self.is_called_off = False
+        self.estimate: Night | None = None
+        """The night as `first_estimate` has it, where there is one."""
         self._planner: Planner | None = None
         self._now_ns = 0
         self._news: Callable[[], bytes] = bytes
@@ -91,8 +94,9 @@ class PlanInProgress:
         return words, _SHARES[Stage.FIRST_RUN] * share
 
     def unfinished(self) -> MaintenanceForecast | None:
-        """Return the nodes that the first run has done, only for a chart. None: there are none yet."""
-        so_far, cluster = self._so_far(), self.cluster
+        """Return the estimate, or else the nodes that the first run has done, only for a chart. None: none yet."""
+        cluster, estimate = self.cluster, self.estimate
+        so_far = self._so_far() if estimate is None else NightSoFar(estimate.end_ns, estimate.nodes)
         if so_far is None or cluster is None or not so_far.nodes:
             return None
         (start_ns, end_ns), done = window_of(self.choices), {one.node: one for one in so_far.nodes}
@@ -234,13 +238,13 @@ class PlanRunner:
         )
         warm = self._forecasts if is_cold and self._forecasts is not None and self._forecasts.are_in_processes else None
 
-        numbers = itertools.count(1)
+        numbers, jobs_of_first_result = itertools.count(1), _JOBS_OF_FIRST_RESULT
 
         def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
-            if warm is None or (number := next(numbers)) > _JOBS_OF_FIRST_RESULT:
+            if warm is None or (number := next(numbers)) > jobs_of_first_result:
                 return pool.calculate(partial(run_job, state, job))
             calculation = warm.beside(partial(_run_beside, job), state)
-            if number == _JOBS_OF_FIRST_RESULT:
+            if number == jobs_of_first_result:
                 calculation.future.add_done_callback(lambda _: _start_processes(pool, 1))
             return calculation
 
@@ -252,6 +256,9 @@ class PlanRunner:
             raise PlanCanceledError
         start_ns = window_of(planning.choices)[0]
         if self._kept is None or self._kept[:2] != (state, start_ns):
+            if is_worth_estimating(world, planning.choices):
+                jobs_of_first_result += 1
+                planning.estimate = planner.first_estimate(state)
             self._kept = (state, start_ns, planner.state_at_start(state))
         return planner.plan(self._kept[2])
 

@@ -137,9 +137,14 @@ def run_night(
 
 def typical_night(start: World, choices: MaintenanceChoices, pause: Pause) -> Night:
     """Return only the steps of a night in which every node takes exactly the chosen times, so that no luck is in it."""
+    return steps_of_night(start, choices, pause, spread=0.0)
+
+
+def steps_of_night(start: World, choices: MaintenanceChoices, pause: Pause, spread: float = USUAL_SPREAD) -> Night:
+    """Return a night with only the steps of its nodes."""
     world = start.fork()
     watch = NightWatch(world, is_thorough=False)
-    stopped = begin_night(world, choices, watch, spread=0.0) or _follow(world, watch, pause, None)
+    stopped = begin_night(world, choices, watch, spread) or _follow(world, watch, pause, None)
     return Night(world.seed, start.now_ns, world.now_ns, stopped, node_nights(world.cluster, world.now_ns))
 
 

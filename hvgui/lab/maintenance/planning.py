@@ -20,6 +20,7 @@ from hvgui.cluster.results.maintenance_plan import (
     RUNS,
     MaintenanceChoices,
     MaintenanceForecast,
+    Night,
     NightSoFar,
     NodeResult,
     OtherRun,
@@ -32,6 +33,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.basis import sources_of_plan
 from hvgui.lab.maintenance.choices import filled_in, node_nights, plan_title, window_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
+from hvgui.lab.maintenance.first_estimate import first_estimate
 from hvgui.lab.maintenance.headline import headline_of
 from hvgui.lab.maintenance.night import Job, Rounds, Tried, run_night, try_seed, world_at_start
 from hvgui.lab.maintenance.risks import can_lose_of, with_risks
@@ -99,6 +101,12 @@ class Planner:
         """What is known so far. Any thread may read it."""
         self._cluster, self._now_ns, self._seed = world.cluster, world.now_ns, world.seed
         self._choices, self._workers, self._watch = choices, workers, watch
+
+    def first_estimate(self, state: bytes) -> Night | None:
+        """Return what `first_estimate` finds for the present saved state."""
+        with closing(self._workers(state, (partial(first_estimate, choices=self._choices),))) as results:
+            night: Night | None = next(results)[1]
+        return night
 
     def state_at_start(self, state: bytes) -> bytes:
         """Return the saved state at the window's start, given the present one."""

@@ -131,8 +131,8 @@ class NightWatch(Silent):
         self._is_thorough = is_thorough
         self._running = {vm.id: vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING}
         """The VMs that have run, each as it was when it last ran."""
-        self._has_restless_memory = any(map(_is_above_its_minimum, self._running.values()))
-        """Whether Dynamic Memory is at work, so that nodes also fill up between events."""
+        self._has_restless_memory = has_restless_memory(world.cluster)
+        """If so, nodes also fill up between events."""
         self._has_sites = len({node.site for node in world.cluster.nodes.values()}) > 1
         self._plan, self._checked_ns, self._has_moved = world.cluster.maintenance, world.now_ns, False
         self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
@@ -303,8 +303,9 @@ class NightWatch(Silent):
         )
 
 
-def _is_above_its_minimum(vm: VirtualMachine) -> bool:
-    return vm.assigned_bytes > vm.memory.settings.least_bytes
+def has_restless_memory(cluster: Cluster) -> bool:
+    """Return whether Dynamic Memory is at work, because a VM has more than its minimum."""
+    return any(vm.assigned_bytes > vm.memory.settings.least_bytes for vm in cluster.vms.values())
 
 
 def _troubles(world: World) -> list[Statement]:

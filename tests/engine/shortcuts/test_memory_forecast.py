@@ -21,6 +21,7 @@ from hvgui.engine.shortcuts import memory_forecast
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from memory_labs import assigned_mib, dynamic_guest, memory_lab, memory_record
@@ -166,3 +167,36 @@ def test_small_lasting_rise_in_demand_is_met() -> None:
     assert assigned_mib(lab) == 1229
     lab.run(11)
     assert assigned_mib(lab) == 1254
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 9), (2, 7), (3, 6)])
+def test_drains_with_restless_memory_are_the_same_when_seconds_are_skipped(seed: int, gigabytes: int) -> None:
+    """The smaller nodes only have room for a VM once others have released memory."""
+
+    def lived(*, shortcuts: bool) -> list[object]:
+        vms = (dynamic_guest(number, owner=number % 3) for number in range(9))
+        restless = [replace(vm, load=replace(vm.load, memory=CURVES[(vm.id + seed) % len(CURVES)])) for vm in vms]
+        world = new_world(memory_record(restless, gigabytes, 3), seed, shortcuts=shortcuts)
+        sink, states = Recorder(), []
+        advance_to(world, 100 * NANOSECONDS, sink)
+        assert apply(world, PatchNodes(restarts=False, install_seconds=100.0), sink).accepted
+        for moment in range(130, 1001, 67):
+            advance_to(world, moment * NANOSECONDS, sink)
+            states.append(snapshot(world))
+        assert sink.tasks
+        return [sink.events, states]
+
+    assert lived(shortcuts=True) == lived(shortcuts=False)
+
+
+def test_migration_of_a_restless_vm_keeps_the_forecast_of_the_others() -> None:
+    vms = [replace(dynamic_guest(number), load=Load(memory=CURVES[2])) for number in range(3)]
+    world, sink = new_world(memory_record(vms, 30, 2), 1), Recorder()
+    advance_to(world, 400 * NANOSECONDS, sink)
+    forecast = world.memory.forecast
+    assert forecast is not None and 0 in forecast.restless
+    assert apply(world, LiveMigrate(VmId(0), list(world.cluster.nodes)[1]), sink).accepted
+    advance_to(world, 600 * NANOSECONDS, sink)
+    assert sink.tasks
+    assert world.memory.forecast is forecast

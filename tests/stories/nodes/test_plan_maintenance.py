@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable
 from pathlib import Path
 
@@ -28,6 +29,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.lab.maintenance.planning import Planner
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.requests.nodes.maintenance import PatchNodes
@@ -376,3 +378,28 @@ def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
     assert chosen.args == [way]
     findings.show_lines([worse, note], is_new=True)
     assert [row.line for row in findings.rows] == [worse, note]
+
+
+@pytest.mark.thorough
+def test_estimate_is_shown_as_unchecked_until_the_forecast_replaces_it(
+    qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    may_go_on, state_at_start = threading.Event(), Planner.state_at_start
+
+    def held_up(planner: Planner, state: bytes) -> bytes:
+        may_go_on.wait(60.0)
+        return state_at_start(planner, state)
+
+    monkeypatch.setattr(Planner, "state_at_start", held_up)
+    monkeypatch.setattr("hvgui.lab.maintenance.first_estimate.has_restless_memory", lambda _: True)
+    window = _open(qtbot, _lab(furnished))
+    try:
+        qtbot.waitUntil(lambda: window.chart.chart is not None)
+        assert label_text(window, "plan verdict").startswith("With the present loads, it would end at about 2")
+        assert label_text(window, "plan verdict").endswith("is still being checked.")
+        assert window.chart.summary() == "Unfinished: the night is still being checked."
+        assert _is_withheld(window)
+    finally:
+        may_go_on.set()
+    _forecast(qtbot, window)
+    assert label_text(window, "plan verdict").startswith("Done at")

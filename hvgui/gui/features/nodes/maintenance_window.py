@@ -68,10 +68,10 @@ if TYPE_CHECKING:
 _GEOMETRY = "maintenance/geometry"
 _SIZE, _MIN_SIZE = QSize(1180, 780), QSize(860, 480)
 _FORM_WIDTH, _MARGIN = 304, 20
-_REST_MS, _POLL_MS = 450, 100
+_REST_MS, _POLL_MS = 450, 50
 """The pause after a change before planning starts, and the interval for looking at its progress."""
 _PER_MILLE = 1000
-_POLLS_BEFORE_GROWING = 10
+_POLLS_BEFORE_GROWING = 20
 """A first run that takes longer than this is drawn node by node. A quick one would only flicker."""
 _MAX_NODES_ABOVE_FINDINGS = 8
 """A taller chart pushes the findings out of sight."""
@@ -332,12 +332,12 @@ class MaintenanceWindow(SecondaryWindow):
         if forecast is not None and (forecast is not self.forecast or self._has_ended):
             self._show_forecast(forecast)
         self._polls += 1
-        if forecast is None and self._polls >= _POLLS_BEFORE_GROWING:
+        if forecast is None and (planning.estimate is not None or self._polls >= _POLLS_BEFORE_GROWING):
             self._show_unfinished(planning.unfinished())
         self._show_state()
 
     def _show_unfinished(self, unfinished: MaintenanceForecast | None) -> None:
-        """Replace the results of earlier choices by the nodes that have been simulated so far."""
+        """Replace the results of earlier choices by an estimate, or by the nodes that have been simulated so far."""
         if unfinished is not None and unfinished != self._unfinished:
             self.forecast, self._unfinished = None, unfinished
             self.chart.show_forecast(unfinished)
@@ -442,11 +442,8 @@ class MaintenanceWindow(SecondaryWindow):
         elif self._obstacle:
             self.verdict.show_message(self._obstacle, "warning")
         else:
-            words = tr("Simulating the night on a copy of the lab...")
-            if self._unfinished is not None:
-                words = tr("The chart is unfinished. The verdict follows when the whole night has been simulated.")
-            self.verdict.show_message(words, "muted")
-        self.chart.set_stale(forecast is None and self._unfinished is None)
+            self.verdict.show_message(self._words_before_verdict(), "muted")
+        self.chart.set_stale(forecast is None and (self._unfinished is None or bool(self._obstacle)))
         is_going = self._going is not None
         self.form.setEnabled(not is_going)
         for part in (self.findings, self.shortcuts):
@@ -455,6 +452,17 @@ class MaintenanceWindow(SecondaryWindow):
         self._show_progress(forecast)
         self._show_links(forecast if not is_going else None)
         self._enable_buttons(forecast)
+
+    def _words_before_verdict(self) -> str:
+        unfinished = self._unfinished
+        if unfinished is None:
+            return tr("Simulating the night on a copy of the lab...")
+        if self._planning is None or self._planning.estimate is None:
+            return tr("The chart is unfinished. The verdict follows when the whole night has been simulated.")
+        return tr(
+            "With the present loads, it would end at about {end}. Whether it works that night is still being checked.",
+            end=unfinished.clock(unfinished.night.end_ns),
+        )
 
     def _show_links(self, forecast: MaintenanceForecast | None) -> None:
         """Point to the lists that are usually out of sight."""

@@ -179,6 +179,7 @@ class PlanWindow(SecondaryWindow):
             self._take_run(kept)
         else:
             self.ask()
+            self.asker.send_now()  # The delay is for options that are being changed.
 
     def ask(self) -> None:
         """Create a plan for the current options."""

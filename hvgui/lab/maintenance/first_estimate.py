@@ -1,0 +1,43 @@
+"""A first estimate of a night, for the window to show while the hours until that night are being simulated.
+
+The night is simulated as if it began now, and its times are moved into the window. The guests then have other loads,
+and the cluster may change until the evening. So it only has the steps of the nodes, and never says that a plan works.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, NodeNight, StepSpan
+from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.engine.state.world import World
+from hvgui.lab.maintenance.choices import window_of
+from hvgui.lab.maintenance.night import steps_of_night
+from hvgui.lab.maintenance.watching import has_restless_memory
+from hvgui.lab.what_if.trial import Pause
+
+_MIN_WAIT_NS = 240 * MINUTE_NS
+_MAX_VMS = 200
+"""The night of a larger cluster takes too long for a first answer, and would only hold up the real one."""
+
+
+def is_worth_estimating(world: World, choices: MaintenanceChoices) -> bool:
+    """Return whether the hours until the window take longer to simulate than a night. Most pass in an instant."""
+    if window_of(choices)[0] - world.now_ns < _MIN_WAIT_NS or len(world.cluster.vms) > _MAX_VMS:
+        return False
+    return has_restless_memory(world.cluster)
+
+
+def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices) -> Night | None:
+    """The job that estimates a night from the present. None: it wouldn't complete now, which may not hold later."""
+    night = steps_of_night(present, choices, pause)
+    if not night.is_completed:
+        return None
+    later_ns = window_of(choices)[0] - present.now_ns
+    nodes = tuple(_moved(node, later_ns) for node in night.nodes)
+    return replace(night, start_ns=night.start_ns + later_ns, end_ns=night.end_ns + later_ns, nodes=nodes)
+
+
+def _moved(node: NodeNight, later_ns: int) -> NodeNight:
+    steps = tuple(StepSpan(span.step, span.start_ns + later_ns, span.end_ns + later_ns) for span in node.steps)
+    return replace(node, steps=steps)
