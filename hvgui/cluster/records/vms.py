@@ -77,6 +77,11 @@ class VmState(WordedState):
         """Return whether a VM in this state uses memory of its node."""
         return self._value_ not in ("off", "saved", "critical")  # by value, which is quicker: it's asked very often
 
+    @property
+    def is_down(self) -> bool:
+        """Return whether a VM in this state has nothing left that a failure could stop."""
+        return self._value_ in ("off", "saved", "critical", "paused-critical")
+
 
 # In Python 3.11, reading a member from its enum takes longer than the checks that these are used in all the time.
 _OFF, _RUNNING, _CRITICAL = VmState.OFF, VmState.RUNNING, VmState.CRITICAL

@@ -62,6 +62,12 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     drive: DriveKey | None = None
     """The drive of the pool that fails."""
 
+    @classmethod
+    def of(cls, failure: Failure) -> WhatIfCase:
+        """Return the case in which nodes or a place fail."""
+        kind = WhatIfKind(f"{failure.place_kind} fails") if failure.place_kind else WhatIfKind.CRASH
+        return cls(kind, failure.nodes, place=failure.place, sans=failure.sans, witness=failure.witness)
+
     @property
     def failure(self) -> Failure | None:
         """Return what a verdict is asked for. None: the case isn't the failure of nodes or of a place."""

@@ -31,7 +31,7 @@ from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
-from hvgui.lab.what_if.trial_verdicts import verdict_of_trial
+from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failure_text import (
     state_failure,

@@ -13,20 +13,20 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecas
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
-    OF_RULE_ALONE,
     Failure,
     FailureVerdict,
-    Reason,
     ReasonCode,
 )
+from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
+from hvgui.lab.failures.trial import FailureTrial, is_down
+from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.failure_text import failure_sentence
@@ -35,17 +35,19 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 _MAX_REASONS = 8
 
 
-def aftermath_of(before: Cluster, after: World) -> Aftermath:
-    """Compare the VMs that were running with a simulation that has run ahead."""
+def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None = None) -> Aftermath:
+    """Compare the VMs that were up with a simulation that has run ahead. `offline`: what a failure's trial names."""
     cluster, shares = after.cluster, node_cpu_shares(after)
-    ran = [cluster.vms[vm.id] for vm in before.vms.values() if vm.state.holds_memory and vm.id in cluster.vms]
-    offline = {vm.id: vm for vm in ran if _is_offline(cluster, vm)}
+    were_up = [cluster.vms[vm.id] for vm in before.vms.values() if not vm.state.is_down and vm.id in cluster.vms]
+    if offline is None:
+        offline = [vm.id for vm in were_up if is_down(after, vm)]
+    moved = (vm for vm in were_up if vm.owner != before.vms[vm.id].owner)
     overloads = assess(cluster, shares, failures=False).about(Aspect.MEMORY, Aspect.PROCESSORS)
     overloaded = {statement.node for statement in overloads}
     return Aftermath(
-        targets={vm.id: vm.owner for vm in ran if vm.id not in offline and vm.owner != before.vms[vm.id].owner},
+        targets={vm.id: vm.owner for vm in moved if not is_down(after, vm)},
         offline=tuple(offline),
-        made_room=tuple(vm.id for vm in offline.values() if _has_made_room(before, cluster, vm)),
+        made_room=tuple(vm for vm in offline if _has_made_room(before, cluster, cluster.vms[vm])),
         nodes={
             node.id: NodeAfterward(node.is_up, shares.get(node.id, 0.0), node.id in overloaded)
             for node in cluster.nodes.values()
@@ -54,22 +56,13 @@ def aftermath_of(before: Cluster, after: World) -> Aftermath:
     )
 
 
-def _is_offline(cluster: Cluster, vm: VirtualMachine) -> bool:
-    return not vm.state.holds_memory or vm.state is VmState.PAUSED_CRITICAL or _lacks_storage(cluster, vm)
-
-
-def _lacks_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
-    return any(not san.up for san in sans_of(cluster, vm))
-
-
 def _has_made_room(before: Cluster, after: Cluster, vm: VirtualMachine) -> bool:
     """Return whether the cluster has saved a VM on a node that works, which it only does for a more important one."""
     return vm.state is VmState.SAVED and vm.starts_again and after.nodes[before.vms[vm.id].owner].is_up
 
 
 def failure_brief(
-    before: Cluster,
-    after: Cluster,
+    trial: FailureTrial,
     found: Aftermath,
     restarts: RestartSummary,
     worse: Assessment,
@@ -77,7 +70,8 @@ def failure_brief(
 ) -> Brief:
     """Return what a failure does. `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a
     place. The answer then has the color of their verdict."""
-    verdict = None if failure is None else _verdict(before, failure, found)
+    before = trial.before
+    verdict = None if failure is None else _verdict(trial, failure)
     stay_offline = sorted(set(found.offline).difference(found.made_room))
     sentence = _sentence(before, found, restarts, stay_offline)
     rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
@@ -88,7 +82,7 @@ def failure_brief(
     if displaced := [vm for vm in found.targets if vm in restarts.displaced]:
         names = vm_names(before, displaced)
         remarks.append(Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node."))
-    remarks += _unclustered(before, after, stay_offline)
+    remarks += _unclustered(trial, stay_offline)
     said = [Aspect.UNAVAILABLE] if found.has_quorum else [Aspect.UNAVAILABLE, Aspect.QUORUM]
     if verdict is not None and not any(before.vms[vm].highly_available for vm in stay_offline):
         # The forecast has the load of this moment, which may be the quietest hour of the week.
@@ -106,7 +100,7 @@ def failure_brief(
         rating = Rating.UNKNOWN
         remarks.insert(0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}."))
     details = (
-        Detail("Why offline?", _reasons(after, stay_offline) if found.has_quorum else ()),
+        Detail("Why offline?", _reasons(trial, stay_offline) if found.has_quorum else ()),
         Detail(f"Why {format_seconds(restarts.seconds)}?", restarts.phases),
         rests_on(worse),
     )
@@ -116,19 +110,9 @@ def failure_brief(
     return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
 
 
-def _verdict(before: Cluster, failure: Failure, found: Aftermath) -> FailureVerdict:
-    """Return the verdict on a failure, with the forecast as its simulation."""
-    verdicts = FailureVerdicts(before)
-    by_rule, offline = verdicts.loss_of(failure), tuple(vm for vm in found.offline if before.vms[vm].highly_available)
-    if by_rule.answer == "no":
-        return verdicts.of(failure, by_rule)
-    if offline or not found.has_quorum:
-        reason = Reason(ReasonCode.NO_HOST, offline) if found.has_quorum else Reason(ReasonCode.QUORUM_LOST)
-        return verdicts.of(failure, verdicts.spare.result_for(reason))
-    if by_rule.reason and by_rule.reason.code in OF_RULE_ALONE:
-        saved = {vm: vm for vm in found.targets if before.vms[vm].owner not in failure.nodes}
-        return verdicts.of(failure, LossResult("yes", restarts=found.targets, stopped=saved))
-    return verdicts.of(failure, by_rule)
+def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:
+    verdicts = FailureVerdicts(trial.before)
+    return verdict_of_trial(verdicts, trial.outcome(WhatIfCase.of(failure)), verdicts.loss_of(failure))
 
 
 def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
@@ -151,27 +135,25 @@ def _sentence(before: Cluster, found: Aftermath, restarts: RestartSummary, stay_
     return f"{_restarts_text(restarts)}. None stays offline."
 
 
-def _unclustered(before: Cluster, after: Cluster, offline: Sequence[VmId]) -> Iterator[Remark]:
+def _unclustered(trial: FailureTrial, offline: Sequence[VmId]) -> Iterator[Remark]:
     """Leave out the VMs that lose their storage, because clustering them wouldn't help."""
-    alone = (after.vms[vm] for vm in offline if not before.vms[vm].highly_available)
-    if vms := [vm.id for vm in alone if not _lacks_storage(after, vm) and vm.state is not VmState.PAUSED_CRITICAL]:
+    after = trial.world.cluster
+    alone = (after.vms[vm] for vm in offline if not trial.before.vms[vm].highly_available)
+    if vms := [vm.id for vm in alone if not _lacks_storage(after, vm)]:
         words = "isn't clustered, so no other node restarts it"
         words = words if len(vms) == 1 else "aren't clustered, so no other node restarts them"
-        yield Remark(Rating.WARNING, f"{vm_names(before, vms)} {words}.")
+        yield Remark(Rating.WARNING, f"{vm_names(trial.before, vms)} {words}.")
 
 
-def _reasons(after: Cluster, offline: Sequence[VmId]) -> tuple[str, ...]:
-    lines = [_reason(after, after.vms[vm]) for vm in offline[:_MAX_REASONS]]
+def _lacks_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
+    return vm.state is VmState.PAUSED_CRITICAL or any(not san.up for san in sans_of(cluster, vm))
+
+
+def _reasons(trial: FailureTrial, offline: Sequence[VmId]) -> tuple[str, ...]:
+    listed = offline[:_MAX_REASONS]
+    lines = [fate.why for fate in trial.fates if fate.vm in listed]
     rest = len(offline) - len(lines)
     return (*lines, f"What if lists the other {rest:,}.") if rest else tuple(lines)
-
-
-def _reason(after: Cluster, vm: VirtualMachine) -> str:
-    if _lacks_storage(after, vm) or vm.state is VmState.PAUSED_CRITICAL:
-        return f"{vm.name} will lose access to its storage."
-    if not vm.highly_available:
-        return f"{vm.name} isn't clustered, and waits for {after.nodes[vm.owner].name}."
-    return vm.pending or f"The failover settings of {vm.name} keep the cluster from restarting it."
 
 
 def _vms(count: int, kind: str = "") -> str:

@@ -38,19 +38,21 @@ from hvgui.engine.new_world import narrowed
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state import register
 from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.failures.trial import try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of, failure_brief
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
 from hvgui.lab.forecasts.forecast_text import describe_forecast, forecast_brief
 from hvgui.lab.forecasts.growth import growth_forecast_text, outgrows_pool
 from hvgui.lab.forecasts.nodes import (
+    FAILURES,
     ClusterForecast,
     affects_whole_cluster,
     cluster_forecast_text,
     drains_in,
+    failure_forecast,
     forecast_drain,
     is_over,
 )
-from hvgui.lab.forecasts.released_memory import ReleasedMemory
 from hvgui.lab.forecasts.storage import Variant, with_storage
 from hvgui.lab.forecasts.vms import forecast_snapshot_request, recorder_for
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
@@ -192,19 +194,16 @@ def forecast(
     """
     if drains := drains_in(request):
         return forecast_drain(world, drains, pause, clock)
-    earlier: Sequence[Request] = ()
+    if failures := _failures_in(request):
+        return _forecast_failure(world, failures, horizon_seconds, pause, clock, is_whole=is_whole)
     if isinstance(request, tuple):
-        if not _are_crashes(request):
-            return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole)
-        *earlier, request = request
+        return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole)
     began = clock()
     deadline = began + (MAX_SECONDS_FOLLOWED if affects_whole_cluster(request) else MAX_SECONDS)
     found: list[ForecastRun] = []
     nodes = _nodes_that_matter(world.cluster, request)
     for number in range(runs):
         fork = world.fork() if number == 0 else world.fork(_other_seed(world.seed, number))
-        for crash in earlier:
-            run.apply(fork, crash, Recorder())
         watch = MaintenanceWatch(world.cluster) if isinstance(request, PatchNodes) else None
         one = _run(fork, request, horizon_seconds, deadline, _watching(watch, fork, pause), clock)
         if number == 0 and one.accepted:
@@ -215,7 +214,8 @@ def forecast(
             if isinstance(request, ShutDownCluster):
                 worse = msgspec.structs.replace(worse, statements=worse.about(Aspect.POOL))  # The rest is its purpose.
             one = msgspec.structs.replace(one, consequences=worse if watch is None else watch.added_to(worse))
-            one = _with_aftermath(one, world.cluster, fork, _failure_in(world.cluster, (*earlier, request)))
+            if one.course is not None and one.course.result != "unfinished":
+                one = replace(one, aftermath=aftermath_of(world.cluster, fork))
         # A reduced world doesn't know what else is running alongside tasks on other nodes.
         one = msgspec.structs.replace(one, ended=tuple(task for task in one.ended if _takes_part(task, nodes)))
         if number == 0 or one.task is not None:
@@ -233,9 +233,50 @@ def forecast(
     return _summary(world.cluster, request, found, clock() - began, snapshots, gain=gain)
 
 
-def _are_crashes(requests: Sequence[Request]) -> bool:
-    """Return whether the requests let nodes fail. They have one aftermath, as the failure of one node has."""
-    return bool(requests) and all(isinstance(request, CrashNode) for request in requests)
+def _failures_in(asked: Asked) -> tuple[Request, ...]:
+    """Return the requests if they are one failure, and otherwise none. The crashes of several nodes are one."""
+    if not isinstance(asked, tuple):
+        return (asked,) if isinstance(asked, FAILURES) else ()
+    return asked if all(isinstance(request, CrashNode) for request in asked) else ()
+
+
+def _forecast_failure(
+    world: World,
+    requests: Sequence[Request],
+    horizon_seconds: float,
+    pause: Callable[[], None] | None,
+    clock: Callable[[], float],
+    *,
+    is_whole: bool,
+) -> Forecast:
+    """Return the trial of a failure as a forecast."""
+    began = clock()
+
+    def is_late() -> bool:
+        if pause is not None:
+            pause()
+        return clock() >= began + MAX_SECONDS_FOLLOWED
+
+    trial = try_failure(world, requests, is_late, horizon_seconds)
+    request = requests[-1]
+    result = ForecastRun(trial.answer.accepted, trial.answer.problems, task=None, begun=False, ended=(), message="")
+    if result.accepted:
+        course = failure_forecast(trial, request)
+        events = trial.recorder.events
+        result = replace(
+            result,
+            ended=tuple(trial.recorder.tasks),
+            message=events[0].message if events else "",
+            course=course,
+            followed_seconds=course.seconds,
+            consequences=consequences(world.cluster, trial.world, trial.recorder.tasks, failures=is_whole),
+        )
+        if course.restarts is not None:
+            aftermath = aftermath_of(world.cluster, trial.world, trial.offline)
+            failure = _failure_in(world.cluster, requests)
+            brief = failure_brief(trial, aftermath, course.restarts, result.consequences, failure)
+            result = replace(result, aftermath=aftermath, brief=brief)
+    return _summary(world.cluster, request, [result], clock() - began, None)
 
 
 def _failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None:
@@ -245,18 +286,6 @@ def _failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None
         return place_failure(cluster, first.place)
     nodes = tuple(sorted(request.node for request in requests if isinstance(request, CrashNode)))
     return Failure(nodes) if nodes else None
-
-
-def _with_aftermath(found: ForecastRun, before: Cluster, after: World, failure: Failure | None) -> ForecastRun:
-    if found.course is None or found.course.result == "unfinished":
-        return found
-    aftermath, restarts = aftermath_of(before, after), found.course.restarts
-    brief = (
-        None
-        if restarts is None
-        else failure_brief(before, after.cluster, aftermath, restarts, found.consequences, failure)
-    )
-    return replace(found, aftermath=aftermath, brief=brief)
 
 
 def _watching(watch: MaintenanceWatch | None, fork: World, pause: Callable[[], None] | None) -> Callable[[], None]:
@@ -291,14 +320,11 @@ def _run(
     long = outcome.task is not None or follows
     seconds = horizon_seconds if long else min(AFTERMATH_SECONDS, horizon_seconds)
 
-    released = ReleasedMemory(fork)
-
     def should_stop() -> bool:
         between_steps()
         if not follows:
             return _ended(told.tasks, outcome.task) is not None or clock() >= deadline
-        released.look()
-        return (is_over(fork, request) and not released.is_worth_waiting_for()) or clock() >= deadline
+        return is_over(fork, request) or clock() >= deadline
 
     run.advance_to(fork, fork.now_ns + nanoseconds(seconds), told, should_stop)
     return ForecastRun(

@@ -15,7 +15,6 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, ServiceState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
@@ -27,6 +26,8 @@ from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, 
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.failures.rest import is_reacting
+from hvgui.lab.failures.trial import FailureTrial
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.messages.frames import Forecast, Milestones, RestartSummary, Span
@@ -54,7 +55,8 @@ Drain = DrainNode | StopClusterService
 RATINGS = {"succeeded": Rating.GOOD, "failed": Rating.BAD, "unfinished": Rating.WARNING, "refused": Rating.BAD}
 """The rating of each result of a forecast, before its consequences are counted."""
 
-_ENDING = (CrashNode, FailPlace, PartitionNetwork, HangClusterService, CrashClusterService, PatchNodes)
+FAILURES = (CrashNode, FailPlace, PartitionNetwork, HangClusterService, CrashClusterService)
+"""The requests whose forecast is the trial of a failure."""
 _SHUTDOWNS = (ShutDownNode, ShutDownCluster)
 
 MAX_DESTINATION_SECONDS = 8.0
@@ -181,7 +183,7 @@ class ClusterForecast(msgspec.Struct, frozen=True):
 
 def affects_whole_cluster(request: Request) -> bool:
     """Return whether a request is of this type."""
-    return isinstance(request, (*_ENDING, *_SHUTDOWNS))
+    return isinstance(request, (*FAILURES, PatchNodes, *_SHUTDOWNS))
 
 
 def is_over(world: World, request: Request) -> bool:
@@ -190,7 +192,7 @@ def is_over(world: World, request: Request) -> bool:
         return world.cluster.maintenance.present is None
     if isinstance(request, _SHUTDOWNS):
         return not world.shutdowns
-    return run.is_quiet(world, with_repairs=False)
+    return not is_reacting(world)
 
 
 def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: Sequence[Task]) -> ClusterForecast:
@@ -204,12 +206,31 @@ def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: 
         return _plan(world, seconds, len(moved))
     if isinstance(request, _SHUTDOWNS):
         return _shutdown(world, seconds, ended)
+    # Only programs ask this for a failure. Without the cluster before it, all VMs that wait are counted.
+    waiting = [vm for vm in (*world.failed_vms, *world.waiting_for_disk) if vm in world.cluster.vms]
+    return _failure_forecast(world, request, since_ns, ended, waiting)
+
+
+def failure_forecast(trial: FailureTrial, request: Request) -> ClusterForecast:
+    """Return the trial of a failure in words."""
+    if not trial.is_at_rest:
+        return ClusterForecast("unfinished", "", in_seconds(trial.world.now_ns - trial.began_ns))
+    # The others were down before, or are stopped by a drain.
+    stopped = {fate.vm for fate in trial.fates if fate.down_seconds is not None}
+    tasks = [task for task in trial.recorder.tasks if task.vm in stopped]
+    return _failure_forecast(trial.world, request, trial.began_ns, tasks, trial.offline)
+
+
+def _failure_forecast(
+    world: World, request: Request, since_ns: int, ended: Sequence[Task], offline: Sequence[VmId]
+) -> ClusterForecast:
+    seconds = in_seconds(world.now_ns - since_ns)
     restarts = _restarts_of(world, request, ended, since_ns, seconds)
-    text, stay_offline = _aftermath(world, restarts)
+    text = _failure_text(world.cluster, restarts, offline)
     if isinstance(request, CrashClusterService) and world.cluster.nodes[request.node].is_up:
         back = f"{world.cluster.nodes[request.node].name} will be back in the cluster after {format_seconds(seconds)}."
         text, restarts = f"{back} {text}", msgspec.structs.replace(restarts, note=back)
-    return ClusterForecast("succeeded", text, seconds, stay_offline, restarts)
+    return ClusterForecast("succeeded", text, seconds, len(offline), restarts)
 
 
 def _plan(world: World, seconds: float, moved: int) -> ClusterForecast:
@@ -248,27 +269,23 @@ def _restarts_of(
     return RestartSummary(len(restarted), seconds, () if hangs else _phases(world, back, since_ns), restarted & saved)
 
 
-def _aftermath(world: World, restarts: RestartSummary) -> tuple[str, int]:
-    """Return what becomes of the VMs, and how many of them don't run again."""
-    stored = [vm for vm in world.cluster.vms.values() if _is_storage_lost(world, vm)]
-    lost = f" {vm_names(world.cluster, [vm.id for vm in stored])} will lose access to storage." if stored else ""
-    away = {vm.id for vm in stored}
-    critical = (vm for vm in world.cluster.vms.values() if vm.state is VmState.CRITICAL or vm.starts_again)
-    waiting = [vm.name for vm in critical if vm.id not in away]
-    parts = f" ({', '.join(restarts.phases)})" if restarts.phases else ""
-    text = f"{_vms(restarts.count)} will be restarted within {format_seconds(restarts.seconds)}{parts}"
-    if not restarts.count:
-        text = "No virtual machines will be restarted"
-    stay_offline = len(waiting) + len(stored)
-    if not waiting:
-        return f"{text}.{lost}", stay_offline
-    return f"{text}. {list_names(waiting, commas_only=True)} won't be able to start.{lost}", stay_offline
-
-
-def _is_storage_lost(world: World, vm: VirtualMachine) -> bool:
-    """Return whether the VM should be running and a SAN with its disks has failed."""
-    wants_to_run = vm.state.holds_memory or vm.is_awaited
-    return wants_to_run and any(not san.up for san in sans_of(world.cluster, vm))
+def _failure_text(cluster: Cluster, restarts: RestartSummary, offline: Sequence[VmId]) -> str:
+    """Return what becomes of the VMs."""
+    sentences = ["No virtual machines will be restarted."]
+    if restarts.count:
+        phases = f" ({', '.join(restarts.phases)})" if restarts.phases else ""
+        sentences = [f"{_vms(restarts.count)} will be restarted within {format_seconds(restarts.seconds)}{phases}."]
+    waiting, without_storage = [], []
+    for vm in offline:
+        if all(san.up for san in sans_of(cluster, cluster.vms[vm])):
+            waiting.append(cluster.vms[vm].name)
+        else:
+            without_storage.append(vm)
+    if waiting:
+        sentences.append(f"{list_names(waiting, commas_only=True)} won't be able to start.")
+    if without_storage:
+        sentences.append(f"{vm_names(cluster, without_storage)} will lose access to storage.")
+    return " ".join(sentences)
 
 
 def _phases(world: World, back: Sequence[Task], since_ns: int) -> tuple[str, ...]:

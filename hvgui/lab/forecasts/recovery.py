@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
@@ -16,7 +16,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.forecasts.nodes import MAX_MILESTONE_SECONDS, has_restarts, nodes_wait
+from hvgui.lab.failures.rest import RestWatch
+from hvgui.lab.forecasts.nodes import MAX_MILESTONE_SECONDS
 from hvgui.lab.incidents.incident_log import is_restarting
 
 _HORIZON_NS = nanoseconds(3_600.0)
@@ -32,6 +33,8 @@ def forecast_recovery(
     waiting: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
     of_nodes: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
     of_vms: dict[VmId, ComingCourse] = {}
+    watch = RestWatch(fork, Silent())
+    watch.tick(fork)
     while True:
         for node, spans in of_nodes.items():
             _note_state(spans, _node_state(cluster.nodes[node]), fork.now_ns)
@@ -40,7 +43,7 @@ def forecast_recovery(
             if spans and spans[-1].ended_ns is not None:
                 of_vms[vm] = ComingCourse(tuple(waiting.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name)
         used_share = (time.process_time() - began_seconds) / MAX_MILESTONE_SECONDS
-        if not _is_in_progress(fork, waiting):
+        if watch.is_at_rest and not _is_work_in_progress(fork):
             for vm, spans in waiting.items():
                 if _stays_down(cluster, cluster.vms[vm]):
                     of_vms[vm] = ComingCourse(tuple(spans))
@@ -48,7 +51,7 @@ def forecast_recovery(
         if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS:
             break
         on_progress(used_share)
-        run.advance_to(fork, fork.now_ns + NANOSECONDS, Silent())
+        run.advance_to(fork, fork.now_ns + NANOSECONDS, watch)
     return RecoveryForecast(of_vms, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
 
 
@@ -59,13 +62,10 @@ def _stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:
     return bool(vm.pending) or not cluster.nodes[vm.owner].has_power
 
 
-def _is_in_progress(world: World, waiting: Iterable[VmId]) -> bool:
+def _is_work_in_progress(world: World) -> bool:
+    """Return whether a node is being drained or patched, which the chart shows as well."""
     cluster = world.cluster
-    if world.drains or has_restarts(world) or nodes_wait(world) or run.starts_in_order(world):
-        return True
-    if any(node.isolated_since_ns is not None for node in cluster.nodes.values()):
-        return True
-    return any(cluster.vms[vm].state is VmState.STARTING for vm in waiting)
+    return bool(world.drains) or not all(cluster.nodes[node].is_up for node in cluster.maintenance.batch)
 
 
 def _note_state(spans: list[StateSpan], state: SpanState | None, now_ns: int) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cached_property
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
@@ -18,8 +20,8 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.capacity.report import capacity_report
+from hvgui.lab.failures.verdicts import loss_in, verdict_of_trial
 from hvgui.lab.maintenance.night import Tried
-from hvgui.lab.what_if.trial_verdicts import verdict_of_trial
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.stays import Stay
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
@@ -76,7 +78,22 @@ class HealthEvidence:
 
     @cached_property
     def losses(self) -> dict[NodeId, LossResult]:
-        """Return what the failure of each node does. A first look leaves it unknown where that would take long."""
+        """Return what the failure of each node does. If it was simulated, these are the VMs that the trial names."""
+        return {node: self._as_tried(node, by_rule) for node, by_rule in self._losses_by_rule.items()}
+
+    def _as_tried(self, node: NodeId, by_rule: LossResult) -> LossResult:
+        if node not in self.crashes:
+            return by_rule
+        tried = loss_in(self.verdicts, self.crashes[node])
+        if tried.offline.keys() == by_rule.offline.keys():
+            return by_rule
+        # Only the rule has codes for the reasons, from which findings take their causes.
+        reasons = {vm: why for vm, why in by_rule.reasons.items() if vm in tried.offline}
+        return replace(tried, reasons=reasons, unclustered=by_rule.unclustered)
+
+    @cached_property
+    def _losses_by_rule(self) -> dict[NodeId, LossResult]:
+        """A first look leaves a failure unknown where placing its VMs would take long."""
         found, to_place, max_effort = {}, MAX_PLACED, MAX_PLACED
         for node in self.up:
             self.pause()
@@ -104,7 +121,7 @@ class HealthEvidence:
     def node_verdicts(self) -> dict[NodeId, FailureVerdict]:
         """Return the verdict on the failure of each node, from its simulation if there is one."""
         verdicts, by_node = self.verdicts, {}
-        for node, loss in self.losses.items():
+        for node, loss in self._losses_by_rule.items():
             by_rule = verdicts.loss_of(Failure((node,))) if verdicts.is_unsettled else loss
             trial = self.crashes.get(node)
             by_node[node] = (

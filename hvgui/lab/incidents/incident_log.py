@@ -320,6 +320,8 @@ class IncidentLog:
         if incident is None:
             incident = next((drain.plan or drain for drain in self.drains.values() if drain.ending is None), None)
         if incident is None:
+            incident = self.outage  # The VM that gets the room had failed before the first event.
+        if incident is None:
             return
         # Earlier versions didn't store which VMs were saved.
         incident.has_all_vms &= bool(saved)

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState
-from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FindingKind,
@@ -43,6 +43,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
+from hvgui.lab.failures.trial import is_down
 from hvgui.lab.maintenance.can_lose import CanLoseWatcher
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
@@ -154,7 +155,7 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     cluster, stops_ns = world.cluster, world.now_ns
     # The other nodes of its batch are resumed then, and start the VMs that were stopped for them.
     _follow(world, stops_ns + AFTERMATH_NS, sink, pause, lambda: run.is_quiet(world, with_repairs=False))
-    down = tuple(vm for vm in running if vm in cluster.vms and not _runs(cluster, vm))
+    down = tuple(vm for vm in running if vm in cluster.vms and is_down(world, cluster.vms[vm]))
     offline, has_quorum = offline_then(cluster, ()), bool(quorum_status(cluster).active)
     volumes, has_reserve = volume_names(cluster, offline) if offline else "", True
     if not has_quorum:
@@ -198,11 +199,6 @@ def _more_redundancy(cluster: Cluster, offline: Sequence[LunId], failing: Sequen
                 advice += f" That isn't enough for {volume_names(cluster, rest)}, because {causes[rest[0]].clause}."
             return advice
     return f"To prevent it, the volumes need {'more resiliency or ' * cluster.pool.exists}more nodes."
-
-
-def _runs(cluster: Cluster, vm: VmId) -> bool:
-    state = cluster.vms[vm].state
-    return state.holds_memory and state is not VmState.PAUSED_CRITICAL
 
 
 def _and_stopped(count: int, word: str) -> str:

@@ -14,12 +14,13 @@ from hvgui.cluster.results.incident import EvidenceSource, IncidentAccount
 from hvgui.engine import run
 from hvgui.engine.procedures.nodes.planned_requests import RequestDue
 from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.failures.trial import outages_in
 from hvgui.lab.file import branches
 from hvgui.lab.file.branches import PathMoment
 from hvgui.lab.file.reading import LoggedRequest, RestorePoint, commands_of, restore_point_at
 from hvgui.lab.file.recalculation import world_at
 from hvgui.lab.replay.advice import LEAD_NS, ReplayQuestion, unknown_cluster
-from hvgui.lab.replay.script import LATE_REPAIR_NS, Pause, ReplayScript, ReplaySource, UnknownMoment, outages_in
+from hvgui.lab.replay.script import LATE_REPAIR_NS, Pause, ReplayScript, ReplaySource, UnknownMoment
 from hvgui.requests.failover.fault_domains import RestorePlace
 from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.network.cluster_networks import HealNetwork, RestoreLink

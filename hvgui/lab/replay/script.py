@@ -14,17 +14,16 @@ from hvgui.engine import run
 from hvgui.engine.procedures.nodes.planned_requests import RequestDue, plan_request
 from hvgui.engine.state import register
 from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.failures.rest import run_to_rest
+from hvgui.lab.failures.trial import incidents_in
 from hvgui.lab.file.opening import LabHistory
 from hvgui.lab.file.reading import LoggedRequest
-from hvgui.lab.incidents.from_events import account_of_events
 from hvgui.lab.replay.advice import NoReplayError, Precaution, ReplayQuestion, unknown_cluster
 from hvgui.lab.replay.downtimes import Downtimes, downtimes_of
 
 LATE_REPAIR_NS = nanoseconds(3600.0)
 """Repairs are replayed for so long after the last VM is back."""
-_STEP_NS = nanoseconds(70.0)
-"""Longer than a guest waits for its disks, during which nothing seems to be in progress."""
-_OVERTIME_NS = nanoseconds(1800.0)
+_OVERTIME_SECONDS = 3600.0
 _SLACK_NS = nanoseconds(1.0)
 
 Pause = Callable[[], None]
@@ -118,12 +117,8 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
         return False
 
     run.advance_to(world, script.until_ns, recorder, watch)
-    has_come_to_rest = False
-    while not has_come_to_rest and world.now_ns < script.until_ns + _OVERTIME_NS:
-        run.advance_to(world, world.now_ns + _STEP_NS, recorder, watch)
-        has_come_to_rest = run.is_quiet(world, with_repairs=False)
-    happened = account_of_events(world.cluster, world.now_ns, recorder.events, recorder.tasks)
-    outages = tuple(incident for incident in happened.incidents if _belongs(incident, script))
+    has_come_to_rest = run_to_rest(world, recorder, watch, _OVERTIME_SECONDS)
+    outages = tuple(incident for incident in incidents_in(world, recorder) if _belongs(incident, script))
     return ReplayRun(
         outages=outages,
         downtimes=downtimes_of(outages),
@@ -131,12 +126,6 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
         was_memory_short=was_memory_short,
         was_node_isolated=any(event.code == "node-isolated" for event in recorder.events),
     )
-
-
-def outages_in(world: World, recorder: Recorder) -> list[IncidentAccount]:
-    """Return the outages of a run, as the lab itself would tell them."""
-    happened = account_of_events(world.cluster, world.now_ns, recorder.events, recorder.tasks)
-    return [incident for incident in happened.incidents if incident.kind is IncidentKind.OUTAGE]
 
 
 def _belongs(outage: IncidentAccount, script: ReplayScript) -> bool:

@@ -54,7 +54,6 @@ _PLACES = (
     (WhatIfKind.RACK, "rack"),
     (WhatIfKind.CHASSIS, "chassis"),
 )
-_KINDS = {what: kind for kind, what in _PLACES}
 _ASPECTS_OF_PRICES = {
     ReasonCode.OVERLOADED: Aspect.PROCESSORS,
     ReasonCode.PROCESSORS_SHORT: Aspect.PROCESSORS,
@@ -94,10 +93,7 @@ def crashes_of(nodes: Sequence[NodeId], count: int) -> tuple[WhatIfCase, ...]:
 
 def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
     """Return the loss of each site, rack and chassis in which a node, a SAN or the witness is up."""
-    return tuple(
-        WhatIfCase(_KINDS[lost.place_kind], lost.nodes, place=lost.place, sans=lost.sans, witness=lost.witness)
-        for lost in place_failures(cluster)
-    )
+    return tuple(map(WhatIfCase.of, place_failures(cluster)))
 
 
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:

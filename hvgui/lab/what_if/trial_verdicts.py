@@ -11,16 +11,13 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     OF_MEMORY_LOAD,
-    Failure,
-    FailureVerdict,
     Reason,
     ReasonCode,
 )
-from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.gaps import doubts, gap_clause
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
@@ -31,8 +28,6 @@ QUESTIONS_OF_KINDS = {
     WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
 }
 """The cases without a verdict, and the questions whose gaps leave their result in doubt."""
-_MAX_VMS_PLACED_TWICE = 600
-"""In a larger cluster, the rule doesn't work out again where the VMs of a trial restart. It rarely differs."""
 
 
 def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOutcome:
@@ -57,61 +52,6 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
         troubles.insert(0, _load_statement(verdicts.cluster, load))
         overloaded.update(load.nodes)
     return replace(outcome, verdict=verdict, troubles=tuple(troubles), overloaded=tuple(sorted(overloaded)))
-
-
-def verdict_of_trial(verdicts: FailureVerdicts, outcome: WhatIfOutcome, by_rule: LossResult) -> FailureVerdict:
-    """Return the verdict on a simulated failure. `by_rule`: what the N-1 rule says of it.
-
-    Where the two agree, the rule's result counts, so that the words and numbers are those of the places that simulate
-    nothing. Where they don't, or the rule can't tell, the simulation decides.
-    """
-    failure, simulated = outcome.case.failure or Failure(outcome.case.nodes), _loss_in(verdicts, outcome)
-    agrees = by_rule.answer == simulated.answer and by_rule.is_harmless == simulated.is_harmless
-    if outcome.refused or (verdicts.is_unsettled and simulated.answer == "yes"):
-        return verdicts.of(failure, simulated if by_rule.answer == "yes" else by_rule)
-    if not agrees:
-        return verdicts.of(failure, simulated)
-    if not by_rule.restarts and len(verdicts.cluster.vms) > _MAX_VMS_PLACED_TWICE:
-        by_rule = replace(by_rule, restarts=simulated.restarts)
-    return verdicts.of(failure, replace(by_rule, offline=by_rule.offline or simulated.offline))
-
-
-def _loss_in(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> LossResult:
-    offline = {fate.vm: fate.why for fate in outcome.clustered_down}
-    if reason := _why_not(verdicts.cluster, outcome):
-        return replace(verdicts.spare.result_for(reason), offline=offline)
-    restarts = {fate.vm: fate.node for fate in outcome.fates if fate.node is not None}
-    # A trial doesn't record for which VM the others were saved, and no sentence names it.
-    stopped = {fate.vm: fate.vm for fate in stopped_to_make_room(verdicts.spare.before_tasks, outcome)}
-    return LossResult("yes", restarts=restarts, stopped=stopped)
-
-
-def _why_not(cluster: Cluster, outcome: WhatIfOutcome) -> Reason | None:
-    if outcome.refused:
-        return Reason(ReasonCode.NOT_SIMULATED)
-    if not outcome.has_quorum:
-        return Reason(ReasonCode.QUORUM_LOST)
-    if outcome.offline_volumes:
-        return Reason(ReasonCode.VOLUMES_OFFLINE, luns=outcome.offline_volumes)
-    if down := tuple(fate.vm for fate in outcome.clustered_down):
-        return Reason(ReasonCode.NO_HOST, down)
-    for fate in outcome.cut_off:
-        if fate.node is not None:
-            network = NetworkOutages(cluster).network(cluster.vms[fate.vm], fate.node)
-            return Reason(ReasonCode.NO_NETWORK, (fate.vm,), nodes=(fate.node,), name=network)
-    return None
-
-
-def stopped_to_make_room(cluster: Cluster, outcome: WhatIfOutcome) -> tuple[VmFate, ...]:
-    """Return the fates of the VMs that a failure only hits because they are saved for VMs of higher priority."""
-    if not outcome.case.kind.is_loss or not outcome.has_quorum or outcome.offline_volumes or outcome.case.sans:
-        return ()
-    others = (fate for fate in outcome.fates if fate.is_clustered and fate.vm in cluster.vms)
-    return tuple(
-        fate
-        for fate in others
-        if cluster.vms[fate.vm].owner not in outcome.case.nodes and cluster.vms[fate.vm].is_running
-    )
 
 
 def _load_statement(cluster: Cluster, load: Reason) -> Statement:

@@ -197,12 +197,11 @@ class SpareCapacity:
         elif result.reason and result.reason.luns:
             result = _without_storage(left, nodes, result.reason.luns, result)
         else:
-            stopping = _running(cluster, cluster.vms)
+            stopping = (vm for vm in _running(cluster, cluster.vms) if not vm.state.is_down)
             result = _with_offline(result, {vm.id: WhyOffline(OfflineCode.NO_QUORUM, vm.name) for vm in stopping})
         there = (cluster.vms[vm] for node in nodes for vm in sorted(cluster.vms_on(node)))
-        return replace(
-            result, unclustered=tuple(vm.id for vm in there if vm.assigned_bytes and not vm.highly_available)
-        )
+        unclustered = tuple(vm.id for vm in there if not vm.state.is_down and not vm.highly_available)
+        return replace(result, unclustered=unclustered)
 
     def capacity_without(self, nodes: Collection[NodeId]) -> LossResult:
         """Return what `without` would if quorum and storage survived, however many VMs have to be placed for it."""
@@ -504,4 +503,6 @@ def _without_storage(
         left.put(replace(left.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, is_failed=True))
     found = _with_fates(result, restarts_after(left, nodes))
     cut_off = {vm: WhyOffline(OfflineCode.STORAGE_OFFLINE, cluster.vms[vm].name) for vm in stored}
-    return _with_offline(found, cut_off | found.reasons)
+    reasons = cut_off | found.reasons
+    # Those that are paused without their disks already aren't stopped by this failure.
+    return _with_offline(found, {vm: why for vm, why in reasons.items() if not cluster.vms[vm].state.is_down})

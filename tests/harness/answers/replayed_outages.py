@@ -17,9 +17,9 @@ from hvgui.exchange.building.samples import (
     VolumeTable,
     build_sample,
 )
+from hvgui.lab.failures.trial import outages_in
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.replay.advice import ReplayLab
-from hvgui.lab.replay.script import outages_in
 
 
 def vm_on(node: int, name: str, memory: str = "4 GB", priority: str = "medium") -> VmTable:

@@ -7,10 +7,10 @@ from hvgui.cluster.records.settings import FaultKind
 from hvgui.cluster.results.incident import EvidenceSource, IncidentEvidence, VmRecovery
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Recorder
+from hvgui.lab.failures.trial import outages_in
 from hvgui.lab.messages.errors import RestoreCanceledError
 from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayQuestion, ReplayVerdict
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
-from hvgui.lab.replay.script import outages_in
 from hvgui.lab.running.session import Session
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork

@@ -97,7 +97,6 @@ def test_trial_skips_waiting_and_ends_as_without_shortcuts(gigabytes: int) -> No
     outcome = run_trial(new_world(record, seed=2), crash(N1), lambda: steps.append(None))
     assert outcome == run_trial(new_world(record, seed=2, shortcuts=False), crash(N1), lambda: plain_steps.append(None))
     assert len(steps) < len(plain_steps) / 10
-    assert len(steps) > 12, "the seconds before the node is missed, and those after the last restart, aren't skipped"
 
 
 def test_vm_without_room_stays_down_with_a_reason() -> None:

@@ -19,7 +19,6 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.drain_checks import still_there
 from hvgui.requests.checks.witness_checks import after_leaving
-from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.failover.quorum import FailWitnessShare
@@ -29,8 +28,6 @@ from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailSan
 
-_MAX_PLACED = 1_000
-"""With more VMs than this, placement isn't computed in advance."""
 _LAST_VOTE = "The cluster will keep running with {tally}."
 
 
@@ -41,7 +38,7 @@ def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ..
     if changed is None:
         return ()
     before, after = quorum_status(cluster), quorum_status(changed)
-    return (*_of_quorum(cluster, changed, before, after), *_of_vms(cluster, requests, after))
+    return tuple(_of_quorum(cluster, changed, before, after))
 
 
 def counts_votes(sentence: str) -> bool:
@@ -159,24 +156,3 @@ def _counted_again(changed: Cluster, after: QuorumStatus) -> Tally:
     for record in assigned_votes(then, after.active):
         then.put(record)
     return quorum_status(then).tally
-
-
-def _of_vms(cluster: Cluster, requests: Sequence[Request], after: QuorumStatus) -> Iterator[str]:
-    """List the VMs on crashed nodes that no other node could host."""
-    crashed = [request.node for request in requests if isinstance(request, CrashNode)]
-    if not crashed or not after.active:
-        return
-    if sum(map(cluster.vm_count_on, crashed)) > _MAX_PLACED:
-        return
-    from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity  # noqa: PLC0415  brings numpy along
-
-    sans = [request.san for request in requests if isinstance(request, FailSan)]
-    found = SpareCapacity(cluster).in_detail(crashed, sans)
-    if found.offline:
-        yield tr(
-            "Will stay offline until another node can host them: {vms}.", vms=vm_names(cluster, list(found.offline))
-        )
-    if found.stopped:
-        yield tr(
-            "Will be saved to make room for VMs of higher priority: {vms}.", vms=vm_names(cluster, list(found.stopped))
-        )

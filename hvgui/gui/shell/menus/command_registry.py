@@ -257,8 +257,8 @@ class CommandRegistry(QObject):
         does_damage = any(problem.code == WRITES_TO_PARENT for problem in made.warnings)
         if command.asks or made.staying or does_damage or stops_nodes(self.context.cluster, requests):
             # The forecast brings numpy along, which the first paint does without.
-            kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 else CrashNode
-            has_forecast = requests and not made.staying and all(isinstance(request, kinds) for request in requests)
+            kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 and not made.staying else CrashNode
+            has_forecast = requests and all(isinstance(request, kinds) for request in requests)
             kind = (
                 import_named("features.nodes.failure_confirmation:FailureConfirmation")
                 if has_forecast

@@ -277,17 +277,6 @@ def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> 
     assert not any("paused" in one for one in consequences(_cluster(replace(record, volumes=volumes)), cut))
 
 
-def test_vm_without_another_node_is_named() -> None:
-    vms = (small_vm(0, owner=0, gigabytes=20), small_vm(1, owner=1, gigabytes=20), small_vm(2, owner=2, gigabytes=4))
-    cluster = _cluster(small_record(vms=vms, nodes=3))
-    assert "Will stay offline until another node can host them: VM00." not in consequences(
-        cluster, (CrashNode(NodeId(2)),)
-    )
-    cluster.put(small_vm(2, owner=2, gigabytes=12))
-    said = consequences(cluster, (CrashNode(NodeId(0)),))
-    assert any("until another node can host them: VM00" in one for one in said), said
-
-
 def test_a_clean_leave_keeps_a_dynamic_quorum() -> None:
     old, new = (_cluster(small_record(nodes=3, profile=PROFILES[name])) for name in ("2008 R2 SP1", "2012 R2"))
     for cluster in (old, new):

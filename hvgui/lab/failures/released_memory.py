@@ -19,8 +19,14 @@ class ReleasedMemory:
         self._assigned_bytes, self._released_ns = 0, world.now_ns
         self._is_releasing = False
 
+    @property
+    def needs_every_second(self) -> bool:
+        """Return whether memory has to be watched while the cluster is busy. From 2012 on, a start just takes it."""
+        features = self._world.cluster.profile.features
+        return features.dynamic_memory and not features.makes_room and bool(self._world.failed_vms)
+
     def look(self) -> None:
-        """Note whether guests have released memory while VMs wait. Call it at least once a simulated second."""
+        """Note whether guests have released memory while VMs wait. Call it in each second that is calculated."""
         world, cluster = self._world, self._world.cluster
         features = cluster.profile.features
         if not features.dynamic_memory or not (world.without_host if features.makes_room else world.failed_vms):

@@ -1,0 +1,1 @@
+"""The one trial of a failure. What if, confirmations, Health, maintenance plans and replays are views of it."""
