@@ -101,9 +101,7 @@ def _copy_rates(world: World, vms: int) -> Column:
     rates = np.zeros(vms)
     for procedure in world.procedures.values():
         if isinstance(procedure, ImportProcedure):
-            rates[procedure.vm] = (
-                LOCAL_DISK_BYTES_PER_SECOND if procedure.flow is None else world.flows.sharing.rates[procedure.flow]
-            )
+            rates[procedure.vm] = procedure.bytes_per_second(world)
     return rates
 
 
@@ -247,7 +245,7 @@ def _live(world: World, migration: LiveMigration) -> MigrationProgress:
     if migration.copy is None:
         return _before_copying(world, migration)
     flow_left = world.flows.left_bytes(migration.flow, world.now_ns) if migration.flow is not None else 0.0
-    rate = world.flows.sharing.rates[migration.flow] if migration.flow is not None else 0.0
+    rate = world.flows.rate[migration.flow] if migration.flow is not None else 0.0
     if migration.step is not LiveStep.COPYING:
         return _in_blackout(world, migration, migration.copy, flow_left, rate)
     copy, _ = worked(world, migration)
@@ -281,7 +279,7 @@ def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, flo
     left = writing.left_bytes(world)
     rate = 0.0
     if writing.flow is not None:
-        rate = world.flows.sharing.rates[writing.flow]
+        rate = writing.bytes_per_second(world)
     seconds = None
     if rate > 0.0:
         seconds = copy_seconds.get(writing.task, left / rate)
@@ -306,7 +304,9 @@ def _of_snapshot(world: World, procedure: TakeSnapshotProcedure | MergeProcedure
         rate = LOCAL_DISK_BYTES_PER_SECOND
         left = max(0.0, procedure.size_bytes - seconds_since(world, procedure.started_ns) * rate)
     else:
-        left, rate = world.flows.left_bytes(procedure.flow, world.now_ns), world.flows.sharing.rates[procedure.flow]
+        gain = procedure.gain if isinstance(procedure, MergeProcedure) else 1.0
+        left = world.flows.left_bytes(procedure.flow, world.now_ns) * gain
+        rate = world.flows.sharing.rates[procedure.flow] * gain
     seconds = left / rate if rate > 0.0 else None
     written = max(0, procedure.size_bytes - round(left))
     return MigrationProgress(

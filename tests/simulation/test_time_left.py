@@ -21,7 +21,7 @@ def _busy_vm_on_slow_links(content):
 def test_time_left_covers_a_guest_whose_passes_hardly_shrink(tmp_path):
     lab = Grove(tmp_path, _busy_vm_on_slow_links).lab
     lab.ask("live-migrate", vm="SQL", to="ASH")
-    lab.run(seconds=6)
+    lab.run(seconds=24)  # The setup of 64 GB takes 21.5 s.
     (progress,) = migration_progress(lab.world)
     lab.run_until_idle()
-    assert progress.seconds_left_high > 0.95 * (lab.now_seconds - 6)
+    assert progress.seconds_left_high > 0.95 * (lab.now_seconds - 24)

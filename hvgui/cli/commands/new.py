@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from hvgui.cli.files import check_output, write_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_line
 from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import Media, Resiliency
 from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency
 from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
@@ -63,6 +64,12 @@ _VALUE_OPTIONS = (
     ("--resiliency", "resiliency", "KIND", "resiliency of the pool's volumes: 'three-way mirror', 'dual parity' ..."),
     ("--volumes", "volumes", "N", "number of Cluster Shared Volumes"),
     ("--volume-size", "volume_size", "SIZE", "size of each; 0 to fit the disks on it"),
+    (
+        "--file-system",
+        "file_system",
+        "NAME",
+        "their file system: NTFS or ReFS (default: NTFS on a SAN, ReFS in a pool)",
+    ),
     ("--vms", "vms", "N", "number of virtual machines in a typical mix"),
     ("--sites", "sites", "N", "number of sites that the servers are in"),
     ("--seed", "seed", "N", "seed for random numbers"),
@@ -94,6 +101,7 @@ _VALUE_FIELDS: dict[str, tuple[str, Callable[[str], Any]]] = {
     "resiliency": ("resiliency", partial(_parse_choice, Resiliency)),
     "volumes": ("volumes", int),
     "volume_size": ("volume_bytes", parse_bytes),
+    "file_system": ("file_system", partial(_parse_choice, FileSystem)),
     "sites": ("sites", int),
     "seed": ("seed", int),
 }
@@ -151,6 +159,7 @@ def add_new_arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="a storage system in each site, which fails with it, instead of one that is mirrored between them",
     )
+    parser.add_argument("--odx", action="store_true", help="the SAN writes zeros and copies files itself (ODX)")
     parser.add_argument("--force", action="store_true", help="replace LAB.hvlab if it exists")
     parser.set_defaults(run=run_new)
 
@@ -195,6 +204,8 @@ def plan_of(options: argparse.Namespace) -> LabPlan:
     if options.controller_is_vm:
         changes["controller_is_vm"] = True
         changes["domain_controller"] = not options.no_domain_controller
+    if options.odx:
+        changes["odx"] = True
     if options.storage_per_site:
         changes["storage_per_site"] = True
     if options.processor is not None:

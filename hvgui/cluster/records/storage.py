@@ -154,6 +154,11 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The rack within its site."""
     is_pool: bool = False
     """It stands for the pool of Storage Spaces Direct: see `records.storage_pool`."""
+    odx: bool | None = None
+    """Whether it writes zeros and copies files itself (Offloaded Data Transfer).
+
+    None: nobody has said so. A made-up SAN then lacks it, and for a real one it's unknown.
+    """
 
     @property
     def place(self) -> str:
@@ -212,6 +217,13 @@ class VolumeState(WordedState):
     OFFLINE = "offline"
 
 
+class FileSystem(enum.Enum):
+    """The file system of a Cluster Shared Volume or a share."""
+
+    NTFS = "NTFS"
+    REFS = "ReFS"
+
+
 class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     r"""A Cluster Shared Volume, `C:\ClusterStorage\<name>` on every node, or an SMB 3 share with VMs."""
 
@@ -234,6 +246,8 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether it was planned from a table without the used space of some disks, which then count as half full."""
     is_size_assumed: bool = False
     """Whether it was planned without a given capacity, and made as large as its disks need."""
+    file_system: FileSystem | None = None
+    """None: it wasn't read or chosen. `rules.offloading.file_system_of` then gives the usual one."""
 
     @property
     def path(self) -> str:

@@ -2,8 +2,9 @@
 
 Sources of the limits: Microsoft's "Requirements and Limits for Virtual Machines and Hyper-V in Windows Server 2008 R2"
 and its successors for the later releases; `R2 (article)` holds the figures of the article that hvgui began with (16
-disks a SCSI controller, 32 logical processors) and the dynamic memory that it anticipated, which came with SP1. Times
-of a migration's fixed parts are our own measurements and estimates, and a scenario may override every one of them.
+disks a SCSI controller, 32 logical processors) and the dynamic memory that it anticipated, which came with SP1. Each
+time of a migration names its source or is called an estimate, and a scenario may override every one of them. Codes such
+as L14 are rows of `resources/measurements/published_hyper_v.csv`, which has the addresses.
 
 A lab keeps the profile that it was created with. A new field therefore goes at the end of its record, and its default
 is how hvgui ran every platform before the field existed. Labs from older versions get that default and behave as
@@ -73,47 +74,55 @@ class PassRule(msgspec.Struct, frozen=True):
 
     stop: StopRule = StopRule.HYPER_V
     max_passes: int = 10
-    """0: no limit (only with `THRESHOLD`)."""
+    """10 on 2008 R2 and 5 from 2012 on, as Microsoft describes them. 0: no limit (only with `THRESHOLD`)."""
     blackout_target_seconds: float = 0.3
+    """The passes end when the rest can be sent in this time. It is QEMU's default, and an estimate for Hyper-V."""
     not_shrinking_ratio: float = 0.95
-    """For HYPER_V: a pass counts as not shrinking if it leaves more than this share of what the previous pass left."""
+    """For HYPER_V: a pass counts as not shrinking if it leaves more than this share of what the previous pass left.
+
+    An estimate.
+    """
 
 
 class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     """The fixed durations of a migration, which don't depend on memory and network."""
 
     setup_seconds: float = 3.0
-    """Sending the configuration, creating a skeleton VM and reserving memory on the target: about 3 s for Hyper-V."""
+    """Sending the configuration and creating a skeleton VM on the target. An estimate, near what L1 and L4 show."""
     sync_seconds: float = 0.002
-    """Gathering the dirty pages at the end of a pass."""
+    """Gathering the dirty pages at the end of a pass. Measured on QEMU."""
     stop_seconds: float = 0.003
-    """Stopping the guest's processors and the last gathering."""
+    """Stopping the guest's processors and the last gathering. Measured on QEMU."""
     device_state_bytes: int = 1 * MIB
+    """The state of processors and devices, which is sent last. An estimate."""
     in_flight_bytes: int = 3_300_000
-    """What sockets and switches still hold when the guest stops: it drains at line rate within the blackout."""
+    """What sockets and switches still hold when the guest stops, and send within the blackout. Measured on QEMU."""
     storage_handover_seconds: float = 0.02
-    """Handing the open disks to the target. On a Cluster Shared Volume nothing changes owner."""
+    """Handing the open disks to the target. On a Cluster Shared Volume nothing changes owner. An estimate."""
     lun_move_seconds: float = 1.5
-    """Moving the ownership of a LUN that is not a Cluster Shared Volume; part of the blackout."""
+    """Moving the ownership of a LUN that is not a Cluster Shared Volume; part of the blackout. An estimate."""
     resume_seconds: float = 0.02
+    """Starting the guest's processors on the target. An estimate."""
     arp_seconds: float = 0.01
-    """Until the switches have learned the new port from the unsolicited ARP."""
+    """Until the switches have learned the new port from the unsolicited ARP. An estimate."""
     page_overhead_bytes: int = 8
-    """Header of a page on the wire: 4,096 + 8."""
+    """Header of a page on the wire: 4,096 + 8. Measured on QEMU."""
     zero_page_bytes: int = 9
+    """What a page of zeros takes on the wire. Measured on QEMU."""
     bandwidth_cap_bytes_per_second: float = 0.0
     """Cap on the passes (0: none). The blackout still runs at line rate."""
     stop_line_bytes_per_second: float = 0.0
     """Line rate in the blackout where it is not the link's own (0: the link's)."""
     quick_flush_seconds: float = 0.4
-    """Quick migration: flushing the saved state to the disk."""
+    """Quick migration: flushing the saved state to the disk. Measured on QEMU."""
     quick_fixed_seconds: float = 0.1
-    """Quick migration: the overhead besides writing, flushing, changing the owner and reading."""
+    """Quick migration: the overhead besides writing, flushing, changing the owner and reading. Measured on QEMU."""
     group_move_seconds: float = 2.0
-    """Taking a cluster group offline on one node and online on another."""
+    """Taking a cluster group offline on one node and online on another. An estimate."""
     boot_seconds: float = 45.0
-    """From power on to the guest answering."""
+    """From power on to the guest answering. An estimate."""
     shutdown_seconds: float = 20.0
+    """From the request until the guest is off. An estimate."""
     setup_apart_seconds: float = 0.0
     """The part of the setup that a source does for one VM at a time.
 
@@ -128,9 +137,21 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     busy_compression: float = 1.0
     """The same for pages that it writes to."""
     compression_core_bytes_per_second: float = 300_000_000.0
-    """How fast one logical processor of the source compresses memory."""
+    """How fast one logical processor of the source compresses memory. An estimate."""
     smb_bytes_per_second: float = 0.0
     """The maximum speed of one migration over SMB, if past migrations have shown one (0: the full link speed)."""
+    reserve_bytes_per_second: float = 0.0
+    """How fast the target reserves the VM's memory, which adds to the setup (0: at once)."""
+    smb_multichannel: bool = False
+    """Whether a migration over SMB adds the other networks of the same speed to its own."""
+    unused_memory_share: float = 1.0
+    """How much of the memory that a guest doesn't use is written to a saved state, and read from it."""
+
+    def setup_seconds_of(self, memory_bytes: float) -> float:
+        """Return the time until a VM with this much memory begins to be copied."""
+        if self.reserve_bytes_per_second <= 0.0:
+            return self.setup_seconds
+        return self.setup_seconds + memory_bytes / self.reserve_bytes_per_second
 
 
 class Limits(msgspec.Struct, frozen=True):
@@ -375,17 +396,26 @@ _2016_FEATURES = replace(
 _2022_FEATURES = replace(_2016_FEATURES, affinity_rules=True)
 _2025_FEATURES = replace(_2022_FEATURES, rescales_dynamic_processors=True)
 _FIVE_PASSES = PassRule(max_passes=5)
-_FROM_2012 = MigrationTimings(
+_ON_2008_R2 = MigrationTimings(
+    # Fitted to P7a and P7b, in which an unused GB cost at most a quarter of a used one.
+    unused_memory_share=0.2,
+)
+_FROM_2012 = replace(
+    _ON_2008_R2,
+    # These three are fitted to L1 to L6: up to 20 VMs of 512 MB, on 1 and on 10 Gbit/s.
     setup_seconds=3.4,
     setup_apart_seconds=0.8,
-    stream_bytes_per_second=338_000_000.0,
     least_zero_share=0.16,
+    # Fitted to L14, in which 19 s passed before 55 GB began to be copied. That reserving is the cause is a guess.
+    reserve_bytes_per_second=3_800_000_000.0,
+    # One connection fills 10 Gbit/s (P2). Where it ends on a faster link is an estimate.
+    stream_bytes_per_second=2_000_000_000.0,
+    # Two adapters carried twice as much as one (L10 and L11).
+    smb_multichannel=True,
+    # Both are estimates.
     idle_compression=4.0,
     busy_compression=2.0,
 )
-"""Calibrated against the published migrations of 512 MB VMs on 2012: 7 s and 80 s on 1 Gbit/s for 1 and 20 VMs, 5 s and
-21 s on 10 Gbit/s.
-"""
 
 
 _2012_R2_FAILURES = FailureRules(
@@ -443,10 +473,11 @@ PROFILES: dict[str, Profile] = {
             TEST_LAB,
             replace(_R2, disks_per_scsi_controller=16, logical_processors=32, windows_logical_processors=256),
             _SP1_FEATURES,
-            timings=MigrationTimings(lun_move_seconds=0.7, arp_seconds=0.05),
+            # Estimates that give the article's own results.
+            timings=replace(_ON_2008_R2, lun_move_seconds=0.7, arp_seconds=0.05),
         ),
-        Profile("2008 R2", _R2, Features()),
-        Profile("2008 R2 SP1", _SP1, _SP1_FEATURES),
+        Profile("2008 R2", _R2, Features(), timings=_ON_2008_R2),
+        Profile("2008 R2 SP1", _SP1, _SP1_FEATURES, timings=_ON_2008_R2),
         _later("2012 R2", _2012_R2, _2012_R2_FEATURES, _2012_R2_FAILURES, 8, (5.0, 5.0)),
         _later("2016", _2016, _2016_FEATURES, _2016_FAILURES, 9, (5.0, 8.0)),
         _later("2019", _2019, _2016_FEATURES, _2019_FAILURES, 10, (5.0, 9.0)),

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 _TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "compression", Transport.SMB: "SMB"}
 _FITTED = (
-    *("setup_seconds", "least_zero_share"),
+    *("setup_seconds", "reserve_bytes_per_second", "least_zero_share"),
     *("stream_bytes_per_second", "smb_bytes_per_second", "compression_core_bytes_per_second"),
 )
 

@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId
 LIVE_WORKGROUPS_FROM = 12
 """The functional level from which nodes without a domain can live migrate."""
 _PART_OF_PROCESSORS = 0.25
-"""The maximum share of a node's logical processors that one migration uses for compression."""
+"""The maximum share of a node's logical processors that one migration uses for compression. An estimate."""
 _COMPRESSION, _SMB = Transport.COMPRESSION, Transport.SMB
 """Every step of a migration asks for these, and looking them up in their class is slow."""
 
@@ -49,6 +49,11 @@ def uncompressed(timings: MigrationTimings) -> MigrationTimings:
     if timings.idle_compression == timings.busy_compression == 1.0:
         return timings
     return replace(timings, idle_compression=1.0, busy_compression=1.0)
+
+
+def has_multichannel(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM's live migration can use several networks at once."""
+    return cluster.profile.timings.smb_multichannel and transport_of(cluster, vm) is _SMB
 
 
 def smb_limit(cluster: Cluster, node: NodeId) -> float:

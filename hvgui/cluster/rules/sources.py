@@ -41,7 +41,7 @@ def _height(curve: LoadCurve) -> float:
 
 def _migration_speed(profile: Profile) -> float:
     timings = profile.timings
-    rates = timings.stream_bytes_per_second + timings.smb_bytes_per_second
+    rates = timings.stream_bytes_per_second + timings.smb_bytes_per_second + timings.reserve_bytes_per_second
     return rates + 1e6 * (timings.setup_seconds + timings.least_zero_share)
 
 

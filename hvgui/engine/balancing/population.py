@@ -21,7 +21,7 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.live_migration import has_multichannel, migration_timings
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
 from hvgui.cluster.rules.quorum import storage_site
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_access
@@ -504,9 +504,10 @@ class Reach:
         return np.array([volume_access(cluster, node.id, volume).is_there for node in self._nodes], dtype=np.bool_)
 
     def _rate(self, vm: VirtualMachine) -> Column:
-        """Return the speed of the first network that connects two nodes."""
+        """Return the speed of the first network that connects two nodes, with those that SMB Multichannel adds."""
         window = self._cluster.profile.timings.in_flight_bytes
         rate = np.zeros((len(self._nodes), len(self._nodes)))
+        added, first_has_gateway = np.zeros_like(rate), np.zeros(rate.shape, dtype=np.bool_)
         for network in network_order(self._cluster, vm):
             links = [self._cluster.links.get((node.id, network.id)) for node in self._nodes]
             carries = np.array([0.0 if link is None else link.goodput_bytes_per_second for link in links])
@@ -518,7 +519,11 @@ class Reach:
             if window > 0:
                 trip = 2.0 * (away[:, np.newaxis] + away)
                 pair = np.minimum(pair, np.divide(window, trip, out=np.full_like(trip, np.inf), where=trip > 0.0))
+            added += np.where((pair == rate) & (first_has_gateway == network.has_gateway), pair, 0.0)
+            first_has_gateway = np.where(rate > 0.0, first_has_gateway, network.has_gateway)
             rate = np.where(rate > 0.0, rate, pair)
+        if has_multichannel(self._cluster, vm):
+            rate += added
         np.fill_diagonal(rate, 0.0)
         return rate
 

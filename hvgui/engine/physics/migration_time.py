@@ -20,6 +20,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.records.vm_settings import GuestMemory, WritePattern
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
 from hvgui.cluster.values.portable_math import expm1_each
 from hvgui.cluster.values.units import PAGE_BYTES
@@ -28,6 +29,8 @@ Column = NDArray[np.float64]
 
 _MAX_PASSES = 200
 """A migration that hasn't finished after this many passes never does. Its blackout is that of the last pass."""
+_FILE_CACHE_SHARE = 0.5
+"""Of the memory that a guest has touched but doesn't demand, the share that its file cache holds. An estimate."""
 
 
 class Predicted(msgspec.Struct, frozen=True, eq=False):
@@ -48,6 +51,8 @@ class GuestMemoryColumns(msgspec.Struct, frozen=True, eq=False):
     size: Column
     rate: Column
     cyclic: NDArray[np.bool_]
+    setup_seconds: Column
+    """The time until copying begins, which grows with the memory."""
 
 
 def guests_of(
@@ -61,6 +66,7 @@ def guests_of(
     shape = (len(kinds), max((len(memory.regions) for _, memory in kinds.values()), default=0))
     first, size, rate = np.zeros(len(kinds)), np.zeros(shape), np.zeros(shape)
     cyclic = np.zeros(shape, dtype=np.bool_)
+    setup_seconds = np.array([timings.setup_seconds_of(assigned) for _, assigned in kinds], dtype=np.float64)
     whole, zero = float(PAGE_BYTES + timings.page_overhead_bytes), float(timings.zero_page_bytes)
     busy, idle = whole / timings.busy_compression, whole / timings.idle_compression
     for (_, assigned), (row, memory) in kinds.items():
@@ -77,7 +83,7 @@ def guests_of(
         zero_share = max(memory.cold_zero_share, timings.least_zero_share)
         first[row] = wire + left / PAGE_BYTES * (idle + zero_share * (zero - idle))
     each = np.array(rows, dtype=np.int64)
-    return GuestMemoryColumns(first[each], size[each], rate[each], cyclic[each])
+    return GuestMemoryColumns(first[each], size[each], rate[each], cyclic[each], setup_seconds[each])
 
 
 def dirtied_bytes(guests: GuestMemoryColumns, work_seconds: Column) -> Column:
@@ -116,7 +122,7 @@ def predicted(
     handover = timings.storage_handover_seconds if handover_seconds is None else handover_seconds
     fixed = timings.stop_seconds + timings.resume_seconds + timings.arp_seconds + handover
     blackout = fixed + last / (own_line if own_line > 0.0 else np.where(goes, line, 1.0))
-    seconds = timings.setup_seconds + course.seconds + blackout - np.minimum(in_flight, course.sent) / course.speed
+    seconds = guests.setup_seconds + course.seconds + blackout - np.minimum(in_flight, course.sent) / course.speed
     return Predicted(
         np.where(goes, seconds, np.inf), np.where(goes, blackout, np.inf), course.passes, course.sent + rest
     )
@@ -173,7 +179,7 @@ class QuickPlan(msgspec.Struct, frozen=True):
     """The steps of a quick migration, during which the VM is unavailable."""
 
     state_bytes: int
-    """Written by the source, then read by the target: all assigned memory, dirty or not, and the device state."""
+    """Written by the source, then read by the target: see `saved_memory_bytes`, and the device state."""
     flush_seconds: float
     owner_change_seconds: float
     """Moving the cluster group, or 0 where the disk stays where it is (a Cluster Shared Volume)."""
@@ -185,10 +191,25 @@ class QuickPlan(msgspec.Struct, frozen=True):
         return moving + self.flush_seconds + self.owner_change_seconds + self.fixed_seconds
 
 
-def plan_quick(assigned_bytes: int, timings: MigrationTimings, *, moves_owner: bool) -> QuickPlan:
-    """Return the steps for a guest with this much memory. `moves_owner`: its disk isn't on a shared volume."""
+def saved_memory_bytes(vm: VirtualMachine, timings: MigrationTimings) -> int:
+    """Return how much of a VM's memory is written when it's saved: what is in use, and a part of the rest.
+
+    It only depends on what a saved VM keeps, so that as much is read as was written.
+    """
+    memory_bytes, settings = vm.memory_bytes, vm.memory.settings
+    if settings.dynamic and memory_bytes > max(settings.least_bytes, settings.startup_bytes):
+        return memory_bytes  # It has only got that much because it uses it.
+    region_bytes = min(memory_bytes, sum(region.size_bytes for region in vm.memory.regions))
+    touched_bytes = memory_bytes - (memory_bytes - region_bytes) * vm.memory.cold_zero_share
+    demand_bytes = min(touched_bytes, vm.load.memory.usual * settings.startup_bytes)
+    used_bytes = demand_bytes + _FILE_CACHE_SHARE * (touched_bytes - demand_bytes)
+    return round(memory_bytes - (memory_bytes - used_bytes) * (1.0 - timings.unused_memory_share))
+
+
+def plan_quick(memory_bytes: int, timings: MigrationTimings, *, moves_owner: bool) -> QuickPlan:
+    """Return the steps for saving this much memory. `moves_owner`: the VM's disk isn't on a shared volume."""
     return QuickPlan(
-        state_bytes=assigned_bytes + timings.device_state_bytes,
+        state_bytes=memory_bytes + timings.device_state_bytes,
         flush_seconds=timings.quick_flush_seconds,
         owner_change_seconds=timings.lun_move_seconds if moves_owner else 0.0,
         fixed_seconds=timings.quick_fixed_seconds,

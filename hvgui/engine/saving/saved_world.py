@@ -68,6 +68,15 @@ class _Flow(msgspec.Struct, frozen=True, array_like=True):
     """None: no cap. Infinity isn't portable in MessagePack."""
 
 
+class _Channels(msgspec.Struct, frozen=True, array_like=True):
+    """The channels of a flow."""
+
+    row: int
+    channels: tuple[int, ...]
+    own_rate: float
+    """Its part of the sum that the flow's row has."""
+
+
 class _Columns(msgspec.Struct, frozen=True, kw_only=True):
     """The parts of a simulation that are saved in a special form."""
 
@@ -81,6 +90,7 @@ class _Columns(msgspec.Struct, frozen=True, kw_only=True):
     pace: bytes
     work: bytes
     flows: list[_Flow]
+    channels: list[_Channels] = []
     flow_rows: tuple[bytes, bytes, bytes, bytes]
     """Remaining, rate, since and end of every row."""
     free_rows: list[int]
@@ -185,6 +195,7 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
             _Flow(row, flows.owners[row], links, None if sharing.caps[row] == np.inf else sharing.caps[row])
             for row, links in sharing.links_of.items()
         ],
+        channels=[_Channels(row, rows, sharing.rates[row]) for row, rows in flows.channels.items()],
         flow_rows=(
             _bytes(np.array(flows.remaining, dtype=np.float64)),
             _bytes(np.array(flows.rate, dtype=np.float64)),
@@ -284,6 +295,10 @@ def _check(record: _Columns, plain: PlainState) -> None:
     loading.check_figures(cluster)
     owners = {(row, redirection_owner(node, volume)) for node, volume, row in record.redirected}
     owners |= {(row, repair_owner(node)) for row, node in plain.repair_flows.items()}
+    for joined in record.channels:
+        owners |= {
+            (channel, flow.owner) for flow in record.flows if flow.row == joined.row for channel in joined.channels
+        }
     for procedure in record.procedures:
         _check_snapshot_procedure(cluster, procedure)
     loading.check_under_way(cluster, record.procedures, plain, record.flows, owners)
@@ -374,6 +389,11 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     ):
         raise ValueError("The saved state is damaged: a change refers to a flow or link that is missing.")
     rates = {flow.row: flows.rate[flow.row] for flow in record.flows}
+    for joined in record.channels:
+        if not taken.issuperset((joined.row, *joined.channels)) or not 0.0 <= joined.own_rate < 2.0**50:
+            raise ValueError("The saved state is damaged: a channel of a flow is missing.")
+        flows.channels[joined.row] = joined.channels
+        rates[joined.row] = joined.own_rate
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)
     for row, capacity in record.storage_capacities.items():

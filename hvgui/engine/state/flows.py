@@ -2,7 +2,8 @@
 
 A flow's row holds (remaining, rate, since) and is only updated when its rate changes. In between, the remainder falls
 linearly. Rates come from `physics.bandwidth`. A flow may be *parked*: it keeps its share of the links but has no
-specific amount to send (a migration between two passes, a video stream).
+specific amount to send (a migration between two passes, a video stream). A flow may have *channels*: parked flows over
+other links, whose rates add to its own (SMB Multichannel).
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ _REPAIRS = 2**60
 class Flows:
     """All flows by row number. Rows of finished flows are used again."""
 
-    __slots__ = ("_first", "_free", "_used", "end_ns", "owners", "rate", "remaining", "sharing", "since_ns")
+    __slots__ = ("_first", "_free", "_used", "channels", "end_ns", "owners", "rate", "remaining", "sharing", "since_ns")
 
     def __init__(self, capacities: list[float]) -> None:
         self.sharing = Sharing(capacities)
@@ -50,6 +51,8 @@ class Flows:
         """What is notified when a flow ends: a task's ID, ~ID of the VM for a stream, or a number for redirected
         access.
         """
+        self.channels: dict[int, tuple[int, ...]] = {}
+        """The channels of each flow that has had any. Its `rate` is then the sum, and `sharing.rates` has the parts."""
         self._free: list[int] = []
         self._used = 0
         self._first: tuple[int, int] | None = None
@@ -61,6 +64,7 @@ class Flows:
         copy.remaining, copy.rate = self.remaining.copy(), self.rate.copy()
         copy.since_ns, copy.end_ns = self.since_ns.copy(), self.end_ns.copy()
         copy.owners, copy._free = self.owners.copy(), self._free.copy()
+        copy.channels = self.channels.copy()
         copy._used, copy._first = self._used, self._first
         return copy
 
@@ -94,11 +98,32 @@ class Flows:
         return row
 
     def close(self, row: int) -> None:
-        """End a flow."""
+        """End a flow, with its channels."""
+        for channel in self.channels.pop(row, ()):
+            self.close(channel)
         self.sharing.close(row)
         del self.owners[row]
         self._free.append(row)
         self._set_end(row, NEVER)
+
+    def open_channel(self, row: int, links: FlowLinks) -> None:
+        """Let a flow use another pair of links too. Its maximum speed has to be set again afterward."""
+        channel = self.open(self.owners[row], links)
+        self.channels[row] = (*self.channels.get(row, ()), channel)
+
+    def close_channel(self, row: int, channel: int) -> None:
+        """Let a flow continue without one of its channels."""
+        self.channels[row] = tuple(other for other in self.channels[row] if other != channel)
+        self.close(channel)
+
+    def set_cap(self, row: int, cap_bytes_per_second: float) -> None:
+        """Change the maximum speed of a flow, which is divided equally between it and its channels."""
+        channels = self.channels.get(row)
+        if channels:
+            cap_bytes_per_second /= 1 + len(channels)
+            for channel in channels:
+                self.sharing.set_cap(channel, cap_bytes_per_second)
+        self.sharing.set_cap(row, cap_bytes_per_second)
 
     def _next_row(self) -> int:
         row = self._used
@@ -130,9 +155,24 @@ class Flows:
     def settle(self, now_ns: int) -> dict[int, float]:
         """Recalculate the rates if anything has changed, and return the flows whose rate changed."""
         changed = self.sharing.settle()
-        if changed:
+        if self.channels:
+            self._move(self._with_channels(changed), now_ns)
+        elif changed:
             self._move(changed, now_ns)
         return changed
+
+    def _with_channels(self, changed: dict[int, float]) -> dict[int, float]:
+        """Return the changed rates, with the sum in place of a flow's own rate if it has channels."""
+        rates, summed = self.sharing.rates, changed.copy()
+        for row, channels in self.channels.items():
+            rate = rates[row]
+            for channel in channels:
+                rate += rates[channel]
+            if rate == self.rate[row]:
+                summed.pop(row, None)
+            else:
+                summed[row] = rate
+        return summed
 
     def streams_among(self, rates: dict[int, float]) -> list[tuple[VmId, float]]:
         """Return the VMs whose video streams are among these flows, each with its rate."""

@@ -10,9 +10,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload
 from hvgui.cluster.rules.storage_access import Access, disk_access, max_bytes_per_second, volume_access
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
-from hvgui.engine.physics.migration_time import QuickPlan, plan_quick
+from hvgui.engine.physics.bandwidth import FlowLinks
+from hvgui.engine.physics.migration_time import QuickPlan, plan_quick, saved_memory_bytes
 from hvgui.engine.state.procedure import Procedure, keep, keep_until
 from hvgui.engine.state.register import home_of
 from hvgui.engine.storage import io as storage_io
@@ -24,7 +26,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 LOCAL_DISK_BYTES_PER_SECOND = 100_000_000.0
-"""The write speed of a node's local disk, for VMs without shared storage: sequential writes to a 2009 SATA disk."""
+"""The write speed of a node's local disk, for VMs without shared storage. An estimate, for a SATA disk of 2009."""
 
 
 class FileWriting(Procedure, frozen=True, kw_only=True):
@@ -34,6 +36,8 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
     """The files that have to be written in full, in order."""
     written: int = 0
     flow: int | None = None
+    gain: float = 1.0
+    """`Offload.gain` of the file in progress."""
 
     writes_elsewhere: ClassVar[bool] = True
     local_bytes_per_second: ClassVar[float] = LOCAL_DISK_BYTES_PER_SECOND
@@ -58,7 +62,24 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         if self.flow is None:
             return ahead_bytes
         later_bytes = ahead_bytes - self.bytes_of(self.files[self.written])
-        return later_bytes + world.flows.left_bytes(self.flow, world.now_ns)
+        return later_bytes + world.flows.left_bytes(self.flow, world.now_ns) * self.gain
+
+    def bytes_per_second(self, world: World) -> float:
+        """Return how fast the file in progress gets done."""
+        if self.flow is None:
+            return self.local_bytes_per_second
+        return world.flows.sharing.rates[self.flow] * self.gain
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        """Return what the file system or the array does for a file by itself."""
+        del world, disk
+        return NO_OFFLOAD
+
+    def flow_links(self, world: World, disk: VirtualDisk) -> FlowLinks | None:
+        """Return the links that a file's traffic uses. None: only the node's own disk."""
+        if self.offload(world, disk).is_inside_array:
+            return _array_link(world, disk)
+        return self.limiting_links(world, disk)
 
     def saying(self, disk: VirtualDisk) -> str:
         """Return the task's progress message."""
@@ -80,7 +101,8 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
 
     def cap(self, world: World, disk: VirtualDisk) -> float:
         """Return the maximum speed, taking storage latency into account."""
-        return min(self.most_rate(world, disk), max_bytes_per_second(world.cluster, self.touched(world, disk)))
+        with_latency = max_bytes_per_second(world.cluster, self.touched(world, disk))
+        return min(self.most_rate(world, disk), with_latency, self.offload(world, disk).max_bytes_per_second)
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
         """Called when a file has been written."""
@@ -99,13 +121,13 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         disk = self.now
         if disk is None or self.flow is None:
             return
-        links = self.limiting_links(world, disk)
+        links = self.flow_links(world, disk)
         sharing = world.flows.sharing
         present = (sharing.links_of[self.flow], sharing.caps[self.flow])
         if links is not None and (links, self.cap(world, disk)) != present:
-            left = world.flows.left_bytes(self.flow, world.now_ns)
+            left = world.flows.left_bytes(self.flow, world.now_ns) * self.gain
             world.flows.close(self.flow)
-            _carry(world, replace(self, flow=None), links, left)
+            _carry(world, replace(self, flow=None), disk, links, left)
 
     def elsewhere_lost(self, world: World) -> str:
         disk = self.now
@@ -158,19 +180,26 @@ def write(world: World, procedure: FileWriting) -> None:
         return
     task = world.cluster.tasks[procedure.task]
     world.cluster.put(replace(task, pass_number=procedure.written + 1, message=procedure.saying(disk)))
-    links = procedure.limiting_links(world, disk)
+    links = procedure.flow_links(world, disk)
     if links is None:
         keep_until(world, procedure, procedure.bytes_of(disk) / procedure.local_bytes_per_second)
     else:
-        _carry(world, procedure, links, procedure.bytes_of(disk))
+        _carry(world, procedure, disk, links, procedure.bytes_of(disk))
 
 
-def _carry(world: World, procedure: FileWriting, links: tuple[int, int], left_bytes: float) -> None:
-    disk = procedure.now
-    flow = world.flows.open(procedure.task, links, inf if disk is None else procedure.cap(world, disk))
-    world.flows.carry(flow, left_bytes, world.now_ns)
+def _carry(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowLinks, left_bytes: float) -> None:
+    gain = procedure.offload(world, disk).gain
+    flow = world.flows.open(procedure.task, links, procedure.cap(world, disk))
+    world.flows.carry(flow, left_bytes / gain, world.now_ns)
     storage_io.share(world)
-    keep(world, replace(procedure, flow=flow))
+    keep(world, replace(procedure, flow=flow, gain=gain))
+
+
+def _array_link(world: World, disk: VirtualDisk) -> FlowLinks | None:
+    """Return the link that stands for the storage system of a file."""
+    cluster = world.cluster
+    lun = disk.lun if disk.volume is None else cluster.volumes[disk.volume].lun
+    return None if lun is None else (world.rows.san(cluster.luns[lun].san),)
 
 
 def links_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] | None:
@@ -188,7 +217,8 @@ def links_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] |
 
 def saved_state_plan(cluster: Cluster, vm: VirtualMachine) -> QuickPlan:
     """Return the cost of saving and restoring a VM."""
-    return plan_quick(vm.memory_bytes, cluster.profile.timings, moves_owner=bool(own_luns(cluster, vm)))
+    timings = cluster.profile.timings
+    return plan_quick(saved_memory_bytes(vm, timings), timings, moves_owner=bool(own_luns(cluster, vm)))
 
 
 def is_state_inaccessible(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -198,22 +228,26 @@ def is_state_inaccessible(cluster: Cluster, vm: VirtualMachine) -> bool:
     )
 
 
-def open_state_flow(world: World, task: TaskId, vm: VirtualMachine, size_bytes: float | None = None) -> int | None:
-    """Begin to write or read a VM's saved state. None: its disks aren't on a SAN."""
-    links = _state_links(world, vm)
+def open_state_flow(
+    world: World, task: TaskId, vm: VirtualMachine, size_bytes: float | None = None, offload: Offload = NO_OFFLOAD
+) -> int | None:
+    """Begin to write or read a VM's saved state, or other data beside its disks. None: they aren't on a SAN."""
+    links = _state_links(world, vm, offload)
     if links is None:
         return None
-    flow = world.flows.open(task, links, max_bytes_per_second(world.cluster, vm.disks))
+    flow = world.flows.open(task, links, _state_cap(world, vm, offload))
     size = float(saved_state_plan(world.cluster, vm).state_bytes) if size_bytes is None else size_bytes
-    world.flows.carry(flow, size, world.now_ns)
+    world.flows.carry(flow, size / offload.gain, world.now_ns)
     world.pending.transfer_began()
     return flow
 
 
-def reroute_state_flow(world: World, procedure: Procedure, flow: int | None) -> int | None:
+def reroute_state_flow(
+    world: World, procedure: Procedure, flow: int | None, offload: Offload = NO_OFFLOAD
+) -> int | None:
     """Continue over another path or at another speed, because the access to the storage has changed."""
     vm = world.cluster.vms[procedure.vm]
-    links, most = _state_links(world, vm), max_bytes_per_second(world.cluster, vm.disks)
+    links, most = _state_links(world, vm, offload), _state_cap(world, vm, offload)
     if (
         flow is None
         or links is None
@@ -228,12 +262,18 @@ def reroute_state_flow(world: World, procedure: Procedure, flow: int | None) -> 
     return flow
 
 
-def _state_links(world: World, vm: VirtualMachine) -> tuple[int, int] | None:
+def _state_cap(world: World, vm: VirtualMachine, offload: Offload) -> float:
+    return min(max_bytes_per_second(world.cluster, vm.disks), offload.max_bytes_per_second)
+
+
+def _state_links(world: World, vm: VirtualMachine, offload: Offload) -> FlowLinks | None:
     """Return the links that limit the speed: path and SAN, or the cluster network for redirected access."""
     cluster, home = world.cluster, home_of(world.cluster, vm)
     if home is None:
         return None
     volume, lun = home
+    if offload.is_inside_array:
+        return (world.rows.san(lun.san),)
     if volume is not None and volume_access(cluster, vm.owner, volume) is Access.REDIRECTED:
         detour = network_rows(world, vm.owner, volume.coordinator)
         if detour is not None:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import msgspec
 
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
+from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Media, Resiliency
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.cluster.rules.workloads import WORKLOADS
@@ -40,6 +41,7 @@ _VALUES = {
     "--memory": "memory_bytes",
     "--volumes": "volumes",
     "--volume-size": "volume_bytes",
+    "--file-system": "file_system",
     "--sites": "sites",
     "--seed": "seed",
 }
@@ -154,6 +156,10 @@ class LabPlan(msgspec.Struct, frozen=True):
     cache_bytes: int = 1_600_000_000_000
     resiliency: Resiliency | None = None
     """None: a three-way mirror, or a two-way mirror on two nodes."""
+    file_system: FileSystem | None = None
+    """That of the volumes. None: ReFS in a pool, and NTFS on a SAN."""
+    odx: bool = False
+    """Whether the SAN writes zeros and copies files itself."""
 
     @property
     def is_direct(self) -> bool:
@@ -259,6 +265,8 @@ def _options(plan: LabPlan) -> Iterator[str]:
             yield option
     if plan.controller_is_vm:
         yield "--domain-controller-vm"
+    if plan.odx:
+        yield "--odx"
     if plan.storage_systems > 1:
         yield "--storage-per-site"
     if plan.networks != usual.networks:

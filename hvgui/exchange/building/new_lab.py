@@ -17,13 +17,14 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records.storage import LunUse, San
+from hvgui.cluster.records.storage import FileSystem, LunUse, San
 from hvgui.cluster.records.storage_pool import Drive, Media, StoragePool, lun_name_of
 from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
+from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
@@ -79,6 +80,7 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
     _add_vms(cluster, plan, layout)
     if plan.shared_volumes:
         _add_volumes(cluster, plan, layout)
+        cluster.volumes[:] = [replace(volume, file_system=plan.file_system) for volume in cluster.volumes]
     if plan.is_direct:
         cluster.add_pool(drives_of(plan), plan.resiliency)
     elif plan.witness and plan.storage_systems == 1:
@@ -199,7 +201,7 @@ def _nodes(plan: LabPlan) -> tuple[Node, ...]:
 def _sans(plan: LabPlan) -> tuple[San, ...]:
     """Return one storage system that survives the loss of any site, or one per site."""
     name = plan.san.strip()
-    san = San(SanId(0), name, plan.san_bytes_per_second, plan.san_iops, plan.san_latency_seconds)
+    san = San(SanId(0), name, plan.san_bytes_per_second, plan.san_iops, plan.san_latency_seconds, odx=plan.odx or None)
     if not plan.storage_per_site or not plan.site_names:
         return (san,)
     return tuple(
@@ -453,6 +455,8 @@ def _storage(plan: LabPlan) -> Iterator[_Mistake]:
         yield "storage", f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
     if plan.is_direct and plan.profile in PROFILES:
         yield from _pool_problems(plan, PROFILES[plan.profile])
+    if plan.profile in PROFILES:
+        yield from _offloading_problems(plan, PROFILES[plan.profile])
     if not plan.san.strip() or len(plan.san) > 40:
         yield "san", "The storage system needs a name of up to 40 characters."
     if not 1e6 <= plan.san_bytes_per_second <= 1e12:
@@ -467,6 +471,17 @@ def _storage(plan: LabPlan) -> Iterator[_Mistake]:
         yield "volumes", f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
     if plan.volume_bytes and not GIB <= plan.volume_bytes <= 1024**5:
         yield "volume_bytes", "Enter a volume size between 1 GB and 1 PB."
+
+
+def _offloading_problems(plan: LabPlan, profile: Profile) -> Iterator[_Mistake]:
+    if plan.file_system is FileSystem.REFS and (why := why_no_refs(profile)):
+        yield "file_system", f"{why} Select NTFS, or a later release."
+    if plan.file_system is not None and not plan.shared_volumes:
+        yield "file_system", "Only Cluster Shared Volumes have a file system to select. Enable them."
+    if plan.odx and plan.is_direct:
+        yield "odx", "Storage Spaces Direct doesn't have ODX. Turn it off."
+    elif plan.odx and (why := why_no_odx(profile)):
+        yield "odx", f"{why} Turn it off, or select a later release."
 
 
 def pool_plan_problems(plan: LabPlan, profile: Profile) -> Iterator[str]:

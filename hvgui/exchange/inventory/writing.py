@@ -362,6 +362,7 @@ def _shared_volume(record: ClusterRecord, volume: Volume) -> dict[str, Value]:
         "MaintenanceMode": volume.state is VolumeState.MAINTENANCE,
         "RedirectedAccess": volume.state is VolumeState.REDIRECTED,
         "Partition": {
+            **({"FileSystem": f"CSVFS_{volume.file_system.value}"} if volume.file_system else {}),
             "Size": volume.size_bytes,
             "FreeSpace": volume.size_bytes - volume.used_bytes,
             "UsedSpace": volume.used_bytes,

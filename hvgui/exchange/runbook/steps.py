@@ -94,7 +94,7 @@ from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
@@ -142,6 +142,7 @@ ONLY_SIMULATED: tuple[type[Request], ...] = (
 _CORRECTIONS = (
     ConfirmTable,
     *(CorrectNodeMemory, CorrectNodeProcessors, CorrectVmSize, CorrectMemoryWrites, CorrectSanSpeed, CorrectVolumeSize),
+    *(SetFileSystem, SetOdx),
 )
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (
     *(CancelMaintenance, CancelRequest, DismissTip, MergeSnapshots, AddReadings, AcceptRisk, *_CORRECTIONS),

@@ -1,9 +1,10 @@
 """Calibrates the times of live migrations on those that a real cluster has made.
 
-Three things are fitted: the time to set a migration up, how fast it copies, and how fast guests change their memory,
-which Windows doesn't measure. A slower cluster gets a lower limit for one stream. A faster one gets a higher limit and,
-once the network is the limit, more memory that is free to send (zero pages). Everything else stays the model's, so that
-larger and busier VMs and slower networks still count. If the real blackouts are longer than ours, ours get longer too.
+Three things are fitted: the time to set a migration up, with the part that grows with the memory, how fast it copies,
+and how fast guests change their memory, which Windows doesn't measure. A slower cluster gets a lower limit for one
+stream. A faster one gets a higher limit and, once the network is the limit, more memory that is free to send (zero
+pages). Everything else stays the model's, so that larger and busier VMs and slower networks still count. If the real
+blackouts are longer than ours, ours get longer too.
 
 The accuracy is judged by cross-validation: each migration is forecast by a fit that hasn't seen it.
 """
@@ -11,7 +12,7 @@ The accuracy is judged by cross-validation: each migration is forecast by a fit 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import groupby, pairwise
+from itertools import groupby, pairwise, product
 from math import inf
 from statistics import median
 from typing import NamedTuple
@@ -25,10 +26,17 @@ from hvgui.cluster.records.past_migrations import MIN_TO_CALIBRATE, WITHIN_QUANT
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, MigrationTimings, Transport
-from hvgui.cluster.rules.live_migration import max_cores_to_compress, migration_timings, smb_limit, transport_of
+from hvgui.cluster.rules.live_migration import (
+    cores_to_compress,
+    max_cores_to_compress,
+    migration_timings,
+    smb_limit,
+    transport_of,
+    uncompressed,
+)
 from hvgui.cluster.rules.sources import sources_with
 from hvgui.engine.physics.migration_time import Column, GuestMemoryColumns, Predicted, guests_of, predicted
-from hvgui.requests.checks.migration_checks import migration_network
+from hvgui.requests.checks.migration_checks import added_networks, migration_network
 
 _FOLDS = 5
 _SETUP_SECONDS = (0.5, 1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 10.0, 12.0, 15.0, 20.0, 30.0)
@@ -37,6 +45,10 @@ _ZERO_SHARES = tuple(step / 25 for step in range(1, 24))
 _WRITE_FACTORS = (1.0, 3.0, 0.3, 0.05)
 _TO_CHANGE_WRITES = 0.004
 """By how much the average error has to fall. Guests that write less have shorter blackouts, so that needs evidence."""
+_RESERVE_FACTORS = (1.0, 0.5, 0.0)
+"""Of the usual time to reserve memory, which rests on one old measurement. Slower copying explains a longer one."""
+_TO_CHANGE_RESERVE = 0.002
+"""Copying grows with the memory too, so the usual time stays unless another one fits better by this much."""
 _DIGITS = 9
 """Fits that are equal to this many digits are equal on every computer. The one nearest to the default then wins."""
 
@@ -46,6 +58,18 @@ class _Candidate(NamedTuple):
 
     timings: MigrationTimings
     write_factor: float
+
+
+class _Setup(NamedTuple):
+    """One way in which the cluster may set migrations up."""
+
+    seconds: float
+    reserve_factor: float
+
+    def applied_to(self, timings: MigrationTimings) -> MigrationTimings:
+        """Return the usual timings with this setup."""
+        rate = timings.reserve_bytes_per_second / self.reserve_factor if self.reserve_factor else 0.0
+        return replace(timings, setup_seconds=self.seconds, reserve_bytes_per_second=rate)
 
 
 def calibrated(record: ClusterRecord) -> ClusterRecord:
@@ -61,8 +85,8 @@ def calibrated(record: ClusterRecord) -> ClusterRecord:
     model = _Model(cluster, usable, np.array([rates[past] for past in usable]))
     speeds = list(_speeds(cluster, float(model.link_rates.max())))
     fit = _Fit(model, [_Candidate(timings, factor) for timings in speeds for factor in _WRITE_FACTORS], usable)
-    best, setup_seconds = fit.best()
-    timings = _with_blackouts(replace(best.timings, setup_seconds=setup_seconds), model.forecast(best), usable)
+    best, setup = fit.best()
+    timings = _with_blackouts(setup.applied_to(best.timings), model.forecast(best), usable)
     unseen = fit.unseen_forecasts()
     forecasts = zip(usable, np.round(unseen, 3).tolist(), strict=True)
     uncalibrated = model.forecast(_Candidate(cluster.profile.timings, 1.0)).seconds
@@ -104,8 +128,14 @@ class _Fit:
     def __init__(self, model: _Model, candidates: Sequence[_Candidate], migrations: Sequence[PastMigration]) -> None:
         self._candidates = candidates
         self.real = np.array([past.seconds for past in migrations])
-        usual_setup = candidates[0].timings.setup_seconds
-        self._setups = np.array([usual_setup, *_SETUP_SECONDS])
+        usual = candidates[0].timings
+        usual_setup = np.array([usual.setup_seconds_of(past.memory_bytes) for past in migrations])
+        reserving = usual_setup - usual.setup_seconds
+        pairs = product(_RESERVE_FACTORS, (usual.setup_seconds, *_SETUP_SECONDS))
+        self._setups = [_Setup(seconds, factor) for factor, seconds in pairs]
+        self._setup_seconds = np.array([setup.seconds + setup.reserve_factor * reserving for setup in self._setups])
+        """By setup and migration."""
+        self._setup_penalties = np.array([[_TO_CHANGE_RESERVE * (setup.reserve_factor != 1)] for setup in self._setups])
         alike = groupby(candidates, key=lambda candidate: candidate.timings.least_zero_share)
         seconds = np.concatenate([model.forecast(*group).seconds for _, group in alike])
         self._copying = seconds.reshape(len(candidates), -1) - usual_setup
@@ -113,28 +143,28 @@ class _Fit:
         """By candidate, setup time and fold."""
 
     def _summed_errors(self, candidate: _Candidate, copying: Column) -> Column:
-        forecasts = copying + self._setups[:, np.newaxis]
+        forecasts = copying + self._setup_seconds
         # Not squared, so that the few migrations that went badly don't bend the fit.
-        errors = np.abs(forecasts - self.real) / (forecasts + self.real)
+        errors = np.abs(forecasts - self.real) / (forecasts + self.real) + self._setup_penalties
         errors += 0.0 if candidate.write_factor == 1.0 else _TO_CHANGE_WRITES
         return np.array([errors[:, fold::_FOLDS].sum(axis=1) for fold in range(_FOLDS)]).T
 
-    def _best_on(self, folds: Sequence[int]) -> tuple[int, float]:
+    def _best_on(self, folds: Sequence[int]) -> tuple[int, int]:
         errors = np.round(self._errors[:, :, folds].sum(axis=2), _DIGITS)
         candidate, setup = divmod(int(errors.argmin()), len(self._setups))
-        return candidate, float(self._setups[setup])
+        return candidate, setup
 
-    def best(self) -> tuple[_Candidate, float]:
-        """Return the candidate and the setup time that fit all migrations best."""
-        candidate, setup_seconds = self._best_on(range(_FOLDS))
-        return self._candidates[candidate], setup_seconds
+    def best(self) -> tuple[_Candidate, _Setup]:
+        """Return the candidate and the setup that fit all migrations best."""
+        candidate, setup = self._best_on(range(_FOLDS))
+        return self._candidates[candidate], self._setups[setup]
 
     def unseen_forecasts(self) -> Column:
         """Return the forecast of each migration by the best fit to the other folds."""
         forecasts = np.zeros(len(self.real))
         for fold in range(_FOLDS):
-            candidate, setup_seconds = self._best_on([other for other in range(_FOLDS) if other != fold])
-            forecasts[fold::_FOLDS] = self._copying[candidate, fold::_FOLDS] + setup_seconds
+            candidate, setup = self._best_on([other for other in range(_FOLDS) if other != fold])
+            forecasts[fold::_FOLDS] = self._copying[candidate, fold::_FOLDS] + self._setup_seconds[setup, fold::_FOLDS]
         return forecasts
 
 
@@ -175,6 +205,7 @@ def _link_rate(cluster: Cluster, past: PastMigration) -> float:
         network = migration_network(cluster, replace(vm, owner=first), second)
         if network is not None:
             rate = min(cluster.links[node, network.id].goodput_bytes_per_second for node in (first, second))
+            rate *= 1 + len(added_networks(cluster, vm, first, second, network.id))
             return min(rate, smb_limit(cluster, first)) / max(1.0, past.at_once)
     return 0.0
 
@@ -183,7 +214,7 @@ def _speeds(cluster: Cluster, fastest_link: float) -> Iterator[MigrationTimings]
     """Return the timings to try: the release's own first, and then those that differ from it more and more."""
     usual = cluster.profile.timings
     is_smb = transport_of(cluster) is Transport.SMB
-    usual_rate = migration_timings(cluster).stream_bytes_per_second or fastest_link
+    usual_rate = min(migration_timings(cluster).stream_bytes_per_second or inf, fastest_link)
 
     def at(rate: float) -> MigrationTimings:
         rate = float(round(rate))
@@ -195,13 +226,13 @@ def _speeds(cluster: Cluster, fastest_link: float) -> Iterator[MigrationTimings]
 
     yield usual
     slower = faster = usual_rate
-    while slower > _SLOWEST_SHARE * min(usual_rate, fastest_link) or faster < fastest_link:
+    while slower > _SLOWEST_SHARE * usual_rate or faster < fastest_link:
         slower, faster = slower / _SPEED_STEP, faster * _SPEED_STEP
         if slower >= 1.0:
             yield at(slower)
         if faster < fastest_link * _SPEED_STEP:
             yield at(faster)
-    fastest = at(max(usual_rate, fastest_link))
+    fastest = usual if usual_rate == fastest_link else at(fastest_link)
     yield from (replace(fastest, least_zero_share=share) for share in _ZERO_SHARES if share > usual.least_zero_share)
 
 
@@ -212,6 +243,9 @@ class _Model:
         self._cluster, self._migrations, self.link_rates = cluster.fork(), migrations, link_rates
         sources = (cluster.vms[past.vm].owner if past.source is None else past.source for past in migrations)
         self._cores = np.array([max_cores_to_compress(cluster, node) for node in sources])
+        typical = cluster.vms[migrations[0].vm]
+        self._compresses = cores_to_compress(cluster, typical, inf, float(link_rates.max())) > 0.0
+        """Whether the nodes have enough processors for compression to be faster than their links."""
 
     def forecast(self, *candidates: _Candidate) -> Predicted:
         """Return the forecasts of all migrations, one candidate after the other. They have the same zero pages."""
@@ -221,7 +255,9 @@ class _Model:
         rows = np.tile(np.arange(len(memories)), len(candidates))
         factors = np.repeat([candidate.write_factor for candidate in candidates], len(memories))
         rate = guests.rate[rows] * factors[:, np.newaxis]
-        all_guests = GuestMemoryColumns(guests.first_bytes[rows], guests.size[rows], rate, guests.cyclic[rows])
+        all_guests = GuestMemoryColumns(
+            guests.first_bytes[rows], guests.size[rows], rate, guests.cyclic[rows], guests.setup_seconds[rows]
+        )
         speeds = np.concatenate([self._speeds(timings) for timings in in_use])
         unlimited = replace(in_use[0], stream_bytes_per_second=0.0)
         return predicted(all_guests, self._cluster.profile.pass_rule, unlimited, speeds)
@@ -229,7 +265,8 @@ class _Model:
     def _in_use(self, timings: MigrationTimings) -> MigrationTimings:
         """Return what the cluster's transport makes of the timings of a release."""
         self._cluster.put(replace(self._cluster.profile, timings=timings))
-        return migration_timings(self._cluster)
+        in_use = migration_timings(self._cluster)
+        return in_use if self._compresses else uncompressed(in_use)
 
     def _speeds(self, timings: MigrationTimings) -> Column:
         is_compressed = timings.idle_compression > 1.0

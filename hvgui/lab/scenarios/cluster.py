@@ -173,7 +173,7 @@ def _san(table: Table, number: int, before: San | None) -> San:
         )
     san = before or San(SanId(number), table.needed("name", table.text("name")), 400e6)
     san = with_given_fields(table, san, "bytes_per_second", "iops", "latency_seconds", "up", "persistent_reservations")
-    san = with_given_fields(table, san, "site", "rack")
+    san = with_given_fields(table, san, "site", "rack", "odx")
     if san.bytes_per_second < _PAYLOAD_LEAST:
         raise table.error("the 'speed' of a SAN must be at least 1 kB/s. To disconnect it, use 'up = false'.", "speed")
     return san
@@ -274,6 +274,7 @@ def _check(table: Table, profile: Profile) -> None:
     for key, rate in (
         ("bandwidth_cap", timings.bandwidth_cap_bytes_per_second),
         ("stream", timings.stream_bytes_per_second),
+        ("reserve", timings.reserve_bytes_per_second),
     ):
         if rate and rate < _MIN_RATE:
             raise table.error(f"'{key}' must be at least 1 kB/s. Use 0 for no limit.", key)

@@ -98,6 +98,7 @@ _RANGES: dict[str, tuple[float, float]] = {
     "threads_per_core": (1, 8),
     "tip": (1, 2**31),
     "to_hour": (0, 23),
+    "unused_memory_share": (0, 1),
     "vcpus": (1, 2048),
     "weight": (0, 10_000),
 }

@@ -230,7 +230,8 @@ def _change_volume(table: Table, cluster: ClusterBuilder, volume: Volume, size_b
     if (name := table.text("coordinator")) is not None:
         node = find_one(table, "coordinator", name, "node", cluster.base.nodes).id
         volume, lun = replace(volume, coordinator=node), replace(lun, owner=node)
-    cluster.volumes[row], cluster.luns[volume.lun] = volume, lun
+    cluster.volumes[row] = with_given_fields(table, volume, "file_system")
+    cluster.luns[volume.lun] = lun
 
 
 def _plan_like(plan: LabPlan, drives: tuple[Drive, ...]) -> LabPlan:

@@ -15,7 +15,11 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import are_joined
-from hvgui.cluster.rules.live_migration import live_migration_default, storage_migration_limit
+from hvgui.cluster.rules.live_migration import (
+    has_multichannel,
+    live_migration_default,
+    storage_migration_limit,
+)
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.storage_access import (
     Access,
@@ -341,6 +345,29 @@ def migration_network(
             if network.has_gateway and are_joined(cluster, network.id, vm.owner, to):
                 return network
     return refused
+
+
+def added_networks(
+    cluster: Cluster, vm: VirtualMachine, source: NodeId, target: NodeId, first: NetworkId
+) -> tuple[NetworkId, ...]:
+    """Return the networks that SMB Multichannel adds to the first one of a live migration.
+
+    They are allowed for migrations, and as fast as the first: SMB only combines adapters of one speed. A network with a
+    gateway isn't added to one without, because clients would suffer.
+    """
+    if not has_multichannel(cluster, vm):
+        return ()
+    nodes = (source, target)
+    speeds = [cluster.links[node, first].bytes_per_second for node in nodes]
+    added = []
+    for network in network_order(cluster, vm):
+        if network.id == first or network.has_gateway != cluster.networks[first].has_gateway:
+            continue
+        if not are_joined(cluster, network.id, source, target) or _who_refuses(cluster, network, nodes):
+            continue
+        if [cluster.links[node, network.id].bytes_per_second for node in nodes] == speeds:
+            added.append(network.id)
+    return tuple(added)
 
 
 def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:

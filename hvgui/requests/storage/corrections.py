@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import San, Volume
+from hvgui.cluster.records.storage import FileSystem, San, Volume
+from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, san_name, warning
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.sans import SanRequest
 from hvgui.requests.storage.shared_volumes import VolumeRequest
@@ -54,3 +55,48 @@ class CorrectVolumeSize(VolumeRequest, frozen=True, tag="correct-volume-size"):
             uses = f", because it uses {format_bytes(volume.used_bytes)}" if self.size_bytes < volume.used_bytes else ""
             return (Problem("size", f"The capacity of {volume.name} must be between {span}{uses}."),)
         return ()
+
+
+class SetOdx(SanRequest, frozen=True, tag="set-odx"):
+    """Set whether a storage system writes zeros and copies files itself (Offloaded Data Transfer)."""
+
+    cmdlet = "# This only sets what the lab knows about {san}."
+
+    supported: bool
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Turn {'on' if self.supported else 'off'} ODX of {san_name(cluster, self.san)}"
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        if self.supported and (why := why_no_odx(cluster.profile)):
+            return (Problem("not-in-release", why, "Use a cluster of Windows Server 2012 R2 or later."),)
+        if san.odx is self.supported:
+            return (Problem("so-already", f"ODX of {san.name} is already {'on' if self.supported else 'off'}."),)
+        return ()
+
+
+class SetFileSystem(VolumeRequest, frozen=True, tag="set-file-system"):
+    """Set the file system of a volume in the lab. Its files stay, which formatting a real one wouldn't allow."""
+
+    cmdlet = "# This only sets what the lab knows about {volume}."
+    needs_csv = False
+
+    file_system: FileSystem
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the file system of {self.names(cluster)['volume']} to {self.file_system.value}"
+
+    def powershell(self, cluster: Cluster) -> str:
+        return Request.powershell(self, cluster)
+
+    def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
+        if volume.file_system is self.file_system:
+            return (Problem("so-already", f"{volume.name} already has {self.file_system.value}."),)
+        if self.file_system is not FileSystem.REFS:
+            return ()
+        if why := why_no_refs(cluster.profile):
+            return (Problem("not-in-release", why, "Use a cluster of Windows Server 2012 R2 or later."),)
+        if volume.share or cluster.pool.volume(volume.lun) is not None:
+            return ()
+        text = f"On a SAN, ReFS keeps {volume.name} in redirected access, which the lab doesn't simulate."
+        return (warning("refs-on-san", text, "Microsoft recommends NTFS there."),)

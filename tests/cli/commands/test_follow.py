@@ -110,7 +110,7 @@ def test_text_tells_a_migration(followed: Followed) -> None:
     code, lines, errors = followed(migration)
     assert (code, len(lines), errors) == (0, 3, "")
     assert lines[1].endswith("PRACTICE  Live migration of SQL01 to HV02 has begun.")
-    assert "Live migration of SQL01 to HV02 took 5" in lines[2]
+    assert "Live migration of SQL01 to HV02 took 23 s" in lines[2]
 
 
 def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None:
@@ -123,7 +123,7 @@ def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None
     )
     assert (tasks[0]["state"], tasks[0]["vm_name"], tasks[0]["target"]) == ("running", "SQL01", "HV02")
     assert tasks[-1]["state"] == "succeeded"
-    assert 0 < tasks[-1]["blackout_seconds"] < 30 < tasks[-1]["seconds"]
+    assert 0 < tasks[-1]["blackout_seconds"] < 20 < tasks[-1]["seconds"]
 
 
 def test_nothing_stale_is_printed_when_the_connection_is_lost(followed: Followed) -> None:

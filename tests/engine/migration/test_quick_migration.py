@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, LINK, NODE1, NODE2, VM, Lab, guest, lab_record
+from engine_world import CLIENTS, LINK, NODE1, NODE2, STATE_BYTES, VM, Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import MigrationResult, Phase, TaskState
@@ -27,8 +27,8 @@ from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetClients
 
 TIMINGS = DEFAULT_PROFILE.timings
-SAN_SECONDS = (2 * GIB + TIMINGS.device_state_bytes) / 125e6
-"""Writing or reading 2 GB and the device state at the SAN's speed."""
+SAN_SECONDS = STATE_BYTES / 125e6
+"""Writing or reading the saved state at the SAN's speed."""
 SAVED_AT = SAN_SECONDS + TIMINGS.quick_flush_seconds
 LUN_SECONDS = TIMINGS.lun_move_seconds
 BLACKOUT = 2 * SAN_SECONDS + TIMINGS.quick_flush_seconds + TIMINGS.quick_fixed_seconds
@@ -64,7 +64,7 @@ def test_vm_is_unavailable_for_the_whole_quick_migration() -> None:
 def test_progress_shows_bytes_saved_and_bytes_left_to_read() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(QuickMigrate(VM, NODE2))
-    whole = 2 * GIB + TIMINGS.device_state_bytes
+    whole = STATE_BYTES
     lab.until(4.0)
     (saving,) = migration_progress(lab.world)
     assert (saving.phase, saving.rest_bytes) == (Phase.SAVING, 0)

@@ -22,6 +22,8 @@ from hvgui.engine.metrics import migration_progress
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 
+SETUP_SECONDS = PROFILES["2022"].timings.setup_seconds_of(2 * GIB)
+
 
 def lab(transport: Transport, *, gigabits: int = 1, vms: int = 1, profile: str = "2022", **settings: float) -> Lab:
     record = lab_record(*(guest(number) for number in range(vms)), profile=PROFILES[profile])
@@ -40,8 +42,8 @@ def migrated(one: Lab) -> MigrationResult:
 
 def rate(one: Lab) -> float:
     """The rate of the first migration in the middle of its copy, in bytes per second."""
-    one.until(4.5)
-    return one.world.flows.sharing.rates[0]
+    one.until(SETUP_SECONDS + 1.0)
+    return one.world.flows.rate[0]
 
 
 def test_compression_sends_a_quarter_of_idle_memory_and_keeps_processors_busy() -> None:
@@ -76,10 +78,12 @@ def test_compression_leaves_busy_processors_to_the_guests(load: float, is_compre
     assert ("not-compressed" in one.codes) is not is_compressed
 
 
-def test_one_tcp_connection_does_not_fill_ten_gigabits() -> None:
-    one = lab(Transport.TCP_IP, gigabits=10)
+@pytest.mark.parametrize(("gigabits", "expected"), [(10, 10 * LINK), (25, 2e9)])
+def test_one_tcp_connection_fills_ten_gigabits_but_not_twenty_five(gigabits: int, expected: float) -> None:
+    one = lab(Transport.TCP_IP, gigabits=gigabits)
     one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
-    assert rate(one) == pytest.approx(338e6)
+    one.until(SETUP_SECONDS + 0.1)
+    assert one.world.flows.rate[0] == pytest.approx(expected)
 
 
 @pytest.mark.parametrize(("profile", "share"), [("2019", 1.0), ("2022", 0.5)])
@@ -124,7 +128,7 @@ def test_migrations_over_smb_share_their_limit() -> None:
         (Transport.TCP_IP, {}, SpeedLimit.LINK),
         (Transport.TCP_IP, {"vms": 2}, SpeedLimit.SHARED_LINK),
         (Transport.TCP_IP, {"gigabits": 25}, SpeedLimit.STREAM),
-        (Transport.COMPRESSION, {"gigabits": 25}, SpeedLimit.COMPRESSION),
+        (Transport.COMPRESSION, {"gigabits": 5}, SpeedLimit.COMPRESSION),
         (Transport.SMB, {"gigabits": 10}, SpeedLimit.SMB_LIMIT),
         (Transport.SMB, {"gigabits": 10, "smb_limit_share": 0.0}, SpeedLimit.LINK),
     ],
@@ -136,7 +140,7 @@ def test_progress_names_what_limits_the_speed(
     for vm in tuple(running.world.cluster.vms):
         running.ask(LiveMigrate(vm, NODE2, network=MIGRATION))
     assert migration_progress(running.world)[0].limit is None
-    running.until(4.3)
+    running.until(SETUP_SECONDS + (0.85 if "vms" in settings else 0.1))
     assert migration_progress(running.world)[0].limit is limit
 
 

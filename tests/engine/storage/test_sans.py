@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
+from engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab, guest
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -191,7 +191,7 @@ MID_COPY, IN_SAVE = 5.0, 5.0
         (LiveMigrate(VM, NODE2), TIMINGS.setup_seconds / 2, VmState.PAUSED_CRITICAL),
         (LiveMigrate(VM, NODE2), MID_COPY, VmState.PAUSED_CRITICAL),
         (QuickMigrate(VM, NODE2), IN_SAVE, VmState.PAUSED_CRITICAL),
-        (QuickMigrate(VM, NODE2), 17.5, VmState.PAUSED_CRITICAL),
+        (QuickMigrate(VM, NODE2), STATE_BYTES / 125e6 + TIMINGS.quick_flush_seconds / 2, VmState.PAUSED_CRITICAL),
         (QuickMigrate(VM, NODE2), 25.0, VmState.SAVED),
         (MoveVm(VM, NODE2), 10.0, VmState.PAUSED_CRITICAL),
         (MoveVm(VM, NODE2), 21.0, VmState.OFF),
@@ -266,7 +266,7 @@ def test_state_transfer_is_redirected_when_the_path_fails() -> None:
     assert flow == (lab.world.rows.up((NODE2, CLIENTS)), lab.world.rows.down((NODE1, CLIENTS)))
     lab.until_quiet()
     assert state(lab) is VmState.SAVED
-    whole = (2 * 2**30 + TIMINGS.device_state_bytes) / 125e6
+    whole = STATE_BYTES / 125e6
     assert lab.ended().ended_ns is not None
     assert lab.ended().ended_ns / 1e9 > whole, "a gigabit network carries less than the SAN's gigabit"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab
+from engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
@@ -225,7 +225,7 @@ def test_quick_migration_takes_all_vms_along_and_warns_first() -> None:
     assert [task.state for task in lab.sink.tasks] == [TaskState.SUCCEEDED] * 2
     assert inconsistencies(lab.world.cluster.record()) == ()
     # Two saved states of 2 GB each way over one SAN, with the move of the LUN in between.
-    both = 2 * 2 * (2 * GIB + TIMINGS.device_state_bytes) / 125e6
+    both = 2 * 2 * STATE_BYTES / 125e6
     fixed = TIMINGS.quick_flush_seconds + TIMINGS.quick_fixed_seconds + TIMINGS.lun_move_seconds
     result = lab.ended().result
     assert result is not None

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
+from engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, STATE_BYTES, VM, Lab, guest, lab_record
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemoryRegion, VideoStream
@@ -67,7 +67,7 @@ def test_save_and_restore_go_over_the_san() -> None:
     lab.ask(SaveVm(VM))
     assert lab.vm.state is VmState.SAVING
     lab.until_quiet()
-    carried = (2 * GIB + TIMINGS.device_state_bytes) / 125e6
+    carried = STATE_BYTES / 125e6
     assert seconds(lab) == pytest.approx(carried + TIMINGS.quick_flush_seconds, abs=1e-6)
     assert (lab.vm.state, lab.vm.assigned_bytes) == (VmState.SAVED, 0)
     lab.ask(StartVm(VM))

@@ -319,7 +319,7 @@ def _busy_checkpoint() -> bytes:
         ShutDownVm(VmId(2)),
     ):
         lab.ask(request)
-    lab.until(6.3)
+    lab.until_event("blackout-began")
     return snapshot(lab.world)
 
 

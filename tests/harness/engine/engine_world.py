@@ -25,7 +25,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import GIB, NANOSECONDS, nanoseconds
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, nanoseconds
 from hvgui.engine.run import Outcome, advance_to
 from hvgui.engine.state.world import World
 from hvgui.requests.core.request import Request
@@ -36,8 +36,11 @@ NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
 VM = VmId(0)
 LINK = 125e6 * 1448 / 1538
 """The TCP payload rate of a gigabit link, in bytes per second."""
+STATE_BYTES = round(2 * GIB * (0.8 + 0.2 * 0.2)) + MIB
+"""What saving the usual guest writes: the 60 % of its 2 GB that it demands, half of the rest as its file cache, a fifth
+of what is unused, and its devices."""
 
-__all__ = ["CLIENTS", "LINK", "MIGRATION", "NODE1", "NODE2", "NODE3", "VM", "Lab", "guest", "lab_record"]
+__all__ = ["CLIENTS", "LINK", "MIGRATION", "NODE1", "NODE2", "NODE3", "STATE_BYTES", "VM", "Lab", "guest", "lab_record"]
 
 
 def guest(

@@ -7,7 +7,7 @@ from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWat
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.readings import Readings
-from hvgui.cluster.records.storage import Controller
+from hvgui.cluster.records.storage import Controller, FileSystem
 from hvgui.cluster.records.storage_pool import RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import (
     CheckpointType,
@@ -64,7 +64,7 @@ from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates, SetNodeMemory
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
 from hvgui.requests.storage.expand_disk import CancelExpandDisk, ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.storage.pool import (
@@ -188,6 +188,8 @@ ONE_OF_EACH: tuple[Request, ...] = (
     CorrectVmSize(vm=VM, memory_bytes=GIB, vcpus=2),
     ConfirmTable(),
     CorrectMemoryWrites(vm=VM, write_bytes_per_second=5e6),
+    SetOdx(san=SanId(0), supported=True),
+    SetFileSystem(volume=VolumeId(0), file_system=FileSystem.REFS),
     CorrectSanSpeed(san=SanId(0), bytes_per_second=8e8, iops=50_000),
     CorrectVolumeSize(volume=VolumeId(0), size_bytes=4096 * GIB),
     SetClients(vm=VM, clients=Clients(video=VideoStream())),

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from engine_world import STATE_BYTES
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
 from hvgui.requests.vms.lifecycle import SaveVm
@@ -21,7 +22,7 @@ def test_forecast_for_a_snapshot_of_a_running_vm() -> None:
     assert found.snapshots is not None
     assert (found.snapshots.written_bytes, found.snapshots.free_bytes) == (2 * GIB, 8 * GIB)
     assert found.duration_seconds is not None
-    assert found.duration_seconds.middle == pytest.approx((2 * GIB + MIB) / 125e6, abs=1.1)
+    assert found.duration_seconds.middle == pytest.approx(STATE_BYTES / 125e6, abs=1.1)
     assert "2 GB of memory will be saved. Volume1 will have 8 GB of free space." in found.message
 
 

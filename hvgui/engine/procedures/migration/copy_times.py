@@ -40,7 +40,7 @@ class _CopyRehearsal:
             if isinstance(procedure, StorageMigration) and procedure.waits:
                 self._queue.append(procedure)
             elif isinstance(procedure, FileWriting) and procedure.flow is not None:
-                self._begin(procedure, procedure.flow)
+                self._begin(procedure, procedure.flow, procedure.gain)
 
     def play(self) -> dict[TaskId, float]:
         """Return the seconds until each copy ends."""
@@ -62,9 +62,9 @@ class _CopyRehearsal:
             self._begin_queued()
         return end_seconds
 
-    def _begin(self, copy: FileWriting, flow: int) -> None:
+    def _begin(self, copy: FileWriting, flow: int, gain: float) -> None:
         self._copy_by_flow[flow] = copy
-        self._left_bytes_by_flow[flow] = copy.left_bytes(self._world)
+        self._left_bytes_by_flow[flow] = copy.left_bytes(self._world) / gain
         if isinstance(copy, StorageMigration):
             self._migrations_on.update({copy.source, copy.target})
 
@@ -89,9 +89,9 @@ class _CopyRehearsal:
         file = migration.now
         if file is None:
             return
-        links = migration.limiting_links(self._world, file)
+        links = migration.flow_links(self._world, file)
         if links is None:
             return  # It stays on its node's own disk, and slows no other copy.
         flow = len(self._sharing.caps)
         self._sharing.open(flow, links, migration.cap(self._world, file))
-        self._begin(migration, flow)
+        self._begin(migration, flow, migration.offload(self._world, file).gain)

@@ -21,6 +21,8 @@ migration fails, and the VM resumes at the source.
 
 A migration succeeds only when the target resumes the VM. If the target can't open the disks at that moment, the VM
 resumes at the source. Until then, the source keeps everything that it needs to continue.
+
+Over SMB, other networks may be added to the migration's own. If one of those is cut, it continues more slowly.
 """
 
 from __future__ import annotations
@@ -61,6 +63,7 @@ from hvgui.engine.state.agenda import Class, handles
 from hvgui.engine.state.procedure import Procedure, announce_new_port, keep, keep_until, procedure_fields, seconds_since
 from hvgui.engine.storage import growth
 from hvgui.requests.checks.migration_checks import (
+    added_networks,
     alone_problems,
     concurrency_problems,
     migration_network,
@@ -77,7 +80,10 @@ if TYPE_CHECKING:
 TARGET_DEATH_PAUSE_SECONDS = 0.012
 """How long the guest was paused when the target of a measured migration was killed during copying."""
 HANDOVER_CROSSINGS = 3
-"""Trips between the nodes after the last byte: it arrives, the target confirms, the source releases the disks."""
+"""Trips between the nodes after the last byte: it arrives, the target confirms, the source releases the disks.
+
+An estimate.
+"""
 _WHOLE_LINK = 0.9
 """A migration that gets this share of its link is limited by the link, rather than by other traffic on it."""
 _PATTERN = attrgetter("pattern")
@@ -123,7 +129,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     pass_started_ns: int = 0
     halted_ns: int = 0
     ready_ns: int = 0
-    """When its set-up is over."""
+    """When the source's part of the setup is over. The target then reserves the memory."""
     cores: float = 0.0
     """Processors of the source that compress its memory."""
     most_cores: float | None = None
@@ -151,7 +157,10 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     def link_lost(self, world: World, key: LinkKey) -> None:
         """See Procedure.link_lost and the table of this module."""
         node, network = key
-        if network != self.network or node not in (self.source, self.target):
+        if node not in (self.source, self.target):
+            return
+        if network != self.network:
+            _drop_channel(world, self, network)
             return
         if self.step in (LiveStep.SETUP, LiveStep.JOINING, LiveStep.COPYING, LiveStep.SENDING):
             place = f"{world.cluster.nodes[node].name} lost its link to {world.cluster.networks[network].name}"
@@ -223,6 +232,7 @@ def set_up(world: World, procedure: LiveMigration) -> None:
     if timings.setup_apart_seconds > 0.0:
         ready_ns = max(ready_ns, _turn_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
     seconds = in_seconds(ready_ns - world.now_ns) if timings.setup_apart_seconds > 0.0 else timings.setup_seconds
+    seconds += timings.setup_seconds_of(world.cluster.vms[procedure.vm].assigned_bytes) - timings.setup_seconds
     if direct_networks(world.cluster):
         order = network_order(world.cluster, world.cluster.vms[procedure.vm])
         seconds += seconds_to_find(world.cluster, order, procedure.network)
@@ -240,11 +250,27 @@ def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
 
 def _join(world: World, procedure: LiveMigration) -> None:
     """Begin to send memory. The speed is calculated at the end of this moment."""
-    links = _links(world, procedure)
+    links = _links(world, procedure, procedure.network)
     procedure = replace(procedure, most_cores=_cores(world, procedure, links))
-    flow = world.flows.open(procedure.task, links, pass_rate(world, procedure))
+    cap = pass_rate(world, procedure)
+    flow = world.flows.open(procedure.task, links, cap)
+    vm = world.cluster.vms[procedure.vm]
+    for network in added_networks(world.cluster, vm, procedure.source, procedure.target, procedure.network):
+        world.flows.open_channel(flow, _links(world, procedure, network))
+        world.flows.set_cap(flow, cap)
     keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
     share_limits(world, procedure)
+
+
+def _drop_channel(world: World, procedure: LiveMigration, network: NetworkId) -> None:
+    """Continue without a network that SMB Multichannel has added."""
+    flows, flow = world.flows, procedure.flow
+    if flow is None:
+        return
+    for channel in flows.channels.get(flow, ()):
+        if world.rows.link_of(flows.sharing.links_of[channel][0]) == (procedure.source, network):
+            flows.close_channel(flow, channel)
+            _update_cap(world, procedure, {})
 
 
 def _cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
@@ -277,8 +303,8 @@ def _copy(world: World, procedure: LiveMigration) -> None:
         world.cluster.profile.pass_rule,
         timings if compresses else uncompressed(timings),
         phases=_writer_phases(world, vm),
-        bandwidth_bytes_per_second=sharing.rates[flow],
-        line_bytes_per_second=_line_rate(world, sharing.links_of[flow]),
+        bandwidth_bytes_per_second=world.flows.rate[flow],
+        line_bytes_per_second=_line_rate(world, sharing.links_of[flow]) * (1 + len(world.flows.channels.get(flow, ()))),
     )
     procedure = replace(
         procedure,
@@ -319,7 +345,7 @@ def _end_pass(world: World, procedure: LiveMigration) -> None:
     """Continue after a part was sent: with the same pass, the next one, or the switchover."""
     flow, now_ns = _flow(procedure), world.now_ns
     mark = world.guests.work_seconds(procedure.vm, now_ns)
-    step = precopy.end_flow(_copy_of(procedure), world.flows.sharing.rates[flow], mark - procedure.work_mark)
+    step = precopy.end_flow(_copy_of(procedure), world.flows.rate[flow], mark - procedure.work_mark)
     copy, blackout = step.state, step.blackout
     if blackout is None and step.kind is StepKind.MORE:
         world.flows.carry(flow, copy.flow_bytes, now_ns)
@@ -370,7 +396,7 @@ def _stop(world: World, procedure: LiveMigration, flow: int, blackout: Blackout)
         world.flows.park(flow)
         keep_until(world, procedure, blackout.stop_seconds + wire_bytes / own_line)
         return
-    world.flows.sharing.set_cap(flow, max_rate(world, procedure))
+    world.flows.set_cap(flow, max_rate(world, procedure))
     world.flows.carry(flow, wire_bytes, world.now_ns + nanoseconds(blackout.stop_seconds))
     keep(world, procedure)
 
@@ -440,9 +466,9 @@ def _gone(world: World, node: NodeId) -> str:
 # Parts that a step is guaranteed to have
 
 
-def _links(world: World, procedure: LiveMigration) -> tuple[int, int]:
-    up = world.rows.up((procedure.source, procedure.network))
-    down = world.rows.down((procedure.target, procedure.network))
+def _links(world: World, procedure: LiveMigration, network: NetworkId) -> tuple[int, int]:
+    up = world.rows.up((procedure.source, network))
+    down = world.rows.down((procedure.target, network))
     if up is None or down is None:
         raise AssertionError("a migration over a network that doesn't connect its nodes")
     return up, down
@@ -618,8 +644,12 @@ def update_smb_limit(world: World, nodes: Iterable[NodeId]) -> None:
     concerned = {migration.task: migration for node in nodes for migration in _copying(world, node)}
     shares: dict[NodeId, float] = {}
     for _, migration in sorted(concerned.items()):
-        rate = pass_rate(world, migration, shares) if migration.blackout is None else max_rate(world, migration, shares)
-        world.flows.sharing.set_cap(_flow(migration), rate)
+        _update_cap(world, migration, shares)
+
+
+def _update_cap(world: World, migration: LiveMigration, shares: dict[NodeId, float]) -> None:
+    rate = pass_rate(world, migration, shares) if migration.blackout is None else max_rate(world, migration, shares)
+    world.flows.set_cap(_flow(migration), rate)
 
 
 def release_bandwidth(world: World, now: LiveMigration, before: LiveMigration) -> None:

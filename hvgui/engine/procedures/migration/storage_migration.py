@@ -27,6 +27,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds
@@ -68,6 +69,11 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         if read is None or written is None or set(read) & set(written):
             return read or written
         return _narrow_place(world, read), _narrow_place(world, written)
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        if self.network is not None:
+            return NO_OFFLOAD
+        return copying_offload(world.cluster, self._original(world, disk), disk)
 
     def touched(self, world: World, disk: VirtualDisk) -> tuple[VirtualDisk, ...]:
         return disk, self._original(world, disk)

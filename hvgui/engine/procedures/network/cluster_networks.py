@@ -161,8 +161,10 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
         way: NetworkId | None = getattr(procedure, "network", None)
         if procedure is None or way is None:
             continue
-        if world.cluster.networks[way].separates(procedure.source, procedure.target):
-            procedure.link_lost(world, (procedure.target, way))
+        # SMB Multichannel may have added other networks. Its own comes last, because losing that ends the task.
+        for other in sorted(world.cluster.networks.values(), key=lambda other: other.id == way):
+            if other.separates(procedure.source, procedure.target):
+                procedure.link_lost(world, (procedure.target, other.id))
 
 
 def _about_meant(world: World, network: NetworkId | None) -> EventDetails:

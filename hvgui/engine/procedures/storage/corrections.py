@@ -1,4 +1,4 @@
-"""Corrects the speed of a storage system and the capacity of a volume."""
+"""Corrects what the lab knows about storage systems and volumes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_san, about_volumes
 from hvgui.engine.storage import io as storage_io
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -34,9 +34,31 @@ def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
         sharing.set_capacity(world.rows.path(node, san.id), path_bytes_per_second(cluster, node, san.id))
     speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
     world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
+    _update_transfers(world)
+
+
+def _update_transfers(world: World) -> None:
     for task in sorted(world.procedures):
         world.procedures[task].storage_changed(world)
     storage_io.share(world)
+
+
+@handles(SetOdx)
+def _set_odx(world: World, request: SetOdx) -> None:
+    san = replace(world.cluster.sans[request.san], odx=request.supported)
+    world.cluster.put(san)
+    text = f"ODX of {san.name} was turned {'on' if request.supported else 'off'}"
+    world.log_event("input-corrected", text, details=about_san(san.id))
+    _update_transfers(world)
+
+
+@handles(SetFileSystem)
+def _set_file_system(world: World, request: SetFileSystem) -> None:
+    volume = replace(world.cluster.volumes[request.volume], file_system=request.file_system)
+    world.cluster.put(volume)
+    text = f"The file system of {volume.name} was set to {request.file_system.value}"
+    world.log_event("input-corrected", text, details=about_volumes(volume))
+    _update_transfers(world)
 
 
 @handles(CorrectVolumeSize)

@@ -32,6 +32,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.file_users import protection_without, real_path
+from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, zeroing_offload
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, list_names, plural
@@ -56,7 +57,7 @@ FORMAT_BYTES_PER_SECOND = 8.0 * MIB
 
 
 class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks"):
-    """The creation of new disks. Fixed-size ones have to be written completely."""
+    """The creation of new disks. Fixed-size ones have to be filled with zeros."""
 
     disks: tuple[DiskToAdd, ...]
     controllers: int = 0
@@ -64,6 +65,9 @@ class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks")
     replicate: bool = False
     holds_space: bool = False
     """Whether the volumes count its files, although no VM has them yet."""
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        return zeroing_offload(world.cluster, disk)
 
     def complete(self, world: World) -> None:
         _attach_all(world, self)
@@ -98,6 +102,9 @@ class FormatDisksProcedure(AddDisksProcedure, frozen=True, kw_only=True, tag="fo
 
     def most_rate(self, world: World, disk: VirtualDisk) -> float:
         return FORMAT_BYTES_PER_SECOND
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        return NO_OFFLOAD
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
         # Disk Management of this guest, or of one that shares the disk, may have been faster.

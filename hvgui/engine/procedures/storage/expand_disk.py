@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.offloading import Offload, zeroing_offload
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
@@ -35,6 +36,9 @@ class ExpandDiskProcedure(FileWriting, frozen=True, kw_only=True, tag="expand-di
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being expanded"
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        return zeroing_offload(world.cluster, disk)
 
     def complete(self, world: World) -> None:
         request = ExpandDisk(self.vm, self.files[0].slot, self.files[0].size_bytes, self.extend_volume)

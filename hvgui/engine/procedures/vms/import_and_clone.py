@@ -24,6 +24,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import ImportOrigin, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity_of
+from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import free_macs
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
@@ -56,12 +57,27 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
     reads_too: bool = False
     """Whether the files are read from the storage that they are written to, which doubles its traffic."""
     then_start: bool = False
+    originals: tuple[VirtualDisk, ...] = ()
+    """The files that are read, if they belong to a VM of this cluster."""
 
     done: ClassVar[str] = "added to the cluster"
     """What has happened to the VM at the end, for the task's message."""
 
     def bytes_of(self, disk: VirtualDisk) -> float:
         return super().bytes_of(disk) * (2.0 if self.reads_too else 1.0)
+
+    def offload(self, world: World, disk: VirtualDisk) -> Offload:
+        # Copies aren't paired with their originals, so the array has to have them all.
+        offloads = {copying_offload(world.cluster, original, disk) for original in self._originals_left(world)}
+        return offloads.pop() if len(offloads) == 1 else NO_OFFLOAD
+
+    def _originals_left(self, world: World) -> tuple[VirtualDisk, ...]:
+        """Return the originals, or none if the storage of one has been removed meanwhile."""
+        cluster = world.cluster
+        for original in self.originals:
+            if original.volume not in cluster.volumes and original.lun not in cluster.luns:
+                return ()
+        return self.originals
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being copied"
@@ -109,10 +125,17 @@ def begin_import(
         files=files if copies else (),
         reads_too=kind is TaskKind.CLONE,
         then_start=then_start,
+        originals=_originals(world, origin),
     )
     world.procedures[task] = procedure
     write(world, procedure)
     return task
+
+
+def _originals(world: World, origin: ImportOrigin | None) -> tuple[VirtualDisk, ...]:
+    if origin is None or origin.vm is None:
+        return ()
+    return tuple(disk for disk in world.cluster.vms[origin.vm].disks if disk.kind is not DiskKind.PHYSICAL)
 
 
 def log_start(world: World, vm: VirtualMachine, task: TaskId) -> None:

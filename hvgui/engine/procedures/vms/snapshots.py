@@ -33,6 +33,7 @@ child still exists. If there isn't enough space for that, the merge waits and re
 from __future__ import annotations
 
 from collections.abc import Collection
+from math import inf
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -55,6 +56,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.corrections import with_demand
+from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage_access import Access, disk_access
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_bytes
@@ -396,6 +398,15 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
     flow: int | None = None
     size_bytes: int = 0
     """What is written; 0 in labs of older versions."""
+    gain: float = 1.0
+    max_bytes_per_second: float | None = None
+    is_inside_array: bool = False
+    """These three are its `offload`, which is decided when it begins. None: there is no maximum."""
+
+    @property
+    def offload(self) -> Offload:
+        """Return what the file system or the array does by itself."""
+        return Offload(self.gain, self.max_bytes_per_second or inf, self.is_inside_array)
 
     def timer(self, world: World) -> None:
         _merged(world, self)
@@ -417,7 +428,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
         _end_merge(world, self, TaskState.FAILED, f"was interrupted because {cause}")
 
     def storage_changed(self, world: World) -> None:
-        flow = transfers.reroute_state_flow(world, self, self.flow)
+        flow = transfers.reroute_state_flow(world, self, self.flow, self.offload)
         if flow != self.flow:
             keep(world, replace(self, flow=flow))
 
@@ -501,21 +512,33 @@ def merge_now(world: World, request: MergeSnapshots) -> TaskId | None:
     return _begin(world, vm, merging) if merging is not None else None
 
 
+def _offload_of_merge(world: World, merging: Merging) -> Offload:
+    """Return what the storage does by itself. If the VM's disks differ in that, every byte is counted."""
+    offloads = {merging_offload(world.cluster, disk, merging.moved_bytes) for disk in merging.lower.disks}
+    return offloads.pop() if len(offloads) == 1 else NO_OFFLOAD
+
+
 def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
     if merging.lower.is_short:
         _mark(world, vm.id, merging.lower.id, is_short=False)
         vm = world.cluster.vms[vm.id]
     size = merging.moved_bytes
     task = register.open_task(world, TaskKind.MERGE, vm, vm.owner, Phase.MERGING)
+    offload = _offload_of_merge(world, merging)
     procedure = MergeProcedure(
-        **procedure_fields(world, task, vm, vm.owner), snapshot=merging.lower.id, size_bytes=size
+        **procedure_fields(world, task, vm, vm.owner),
+        snapshot=merging.lower.id,
+        size_bytes=size,
+        gain=offload.gain,
+        max_bytes_per_second=None if offload.max_bytes_per_second == inf else offload.max_bytes_per_second,
+        is_inside_array=offload.is_inside_array,
     )
     text = (
         f"The files of {vm.name}'s {in_terms_of(world.cluster.profile, 'snapshots')} are being merged, "
         f"{format_bytes(size)}"
     )
     world.log_event("merge-began", text, vm=vm.id, node=vm.owner, task=task)
-    flow = transfers.open_state_flow(world, task, vm, float(max(1, size)))
+    flow = transfers.open_state_flow(world, task, vm, float(max(1, size)), offload)
     if flow is None:
         keep_until(world, procedure, size / transfers.LOCAL_DISK_BYTES_PER_SECOND)
     else:

@@ -52,6 +52,18 @@ def with_entered_values(newer: ClusterRecord, lab: ClusterRecord, inputs: Iterab
     return replace(newer, sources=sources_with(newer, entered)) if entered else newer
 
 
+def with_entered_storage(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    """Return the newer cluster with the lab's ODX, which no reading has, and its file systems where none was read."""
+    odx_by_name = {san.name.casefold(): san.odx for san in lab.sans}
+    file_systems = {volume.name.casefold(): volume.file_system for volume in lab.volumes}
+    sans = [replace(san, odx=odx_by_name.get(san.name.casefold())) for san in newer.sans]
+    volumes = [
+        replace(volume, file_system=volume.file_system or file_systems.get(volume.name.casefold()))
+        for volume in newer.volumes
+    ]
+    return replace(newer, sans=tuple(sans), volumes=tuple(volumes))
+
+
 def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Subject]:
     """Return the objects of the newer cluster that get this input from the lab."""
     olds = {_key(lab, old): old for old in subjects_with(lab, what) if _was_entered(lab, what, old)}

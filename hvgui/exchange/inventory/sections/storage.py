@@ -7,7 +7,7 @@ import msgspec
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Origin, Source
-from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
+from hvgui.cluster.records.storage import FileSystem, Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
@@ -151,6 +151,8 @@ class InventoryStorage:
             used = 0 if free is None else size - free
         volume = self._add_volume(name, size, used, owner, _volume_state(part, online), one.text("Name"))
         self.listed[volume] = one
+        file_system = _file_system(partition.text("FileSystem"))
+        self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], file_system=file_system)
         for path in (partition.text("Name"), part.text("VolumeName")):
             if path.lower().startswith("\\\\?\\volume{"):
                 self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
@@ -289,6 +291,11 @@ def with_storage_speed(record: ClusterRecord, findings: Findings) -> ClusterReco
 def volume_folder(part: PsObject) -> str:
     """Return the folder of a shared volume in `C:\\ClusterStorage`, which is its name, or nothing."""
     return part.text("FriendlyVolumeName").replace("/", "\\").rstrip("\\").rpartition("\\")[2]
+
+
+def _file_system(name: str) -> FileSystem | None:
+    """Return the file system in a name such as `CSVFS_ReFS`. None: it doesn't tell, as `CSVFS` alone doesn't."""
+    return next((known for known in FileSystem if known.value.lower() in name.lower()), None)
 
 
 def _volume_state(part: PsObject, online: bool) -> VolumeState:

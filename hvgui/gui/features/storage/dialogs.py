@@ -11,6 +11,7 @@ from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.command import LUN
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.offload_fields import file_system_field
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.objects import Kind
@@ -26,6 +27,7 @@ from hvgui.gui.widgets.forms.request_page import RequestPage, Requests, changes
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.storage.corrections import SetFileSystem
 from hvgui.requests.storage.shared_volumes import (
     MAX_LUN_BYTES,
     AddSharedVolume,
@@ -178,6 +180,13 @@ def volume_settings(volumes: tuple[VolumeId, ...], context: CommandContext) -> R
     state = options("volume state", tr("Access"), first.state, states)
     nodes = {node.id: node.name for node in cluster.nodes.values()}
     coordinator = choice("coordinator", tr("&Coordinator"), first.coordinator, nodes)
+    file_system = file_system_field(cluster, first)
+
+    def formatted() -> list[Request]:
+        chosen = file_system.value
+        if not file_system.is_edited or chosen is None:
+            return []
+        return [SetFileSystem(volume.id, chosen) for volume in records if volume.file_system is not chosen]
 
     def requests() -> tuple[Request, ...]:
         moved = [one for one in records if coordinator.or_own(one.coordinator) != one.coordinator]
@@ -186,11 +195,12 @@ def volume_settings(volumes: tuple[VolumeId, ...], context: CommandContext) -> R
             # Each is checked against the volume as it is now, and the first would take a while.
             raise ValueError(tr("change either the access or the coordinator, and then open Settings again"))
         if moved:
-            return tuple(MoveCoordinator(one.id, coordinator.value) for one in moved)
-        return changes((_BEGINS.get(state.value) or _ENDS[one.state])(volume=one.id) for one in changed)
+            return (*formatted(), *(MoveCoordinator(one.id, coordinator.value) for one in moved))
+        accesses = [(_BEGINS.get(state.value) or _ENDS[one.state])(volume=one.id) for one in changed]
+        return changes((*formatted(), *accesses))
 
     title = tr("Settings for {name}", name=first_names([one.name for one in records]))
-    rows: tuple[QWidget, ...] = (coordinator, state, *multiple_objects_note(volumes))
+    rows: tuple[QWidget, ...] = (coordinator, file_system, state, *multiple_objects_note(volumes))
     return RequestPage(context, title, rows, requests, name="volume settings", verb=tr("Save"), shows_commands=True)
 
 

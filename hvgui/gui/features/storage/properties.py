@@ -12,6 +12,7 @@ from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.gui.features.storage.offload_fields import file_system_text, odx_text
 from hvgui.gui.model.labels.affinity_rules import volume_rule_rows
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.model.labels.following import unless_unread
@@ -54,6 +55,7 @@ def volume_sections(cluster: Cluster, volume: Volume) -> tuple[Section, ...]:
                 (tr("State"), volume_text(cluster, volume)[0]),
                 (tr("Path"), volume.path),
                 (tr("Disk"), cluster.luns[volume.lun].name),
+                (tr("File system"), file_system_text(cluster, volume)),
                 (tr("Coordinator"), coordinator_text(cluster, volume)),
                 *volume_rule_rows(cluster, volume.id),
                 (tr("Virtual machines"), f"{len(vms):,}"),
@@ -160,6 +162,7 @@ def san_sections(cluster: Cluster, san: San) -> tuple[Section, ...]:
                     tr("Persistent reservations"),
                     tr("Supported") if san.persistent_reservations else tr("Not supported"),
                 ),
+                (tr("ODX"), odx_text(cluster, san)),
                 (tr("LUNs"), counted(len(luns), "{count} LUN", "{count} LUNs")),
                 (tr("Total capacity"), format_bytes(sum(lun.size_bytes for lun in luns))),
             ),

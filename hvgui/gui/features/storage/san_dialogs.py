@@ -9,6 +9,7 @@ from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.offload_fields import odx_field
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
@@ -20,6 +21,7 @@ from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
 from hvgui.gui.widgets.forms.request_page import RequestPage, changes
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import SetSanFaultDomain
+from hvgui.requests.storage.corrections import SetOdx
 from hvgui.requests.storage.sans import (
     FailPath,
     PresentLun,
@@ -46,6 +48,7 @@ def san_settings(sans: tuple[SanId, ...], context: CommandContext) -> RequestPag
     reserves = check_box(
         "reservations", tr("Supports &persistent reservations"), first.persistent_reservations, tip=tip
     )
+    odx = odx_field(cluster, first)
     site = text("site", tr("&Site"), first.site, example=tr("none"))
     rack = text("rack", tr("&Rack"), first.rack, example=tr("none"))
     about_site = tr(
@@ -61,6 +64,8 @@ def san_settings(sans: tuple[SanId, ...], context: CommandContext) -> RequestPag
                 yield SetSanNetwork(san.id, network.value)
             if reserves.or_own(san.persistent_reservations) != san.persistent_reservations:
                 yield SetReservations(san=san.id, supported=reserves.value)
+            if odx.is_edited and odx.value is not None and odx.value is not san.odx:
+                yield SetOdx(san.id, odx.value)
             if (place := (site.or_own(san.site), rack.or_own(san.rack))) != (san.site, san.rack):
                 yield SetSanFaultDomain(san.id, *place)
 
@@ -68,7 +73,7 @@ def san_settings(sans: tuple[SanId, ...], context: CommandContext) -> RequestPag
     return RequestPage(
         context,
         tr("Settings for {name}", name=first_names([san.name for san in records])),
-        (latency, network, reserves, *place_rows, *multiple_objects_note(sans)),
+        (latency, network, reserves, odx, *place_rows, *multiple_objects_note(sans)),
         lambda: changes(requests()),
         name="san settings",
         verb=tr("Save"),

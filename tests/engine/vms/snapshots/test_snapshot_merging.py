@@ -7,6 +7,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from engine_world import STATE_BYTES
 from hvgui.cluster.records import storage
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VirtualDisk
@@ -14,7 +15,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import SanId, TaskId
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
 from hvgui.engine.saving import saved_world
 from hvgui.requests.core.problems import blockers
@@ -160,7 +161,7 @@ def test_merge_on_a_local_disk_reports_progress() -> None:
     (now,) = migration_progress(lab.world)
     assert (now.task, now.phase) == (task, Phase.SAVING)
     assert now.pass_sent_bytes == pytest.approx(10 * 100e6)
-    assert now.seconds_left_high == pytest.approx((2 * GIB + MIB - 10 * 100e6) / 100e6)
+    assert now.seconds_left_high == pytest.approx((STATE_BYTES - 10 * 100e6) / 100e6)
 
 
 def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:

@@ -12,13 +12,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from engine_world import STATE_BYTES
 from hvgui.cluster.records.snapshots import by_id, mergeable, shown, shown_parent
 from hvgui.cluster.records.storage import DiskKind, PartitionStyle, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import SanId
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.problems import blockers
@@ -52,8 +53,7 @@ def test_running_vm_keeps_running_while_its_memory_is_written() -> None:
     assert lab.world.cluster.tasks[outcome.task].phase is Phase.SAVING
     assert machine(lab).state is VmState.RUNNING
     lab.until_quiet()
-    # 2 GB and the state of its devices at 125 MB/s.
-    assert lab.world.now_ns / 1e9 == pytest.approx((2 * GIB + MIB) / 125e6, abs=1.1)
+    assert lab.world.now_ns / 1e9 == pytest.approx(STATE_BYTES / 125e6, abs=1.1)
     one = machine(lab).snapshots[0]
     assert (one.memory_bytes, one.name) == (2 * GIB, "VM00 - 00:00:00.0")
     assert lab.ended().state is TaskState.SUCCEEDED

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import Media, Resiliency, StoragePool
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.pool_capacity import capacity, usable_bytes, usual_resiliency, why_no_pool, why_not_on
@@ -34,7 +35,7 @@ from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, nu
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, RATE, SIZE
 
 _SOLD_TB = 1e12
-_ONLY_OF_SAN = (*SAN_OPTIONS.values(), "storage_per_site", "shared_volumes")
+_ONLY_OF_SAN = (*SAN_OPTIONS.values(), "storage_per_site", "shared_volumes", "odx")
 _ONLY_OF_POOL = tuple(POOL_OPTIONS.values())
 
 
@@ -63,10 +64,24 @@ class StorageSection(PlanSection):
             self.resiliency,
             self.volumes,
             size,
+            self._file_system_field(),
             check_box("witness", tr("Create a witness for the quorum"), True, sets="witness"),
             Explanation(self._meaning, name="storage in words"),
         )
         super().__init__(tr("Storage and witness"), "storage", rows)
+
+    def _file_system_field(self) -> Field[FileSystem | None]:
+        names: dict[FileSystem | None, str] = {None: tr("Default")}
+        names |= {kind: kind.value for kind in FileSystem}
+        return choice(
+            "file system",
+            tr("File system"),
+            None,
+            names,
+            sets="file_system",
+            tip=tr("The default is NTFS on a SAN, and ReFS in a pool. ReFS creates fixed disks and merges in seconds."),
+            disabled_reason=self._why_no_volumes,
+        )
 
     def _san_fields(self) -> Iterator[QWidget]:
         shown = self._is_san
@@ -77,6 +92,14 @@ class StorageSection(PlanSection):
         yield decimal("san iops", tr("IOPS"), 0.0, (0.0, 1e9), decimals=0, sets="san_iops", shown=shown)
         yield quantity(
             "san latency", tr("Latency"), ARTICLE.san_latency_seconds, LATENCY, sets="san_latency_seconds", shown=shown
+        )
+        yield check_box(
+            "odx",
+            tr("Supports ODX"),
+            False,
+            sets="odx",
+            tip=tr("The storage system writes zeros and copies files itself."),
+            shown=shown,
         )
         yield check_box(
             "storage per site",
@@ -131,7 +154,7 @@ class StorageSection(PlanSection):
         elif plan.shared_volumes:
             unused = _ONLY_OF_POOL
         else:
-            unused = (*_ONLY_OF_POOL, "volume_bytes")
+            unused = (*_ONLY_OF_POOL, "volume_bytes", "file_system")
         return replace(plan, **{name: getattr(FIRST_PLAN, name) for name in unused})
 
     def _why_no_volumes(self) -> str:

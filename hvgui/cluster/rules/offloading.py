@@ -1,0 +1,126 @@
+"""Work on files that the node doesn't have to do byte by byte: ReFS only changes metadata, and an array with ODX works
+by itself.
+
+Codes such as P5 are rows of `resources/measurements/published_hyper_v.csv`. Each speed rests on one or two rows.
+"""
+
+from __future__ import annotations
+
+from math import inf
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk, Volume
+from hvgui.cluster.releases.profiles import Profile, capabilities
+from hvgui.cluster.values.units import GIB, TIB
+
+_FAST_REFS_FROM = 9
+"""The functional level from which ReFS skips zeros and remaps blocks: 2016 (Microsoft, ReFS overview)."""
+_START_SECONDS = 1.0
+"""Opening and closing the files, however small they are. An estimate."""
+_REFS_ALLOCATED_BYTES_PER_SECOND = float(TIB)
+"""Fitted to P5: a fixed disk of 1 TB in 2 s."""
+_REFS_REMAPPED_BYTES_PER_SECOND = 8.0 * GIB
+"""Fitted to G1: a merge of 30 GB in 4 to 5 s."""
+_ODX_ZEROED_BYTES_PER_SECOND = 100e9
+"""Fitted to P4: a fixed disk of 1 TB in about 12 s."""
+ODX_COPY_GAIN = 5.0
+"""How many times as fast a copy is with ODX. Fitted to C1 and C2. M1 and M2 show 8, on the same make of array."""
+_METADATA_BYTES_PER_SECOND = 1e6
+"""The traffic of a job that only changes metadata. An estimate, small enough to disturb no guest."""
+
+
+class Offload(NamedTuple):
+    """How much a job on a file loads the storage. The default is a job that sends every byte."""
+
+    gain: float = 1.0
+    """The bytes of the file that are done for each byte of traffic."""
+    max_bytes_per_second: float = inf
+    """The maximum traffic."""
+    is_inside_array: bool = False
+    """Whether the traffic stays off the node's path and network."""
+
+
+NO_OFFLOAD = Offload()
+
+
+def file_system_of(cluster: Cluster, volume: Volume) -> FileSystem:
+    """Return a volume's file system. The usual one is ReFS in a pool and NTFS elsewhere, as Microsoft recommends."""
+    if volume.file_system is not None:
+        return volume.file_system
+    if cluster.pool.volume(volume.lun) is not None:
+        return FileSystem.REFS
+    return FileSystem.NTFS
+
+
+def is_file_system_known(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether a volume's file system was read or chosen, or can only be the usual one."""
+    return volume.file_system is not None or not cluster.sources.origins or bool(why_no_refs(cluster.profile))
+
+
+def is_odx_known(cluster: Cluster, san: San) -> bool:
+    """Return whether it's known if a storage system has ODX. No inventory tells."""
+    return san.odx is not None or san.is_pool or not cluster.sources.origins or bool(why_no_odx(cluster.profile))
+
+
+def why_no_refs(profile: Profile) -> str:
+    """Return why a release can't have ReFS volumes. Empty: it can."""
+    if capabilities(profile).functional_level:
+        return ""
+    return f"Windows Server {profile.title} doesn't have ReFS."
+
+
+def why_no_odx(profile: Profile) -> str:
+    """Return why a release can't use ODX. Empty: it can."""
+    if capabilities(profile).functional_level:
+        return ""
+    return f"Windows Server {profile.title} can't use ODX."
+
+
+def zeroing_offload(cluster: Cluster, file: VirtualDisk) -> Offload:
+    """Return how the space of a fixed disk is filled with zeros, when it's created or expanded."""
+    if _is_on_fast_refs(cluster, file):
+        return _metadata_only(file.file_bytes, _REFS_ALLOCATED_BYTES_PER_SECOND)
+    if _odx_san(cluster, file) is not None:
+        return _metadata_only(file.file_bytes, _ODX_ZEROED_BYTES_PER_SECOND)
+    return NO_OFFLOAD
+
+
+def merging_offload(cluster: Cluster, file: VirtualDisk, size_bytes: int) -> Offload:
+    """Return how the data of a checkpoint gets into its parent, which is beside it."""
+    if _is_on_fast_refs(cluster, file):
+        return _metadata_only(size_bytes, _REFS_REMAPPED_BYTES_PER_SECOND)
+    return copying_offload(cluster, file, file)
+
+
+def copying_offload(cluster: Cluster, original: VirtualDisk, copy: VirtualDisk) -> Offload:
+    """Return how a file is copied. ODX needs NTFS on both sides, on one array (Dell, SC Series best practices)."""
+    san = _odx_san(cluster, original)
+    if san is None or san != _odx_san(cluster, copy):
+        return NO_OFFLOAD
+    return Offload(ODX_COPY_GAIN, is_inside_array=True)
+
+
+def _metadata_only(size_bytes: int, bytes_per_second: float) -> Offload:
+    seconds = _START_SECONDS + size_bytes / bytes_per_second
+    return Offload(max(1, size_bytes) / (seconds * _METADATA_BYTES_PER_SECOND), _METADATA_BYTES_PER_SECOND)
+
+
+def _is_on_fast_refs(cluster: Cluster, file: VirtualDisk) -> bool:
+    if file.volume is None or capabilities(cluster.profile).functional_level < _FAST_REFS_FROM:
+        return False
+    return file_system_of(cluster, cluster.volumes[file.volume]) is FileSystem.REFS
+
+
+def _odx_san(cluster: Cluster, file: VirtualDisk) -> San | None:
+    """Return the array that can work on a file by itself. None: there is none."""
+    lun = file.lun
+    if file.volume is not None:
+        volume = cluster.volumes[file.volume]
+        if file_system_of(cluster, volume) is FileSystem.REFS:
+            return None
+        lun = volume.lun
+    if lun is None or why_no_odx(cluster.profile):
+        return None
+    san = cluster.sans[cluster.luns[lun].san]
+    return san if san.odx else None
