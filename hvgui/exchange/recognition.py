@@ -6,22 +6,32 @@ Supported files have a `FileKind`. For any other file, the error names its forma
 from __future__ import annotations
 
 import enum
+import os
 import re
 import zipfile
 import zlib
 from pathlib import Path
 
 from hvgui.exchange.files.csv_files import NotCsvError, read_csv
-from hvgui.exchange.files.sqlite_files import RECORDING_MARK
+from hvgui.exchange.files.sqlite_files import RECORDING_MARK, RECORDING_SUFFIX
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 
 _HEAD_BYTES = 64 * 1024
 _TOML = re.compile(r"\s*(\[\[?[\w.-]+\]\]?\s*$|[\w.-]+\s*=\s*\S)")
-_JSON_VCPUS = re.compile(r'"(?:num_?v?cpus?|num_?sockets|cpu_?count|v?cpus?|maxcpu)"\s*:\s*"?\d', re.IGNORECASE)
-"""A key of the lists of VMs that PowerCLI, Virtual Machine Manager and others give."""
-_JSON_OF_HYPER_V = re.compile(
-    r'"(?:ProcessorCount|MemoryStartup|format)"\s*:|\A\{\s*"(?:vms|nodes|hosts)"', re.IGNORECASE
+_JSON_START = re.compile(r'\{|\[\s*(?:[]{\["]|\Z)')
+"""A log may begin with a bracket too."""
+_JSON_OF_A_LIST = re.compile(
+    r'"(?:(?:num_?)?v?(?:cpus?|cores)|num_?sockets|v?cpu_?count|maxcpu|'
+    r'(?:vm|total|max|v)?[ _]?(?:mem(?:ory)?|ram)[ _]?(?:size)?[ _(]*(?:[kmgt]i?b|bytes)?\)?)"\s*:\s*"?\d',
+    re.IGNORECASE,
 )
+"""A size in the lists of VMs that PowerCLI, Virtual Machine Manager and others give."""
+_JSON_OF_HYPER_V = re.compile(
+    r'"(?:(?:Logical)?ProcessorCount|MemoryStartup|MemoryAssigned|TotalPhysicalMemory|ClusterFunctionalLevel|'
+    r'NodeWeight)"\s*:|"format"\s*:\s*"hvgui',
+    re.IGNORECASE,
+)
+"""Properties of Windows' own objects. Keys such as `vms` and `hosts` tell nothing, because any list may have them."""
 _JSON_SECTIONS = re.compile(r'"format"\s*:\s*"hvgui|\A\{\s*"(?:format|version|cluster|nodes|hosts)"', re.IGNORECASE)
 _JSON_VM_SIZE = re.compile(r'"(?:[^"]*(?:mem|ram)[^"]*|ProcessorCount)"\s*:', re.IGNORECASE)
 _LOG_SECTION = re.compile(r"^\[=== .+ ===\]\s*$", re.MULTILINE)
@@ -31,6 +41,7 @@ _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
 
 _CONVERT = "Convert it to VHDX first, for example with qemu-img."
 _UNPACK = "Extract it, and open one of the extracted files."
+_COLLECT = "Run Collect-HvguiInventory.ps1 on the cluster, which also reads the events of its outages."
 _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
     (0, b"KDMV", "a VMware disk", _CONVERT),
     (0, b"# Disk DescriptorFile", "a VMware disk descriptor", _CONVERT),
@@ -42,6 +53,7 @@ _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
     (0, b"%PDF", "a PDF document", "Export the table itself, as a workbook or as CSV."),
     (0, b"\x89PNG", "a picture", "Export the table itself, as a workbook or as CSV."),
     (0, b"\xff\xd8\xff", "a picture", "Export the table itself, as a workbook or as CSV."),
+    (0, b"ElfFile\0", "an event log of Windows", _COLLECT),
     (0, b"MZ", "a program", "Select the file that it writes."),
 )
 
@@ -86,6 +98,8 @@ INSTEAD = {
 }
 """What to do with a file that was given to the wrong command."""
 
+_SUFFIXES = {".hvlab": FileKind.LAB, RECORDING_SUFFIX: FileKind.RECORDING, ".toml": FileKind.SCENARIO}
+
 _SIGNATURES: tuple[tuple[int, bytes, FileKind], ...] = (
     (68, RECORDING_MARK, FileKind.RECORDING),
     (0, b"SQLite format 3\0", FileKind.LAB),
@@ -100,15 +114,19 @@ class UnknownFileError(ValueError):
     """Raised for an unsupported file. The message says what it is and what to do instead."""
 
 
+class _NothingToTellError(UnknownFileError):
+    """The file is missing, empty or damaged, so it may well be what its reader wants."""
+
+
 def recognize_file(path: Path) -> FileKind:
     """Return the kind of file at a path. Raises UnknownFileError if it is unsupported or missing."""
     try:
         if path.is_dir():
             return _folder(path)
         if not path.exists():
-            raise UnknownFileError(f"{path} doesn't exist. Check the name.")
+            raise _NothingToTellError(f"{path} doesn't exist. Check the name.")
         if not path.is_file():
-            raise UnknownFileError(f"{path} isn't a regular file. Select a file.")
+            raise _NothingToTellError(f"{path} isn't a regular file. Select a file.")
         with path.open("rb") as file:
             head = file.read(_HEAD_BYTES)
             tail = b""
@@ -119,10 +137,25 @@ def recognize_file(path: Path) -> FileKind:
         raise
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
-        raise UnknownFileError(f"Can't read {path}: {reason}.") from None
+        raise _NothingToTellError(f"Can't read {path}: {reason}.") from None
     if not head.strip(b" \t\r\n\0") and not tail.startswith(b"conectix"):
-        raise UnknownFileError(f"{path.name} is empty. Export or copy it again.")
+        raise _NothingToTellError(f"{path.name} is empty. Export or copy it again.")
     return _by_signature(path, head, tail) or _by_text(path, head)
+
+
+def kind_of(path: Path) -> FileKind | None:
+    """Return how to read a file. Its name only counts if its content doesn't tell, as in a damaged lab.
+
+    None: neither tells.
+    """
+    by_name = _SUFFIXES.get(path.suffix.lower())
+    try:
+        kind = recognize_file(path)
+    except UnknownFileError:
+        return by_name
+    if by_name is FileKind.SCENARIO and kind in (FileKind.TABLE, FileKind.MEASURED):
+        return by_name  # Lines with commas look like a table.
+    return kind
 
 
 def unsupported_file_message(path: Path, *wanted: FileKind) -> str:
@@ -132,6 +165,19 @@ def unsupported_file_message(path: Path, *wanted: FileKind) -> str:
     except UnknownFileError:
         return ""  # its reader can best explain what is wrong with it
     return "" if kind in wanted else f"{path.name} is {kind.value}. {INSTEAD[kind]}"
+
+
+def wrong_file_message(path: Path, wanted: FileKind) -> str:
+    """Like `unsupported_file_message`, but also for formats that no command reads."""
+    if os.path.isdir(path) or kind_of(path) is wanted:  # noqa: PTH112  it never raises
+        return ""
+    try:
+        kind = recognize_file(path)
+    except _NothingToTellError:
+        return ""
+    except UnknownFileError as error:
+        return str(error)
+    return f"{path.name} is {kind.value}. {INSTEAD[kind]}"
 
 
 def is_json_list_of_vms(path: Path) -> bool:
@@ -199,21 +245,19 @@ def _text_of(head: bytes) -> str:
 
 def _by_text(path: Path, head: bytes) -> FileKind:
     text = _text_of(head)
-    if "\0" in text or not text:
-        raise UnknownFileError(f"{path.name} has an unknown format. Open a lab, an inventory or a table.")
+    unknown_format = f"{path.name} has an unknown format. Open a lab, an inventory or a table."
+    if not text:
+        raise _NothingToTellError(unknown_format)
+    if "\0" in text:
+        raise UnknownFileError(unknown_format)
     if text.startswith("<"):
         return _markup(path, text)
-    if text.startswith(("{", "[{", "[\n", "[\r", "[ ", "[]")) or re.match(r"[\[\s]+\{", text):
-        if is_proxmox_json(head):
-            return FileKind.MACHINES
-        return FileKind.TABLE if _JSON_VCPUS.search(text) and not _JSON_OF_HYPER_V.search(text) else FileKind.INVENTORY
+    if _JSON_START.match(text) and not _is_toml_table(text):
+        return _json(head, text)
     if other_product(head):
         return FileKind.MACHINES  # the import explains how to read it
-    if _is_log(text):
-        raise UnknownFileError(
-            f"{path.name} is a log, not an inventory or a list of VMs. Run Collect-HvguiInventory.ps1 on the cluster, "
-            "or export the VMs: Get-VM | Export-Csv VMs.csv"
-        )
+    if message := log_message(path, head):
+        raise UnknownFileError(message)
     if _is_toml(text):
         return FileKind.SCENARIO
     if re.search(r"^-{2,}( +-{2,}){2,}\s*$", text, re.MULTILINE):
@@ -228,6 +272,25 @@ def _by_text(path: Path, head: bytes) -> FileKind:
     )
 
 
+def _json(head: bytes, text: str) -> FileKind:
+    if is_proxmox_json(head):
+        return FileKind.MACHINES
+    if _JSON_OF_A_LIST.search(text) and not _JSON_OF_HYPER_V.search(text):
+        return FileKind.TABLE
+    return FileKind.INVENTORY
+
+
+def log_message(path: Path, head: bytes) -> str:
+    """Return what to do instead if a file is a log, or an empty text."""
+    text = _text_of(head)
+    if not text or text.startswith(("<", "{")) or not _is_log(text):
+        return ""
+    return (
+        f"{path.name} is a log, not an inventory or a list of VMs. {_COLLECT} "
+        "Or export the VMs: Get-VM | Export-Csv VMs.csv"
+    )
+
+
 def _markup(path: Path, text: str) -> FileKind:
     if text.startswith("<Objs"):
         raise UnknownFileError(
@@ -236,6 +299,11 @@ def _markup(path: Path, text: str) -> FileKind:
     if re.match(r"<(?:!doctype\s+)?html\b", text, re.IGNORECASE):
         raise UnknownFileError(f"{path.name} is a web page. Export the table itself, as a workbook or as CSV.")
     return FileKind.MACHINES
+
+
+def _is_toml_table(text: str) -> bool:
+    """Whether it begins like `[[request]]`."""
+    return re.match(r"\[\[[^\W\d]", text) is not None
 
 
 def _is_toml(text: str) -> bool:

@@ -31,8 +31,9 @@ from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.exchange.files.sqlite_files import is_recording
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
-from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
+from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.first_state import add_cluster_as_read, readings_of_lab
 from hvgui.lab.file.opening import LabHistory, resume_world, write_lab_of
@@ -222,9 +223,10 @@ class Lab(Verbs, Questions):
         Raises LabError or InventoryError.
         """
         path = as_path("named", named)
-        if path.suffix.lower() == LAB_SUFFIX and path.is_file():
+        kind = kind_of(path)
+        if kind is FileKind.LAB and path.is_file():
             return cls.open(path)
-        if path.suffix.lower() == ".toml":
+        if kind is FileKind.SCENARIO:
             try:
                 scenario = read_scenario(path)
             except ScenarioError as error:

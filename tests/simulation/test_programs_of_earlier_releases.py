@@ -69,7 +69,7 @@ def test_import_command_connects_the_copy(
     assert is_connected(Lab.open(path), "COPY") is in_lab
     assert main(["runbook", str(path), "-o", str(tmp_path / "runbook.ps1")]) == 0
     script = (tmp_path / "runbook.ps1").read_text(encoding="utf-8-sig")
-    assert ("| Connect-VMNetworkAdapter" in script) is in_runbook
+    assert ("Connect-VMNetworkAdapter -SwitchName" in script) is in_runbook
 
 
 @pytest.mark.parametrize(

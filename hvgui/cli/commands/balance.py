@@ -27,6 +27,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, one_line
 from hvgui.engine.balancing.planner import Wish
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.batch.unattended import MoveOutcome, apply_balance_plan, open_unattended
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance, plan_balance_for_cluster
@@ -117,7 +118,7 @@ def run_balance(options: argparse.Namespace) -> int:
 
 def _make_plan(options: argparse.Namespace) -> tuple[Cluster, BalancePlan]:
     path, loads = Path(options.named), LoadBasis(options.loads)
-    if path.suffix.lower() == LAB_SUFFIX and path.is_file():
+    if kind_of(path) is FileKind.LAB and path.is_file():
         world = Lab.open(path).world
         return world.cluster, plan_balance(world, _plan_settings(options, world.cluster), loads)
     if options.apply:

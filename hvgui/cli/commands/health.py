@@ -12,7 +12,7 @@ from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, prin
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.source_table import source_counts
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.lab.batch.cluster_source import LAB_SUFFIX
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.health import LabHealth, LabHealthFinding
 from hvgui.simulation.lab import Lab
@@ -80,7 +80,7 @@ def run_health(options: argparse.Namespace) -> int:
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.html is not None:
-        is_as_read = checked.is_file() and checked.suffix.lower() not in (LAB_SUFFIX, ".toml")
+        is_as_read = checked.is_file() and kind_of(checked) not in (FileKind.LAB, FileKind.SCENARIO)
         write_outputs({options.html: health.report(is_as_read=is_as_read).encode()})
     if options.json:
         print_json(_for_programs(health, cluster))

@@ -22,8 +22,8 @@ from hvgui.cluster.results.incident import (
     VmOutage,
     WhatHappened,
 )
-from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
 from hvgui.lab.messages.errors import LabError
@@ -109,7 +109,7 @@ def run_incidents(options: argparse.Namespace) -> int:
 def _read(named: str) -> DatedIncidents:
     if not Path(named).name:
         raise BadInputError(f"'{named}' isn't a file. Name a lab, a recording, an inventory or a sample.")
-    if is_recording(Path(named)):
+    if kind_of(Path(named)) is FileKind.RECORDING:
         return recorded_incidents(Path(named))
     lab = Lab.load(named)
     return incidents_of_lab(lab.world.cluster, lab.what_happened())

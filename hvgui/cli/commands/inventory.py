@@ -50,7 +50,7 @@ from hvgui.exchange.inventory.collector import (
 )
 from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, recognize_file
+from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, kind_of, recognize_file
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.lab.importing.inventory import import_inventory
@@ -96,7 +96,7 @@ def run_inventory(options: argparse.Namespace) -> int:
     check_output(path, overwrite=options.force)
     given = table_options(options)
     is_list = bool(given) and is_json_list_of_vms(options.file)
-    if is_list or (not is_recording(options.file) and _file_kind(options.file) in _TABLES):
+    if is_list or (kind_of(options.file) is not FileKind.RECORDING and _file_kind(options.file) in _TABLES):
         return _plan_for_table(options, path)
     if given:
         print_error(f"{options.file.name} is an inventory, so the options for tables were ignored: {', '.join(given)}.")

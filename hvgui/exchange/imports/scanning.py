@@ -44,6 +44,7 @@ from hvgui.exchange.recognition import (
     archive_kind,
     disk_kind,
     is_ova_file,
+    log_message,
     other_product,
     unsupported_file_message,
 )
@@ -122,6 +123,8 @@ def _refuse_others(path: Path, head: bytes, tail: bytes) -> None:
         raise ImportRefusedError(f"{text} Use that product to export the VM as an OVF file, and import that file.")
     if packed:
         raise ImportRefusedError(f"{name} is {packed}. Extract it, and select the folder.")
+    if log := log_message(path, head):
+        raise ImportRefusedError(log)
     if disk or path.suffix.lower() in (".vhd", ".vhdx"):
         wrong = ""
         if path.suffix.lower() == ".vhdx" or disk in ("a VHDX disk", "a VHD disk"):

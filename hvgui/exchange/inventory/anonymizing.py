@@ -34,7 +34,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     as_list,
     as_scalar,
     clean_text,
-    read_json_file,
+    read_inventory_json,
 )
 from hvgui.exchange.inventory.format.properties import failed_queries, properties
 from hvgui.exchange.inventory.history.anonymous_events import EventNames, anonymous_excerpt
@@ -103,7 +103,7 @@ def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, 
 def sections_in(path: Path, content: bytes | None = None) -> PsObject:
     """Return the sections of an inventory in a file, or in `content` that has come from it. Raises InventoryError."""
     findings = Findings()
-    return inventory_sections(read_json_file(path, findings, content), path, findings)
+    return inventory_sections(read_inventory_json(path, findings, content), path, findings)
 
 
 def names_for(root: PsObject, key: NameKey | None) -> ReplacedNames:

@@ -42,7 +42,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     clean_text,
     flat_list,
     objects_in,
-    read_json_file,
+    read_inventory_json,
 )
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.history.incident_logs import incident_logs_of
@@ -133,7 +133,7 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     With `content`, the path only names it. `recorded` is history that hvgui has recorded itself.
     """
     findings = Findings()
-    root = inventory_sections(read_json_file(path, findings, content), path, findings)
+    root = inventory_sections(read_inventory_json(path, findings, content), path, findings)
     measured = Measurements(root, findings, recorded)
     try:
         record, parts = _cluster(root, measured, findings)

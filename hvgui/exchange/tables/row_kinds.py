@@ -75,9 +75,11 @@ def host_heading(table: SourceTable) -> str:
     keys = {heading_key(unit_of(heading)[0]): heading for heading in table.headings}
     if any(map(_OF_VMS.fullmatch, keys)):
         return ""
-    return next(
-        (heading for key, heading in keys.items() if _OF_HOSTS.fullmatch(key) or heading == "MemoryCapacity"), ""
-    )
+    for key, heading in keys.items():
+        # As one word, it's a property of Get-VMHost. Lists of VMs write it with a space.
+        if _OF_HOSTS.fullmatch(key) or heading.casefold() == "memorycapacity":
+            return heading
+    return ""
 
 
 def is_sheet_of_hosts(table: SourceTable) -> bool:
@@ -109,9 +111,10 @@ def why_not_vms(table: SourceTable, name_heading: str, vms: Sequence[ListedVm]) 
 
 def _name_of_a_part(table: SourceTable) -> str:
     """Hyper-V gives adapters, drives and checkpoints a `VMName` beside their `Name`. A VM has the same in both."""
-    if not {"Name", "VMName"} <= set(table.headings):
+    headings = [heading.casefold() for heading in table.headings]
+    if not {"name", "vmname"} <= set(headings):
         return ""
-    own, of_vm = table.headings.index("Name"), table.headings.index("VMName")
+    own, of_vm = headings.index("name"), headings.index("vmname")
     pairs = ((text_in(row, own), text_in(row, of_vm)) for row in table.rows)
     return next((name for name, vm in pairs if name and vm and name.casefold() != vm.casefold()), "")
 

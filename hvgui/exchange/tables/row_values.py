@@ -354,7 +354,7 @@ class RowReader:
     def _ask_about_boot_disks(self, rows: Sequence[VmRow], disk_places: Sequence[int]) -> None:
         """Proxmox VE lists only the disk that a VM boots from."""
         heading = self._table.headings[disk_places[0]] if len(disk_places) == 1 else ""
-        if heading == "maxdisk" or heading.startswith("BOOTDISK"):
+        if heading.casefold() == "maxdisk" or heading.upper().startswith("BOOTDISK"):
             asked = f"The column '{heading}' has only the size of the boot disk. Is that the only disk of each VM?"
             if self._questions.ask("boot disks", asked, ("yes", "no"), "yes", STORAGE).answer == "no":
                 for row in rows:

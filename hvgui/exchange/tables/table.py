@@ -66,7 +66,10 @@ _ASIAN_BRACKETS = str.maketrans("\u3010\u3011\u3014\u3015", "[][]")
 """Those that stay as they are when full-width characters are made narrow."""
 _UNIT = re.compile(r"(.*?)(?:[\s_(\[/-]+(?:in\s+)?(bytes|[KMGT]i?B|[GT]o)[\s)\]]*|[(\[]([KMGT])[)\]])", re.IGNORECASE)
 _GLUED_UNIT = re.compile(
-    r"(.*[a-z\d]|RAM|HDD|VHDX?)(?:In)?([KMGT]i?B|[KMG]b|Bytes)()|(.*(?:mem|memory|ram|size|disk))([kmg]i?b)"
+    r"(.*[a-z\d]|RAM|HDD|VHDX?)(?:In)?([KMGT]i?B|[KMG]b|Bytes)()|"
+    # In one case throughout, only the word before it tells a unit from the end of a word such as `THUMB`.
+    r"(?i:(.*(?:mem|memory|ram|size|disk|storage|space|capacity|provisioned|allocated|used|assigned|startup|minimum|"
+    r"maximum|demand|total|hdd|vhdx?|drive|speicher|\d))(?:in)?([kmgt]i?b|bytes))"
 )
 _WITH_UNIT = re.compile(r"\s*([\d.,][\d.,\s'\u2019]*?)\s*(bytes|B|[KMGTP](?:i?B|i|o|Bytes?)?)\s*", re.IGNORECASE)
 _SCIENTIFIC = re.compile(r"\s*(\d)(?:[.,](\d{1,17}))?E\+?(\d\d?)\s*", re.IGNORECASE | re.ASCII)

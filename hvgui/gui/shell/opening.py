@@ -197,12 +197,12 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]
         FileKind,
         UnknownFileError,
         is_json_list_of_vms,
+        kind_of,
         recognize_file,
     )
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
-    by_suffix = {LAB_SUFFIX: FileKind.LAB, RECORDING_SUFFIX: FileKind.RECORDING}
-    kind = by_suffix.get(path.suffix.lower()) or recognize_file(path)
+    kind = kind_of(path) or recognize_file(path)
     if kind is FileKind.RECORDING:
         from hvgui.gui.shell.following.connecting import open_recording  # noqa: PLC0415
 

@@ -8,6 +8,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.building.sample_catalog import sample_named, sample_names
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.samples import load_sample
@@ -31,7 +32,7 @@ def load_cluster(named: str) -> LoadedCluster:
     path = Path(named)
     if sample_named(named) and not path.is_file():
         return LoadedCluster(Cluster(load_sample(named).record))
-    if path.suffix.lower() == LAB_SUFFIX:
+    if kind_of(path) is FileKind.LAB:
         world = last_saved_world(path)
         return LoadedCluster(world.cluster, world.now_ns)
     if not path.is_file():

@@ -7,7 +7,7 @@ from pathlib import Path
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.readings import Reading, Readings
-from hvgui.lab.batch.cluster_source import LAB_SUFFIX
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.importing.inventory import import_inventory
@@ -45,7 +45,7 @@ def add_earlier(cluster: Cluster, path: Path) -> Reading:
 
 
 def _read(path: Path) -> tuple[Readings, AcceptedRisks]:
-    if path.suffix.lower() != LAB_SUFFIX:
+    if kind_of(path) is not FileKind.LAB:
         return import_inventory(path).record.readings, AcceptedRisks()
     cluster = last_saved_world(path).cluster
     return readings_of_lab(cluster.readings, path) if cluster.collected else cluster.readings, cluster.accepted_risks

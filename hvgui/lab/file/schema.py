@@ -34,6 +34,7 @@ import msgspec
 
 from hvgui.engine.generation import GENERATION
 from hvgui.exchange.files.sqlite_files import RECORDING_MARK
+from hvgui.exchange.recognition import FileKind, wrong_file_message
 from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabError, NewerLabError
 
 APPLICATION_ID = 0x4856_4C42
@@ -158,7 +159,7 @@ def check_header(path: Path) -> int:
     except OSError as error:
         raise LabError(f"Can't read {path}: {error.strerror or error}.") from None
     if len(header) < _HEADER_BYTES or not header.startswith(_MAGIC):
-        raise ForeignFileError(f"{path} isn't an hvgui lab.")
+        raise ForeignFileError(f"{path} isn't an hvgui lab. {wrong_file_message(path, FileKind.LAB)}".rstrip())
     mark = header[_APPLICATION_ID_AT : _APPLICATION_ID_AT + 4]
     if mark == RECORDING_MARK:
         raise ForeignFileError(f"{path} is a recording, not a lab. To make a lab of it, use hvgui inventory.")

@@ -7,10 +7,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.importing.finishing import finished
 from hvgui.lab.importing.ongoing_failure import NodeFate, fate_findings, nodes_of_unknown_fate, with_ongoing_failure
 
@@ -23,7 +23,7 @@ def import_inventory(
     A recording gives the cluster at its last moment. Raises InventoryError with one sentence if the file is neither.
     `since`: an earlier lab, which gives the parts that weren't read. `fate`: of isolated nodes that didn't answer.
     """
-    if is_recording(path):
+    if kind_of(path) is FileKind.RECORDING:
         from hvgui.lab.importing.recorded import read_recording  # noqa: PLC0415  an inventory doesn't wait for it
 
         return finished(_with_fate(read_recording(path), fate))

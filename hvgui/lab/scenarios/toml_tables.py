@@ -27,6 +27,7 @@ from hvgui.cluster.values.units import (
     parse_rate,
 )
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.recognition import FileKind, wrong_file_message
 from hvgui.lab.messages.errors import LabError
 
 LARGEST_SCENARIO_BYTES = 4 * 1024 * 1024
@@ -57,7 +58,8 @@ def read_toml(path: Path) -> Table:
         return Table(tomllib.loads(text), "", ScenarioText(path, text))
     except (tomllib.TOMLDecodeError, RecursionError) as error:
         reason = "its tables are nested too deeply" if isinstance(error, RecursionError) else _lower(str(error))
-        raise ScenarioError(f"{path} isn't valid TOML: {reason}.") from None
+        other_kind = wrong_file_message(path, FileKind.SCENARIO)
+        raise ScenarioError(other_kind or f"{path} isn't valid TOML: {reason}.") from None
 
 
 def _read_text(path: Path) -> str:

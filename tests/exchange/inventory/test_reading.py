@@ -432,12 +432,12 @@ def test_truncated_file_is_refused_with_its_end_position(tmp_path: Path) -> None
         (b"  \r\n", "is empty"),
         (b"[" * 100_000, "nested too deeply"),
         (b"[]", "not an inventory"),
-        (b'"text"', "not an inventory"),
+        (b'"text"', "is a text file"),
         (b'{"rows": [1]}', "not an inventory"),
         (b'{"format": "something-else", "vms": []}', "has the format 'something-else', which isn't an inventory"),
         (b'{"format": "hvgui-inventory", "version": 1, "nodes": [], "vms": []}', "neither nodes nor VMs"),
         (b"\xff\xfea", "damaged near byte"),
-        (b"MZ\x90\x00\x03", "isn't valid JSON"),
+        (b"MZ\x90\x00\x03", "is a program"),
     ],
 )
 def test_file_that_is_not_an_inventory_is_refused(content: bytes, why: str, tmp_path: Path) -> None:

@@ -21,7 +21,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.values.units import MIB, format_bytes, parse_bytes
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.recognition import FileKind, unsupported_file_message
+from hvgui.exchange.recognition import FileKind, wrong_file_message
 
 MAX_BYTES = 256 * MIB
 """A larger file is refused before it is read; the inventory of 8,000 VMs is some 40 MB."""
@@ -53,6 +53,15 @@ class InventoryError(Exception):
     """Raised if a file isn't a readable inventory. The message names the file, the problem and what to do."""
 
 
+def read_inventory_json(path: Path, findings: Findings, content: bytes | None = None) -> Value:
+    """Like `read_json_file`, but a file of another kind is called what it is. Raises InventoryError."""
+    if content is None:
+        content = _content(path)
+        if message := wrong_file_message(path, FileKind.INVENTORY):
+            raise InventoryError(message)
+    return read_json_file(path, findings, content)
+
+
 def read_json_file(path: Path, findings: Findings, content: bytes | None = None) -> Value:
     """Return the JSON value in a file, or in `content` that has come from it. Raises InventoryError."""
     data = _content(path) if content is None else content
@@ -65,9 +74,7 @@ def read_json_file(path: Path, findings: Findings, content: bytes | None = None)
     try:
         value: Value = msgspec.json.Decoder(float_hook=_whole_if_possible).decode(text)
     except (msgspec.DecodeError, UnicodeDecodeError) as wrong:
-        is_json = text.lstrip().startswith((b"{", b"[{")) or re.match(rb"\s*\[\s+\{", text)
-        other = "" if is_json or content is not None else unsupported_file_message(path, FileKind.INVENTORY)
-        raise InventoryError(other or _broken(path, text, wrong)) from None
+        raise InventoryError(_broken(path, text, wrong)) from None
     except RecursionError:
         raise InventoryError(f"{path.name} wasn't read because it is nested too deeply for an inventory.") from None
     return value
