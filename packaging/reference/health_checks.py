@@ -2,8 +2,25 @@
 
 from __future__ import annotations
 
+from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health_checks import CHECKS_BY_SUBJECT
 from reference.table import markdown_table
+
+_ACTION_WORDS = {
+    RequestAction.START: "start or stop",
+    RequestAction.SAVE: "save",
+    RequestAction.MOVE_AWAY: "move",
+    RequestAction.MOVE_TO: "move",
+    RequestAction.LIVE_MIGRATE: "live migration",
+    RequestAction.LIVE_MIGRATE_TO: "live migration",
+    RequestAction.CHECKPOINT: "checkpoint",
+    RequestAction.REWRITE: "merge",
+    RequestAction.COPY: "copy",
+    RequestAction.WRITE: "new files",
+    RequestAction.DRAIN: "drain",
+    RequestAction.TAKE_OUT: "node shutdown",
+    RequestAction.RESTART_NODE: "node shutdown",
+}
 
 
 def health_checks() -> str:
@@ -15,6 +32,7 @@ def health_checks() -> str:
             questions = ", ".join(question.value for question in check.changes)
             if check.doubt:
                 questions += " (unknown)"
-            rows.append((check.condition, questions, check.remark))
-        sections.append(f"## {subject}\n\n{markdown_table(('Condition', 'Affects', 'Notes'), rows)}")
+            actions = ", ".join(dict.fromkeys(_ACTION_WORDS[action] for action in check.endangers))
+            rows.append((check.condition, questions, actions, check.remark))
+        sections.append(f"## {subject}\n\n{markdown_table(('Condition', 'Affects', 'Warns before', 'Notes'), rows)}")
     return "\n".join(sections)

@@ -46,6 +46,8 @@ class Aspect(enum.Enum):
     BALANCER = "load balancing"
     POOL_DRIVES = "pool drives"
     POOL_SPACE = "pool space"
+    FINDING = "finding"
+    """A finding of Health that endangers a plan."""
 
 
 class Statement(msgspec.Struct, frozen=True, gc=False):

@@ -29,7 +29,7 @@ def node_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
         if fault.vm is None and fault.name in ids:
             nodes_by_kind.setdefault(fault.kind.finding_kind, set()).add(ids[fault.name])
     if cluster.gaps.is_recorded:
-        nodes_by_kind["validate:system.system-drive"] = _with_other_system_drive(cluster)
+        nodes_by_kind["validate:system.system-drive"] = with_other_system_drive(cluster)
     for kind, nodes in nodes_by_kind.items():
         if nodes:
             yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, tuple(sorted(nodes)), finding_kind=kind)
@@ -83,7 +83,8 @@ def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
         yield "leftover-files"
 
 
-def _with_other_system_drive(cluster: Cluster) -> set[NodeId]:
+def with_other_system_drive(cluster: Cluster) -> set[NodeId]:
+    """Return the nodes whose system drive is known to have another letter than that of most nodes."""
     letters = {node.id: node.system_drive.upper() for node in cluster.nodes.values() if node.is_member}
     for gap in cluster.gaps.gaps:
         if gap.topic in (Topic.SYSTEM_DRIVES, Topic.NODE):  # Their letters are only assumed.

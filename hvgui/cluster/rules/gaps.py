@@ -105,21 +105,21 @@ def open_gaps_of(cluster: Cluster, topics: Collection[Topic], nodes: Collection[
             if vm not in gap.vms:
                 continue
             part = replace(gap, vms=(vm,))
-        if any(gap is noted for noted in _noted_gaps(cluster)) or _open_part(cluster, part):
+        if any(gap is noted for noted in _noted_gaps(cluster)) or open_part(cluster, part):
             yield part
 
 
 def doubt_on_voting_node(cluster: Cluster) -> FactGap | None:
     """Return the gap if the lab had to choose which of two nodes can fail without stopping the cluster."""
     gap = next((gap for gap in cluster.gaps.gaps if gap.topic is Topic.VOTING_NODE), None)
-    return gap and _open_part(cluster, gap)
+    return gap and open_part(cluster, gap)
 
 
 def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
     """Return whether the lab only assumes how much memory a node has."""
     gaps = (gap for gap in cluster.gaps.gaps if gap.topic in (Topic.NODE, Topic.NODE_MEMORY) and node in gap.nodes)
     unread = (gap for gap in gaps if gap.cause is not GapCause.UNANSWERED)
-    return any(node in left.nodes for gap in unread if (left := _open_part(cluster, gap)))
+    return any(node in left.nodes for gap in unread if (left := open_part(cluster, gap)))
 
 
 def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
@@ -133,7 +133,7 @@ def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
             there = (cluster.vms[vm] for vm in gap.vms if vm in cluster.vms and cluster.vms[vm].owner == node)
             vms = tuple(vm.id for vm in there if vm.assigned_bytes or gap.topic is Topic.VM_STATES)
             part = replace(gap, nodes=(), vms=vms) if vms else None
-        if part is not None and (left := part if gap in noted else _open_part(cluster, part)):
+        if part is not None and (left := part if gap in noted else open_part(cluster, part)):
             return left
     return None
 
@@ -215,11 +215,11 @@ def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
 
 def _still_open(cluster: Cluster, gaps: Iterable[FactGap]) -> tuple[FactGap, ...]:
     noted = _noted_gaps(cluster)
-    narrowed = (gap if any(gap is other for other in noted) else _open_part(cluster, gap) for gap in gaps)
+    narrowed = (gap if any(gap is other for other in noted) else open_part(cluster, gap) for gap in gaps)
     return tuple(gap for gap in narrowed if gap is not None)
 
 
-def _open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
+def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
     """Return a gap without the objects that are gone or whose fact was entered. None: nothing is left of it."""
     if gap.topic is Topic.QUORUM:
         return gap if cluster.quorum.model is None else None

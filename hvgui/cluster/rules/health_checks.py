@@ -1,7 +1,7 @@
-"""Every check of Health, with the facts that it needs and the questions that its findings change.
+"""Every check of Health: the facts that it needs, the questions that its findings change, and what they endanger.
 
 From this table follow the doubt on a verdict (`gaps.py`, `fault_doubts.py`), the questions that a finding names, the
-lists Checked and Not checked, and the list in the guide.
+warnings of requests (`requests/findings/join.py`), the lists Checked and Not checked, and the list in the guide.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hvgui.cluster.records.gaps import Check, Question, Topic
+from hvgui.cluster.rules.effects import RequestAction
 
 
 class HealthCheck(NamedTuple):
@@ -20,6 +21,13 @@ class HealthCheck(NamedTuple):
     needs: tuple[Topic, ...]
     """If the query for one of these fails, the condition may be there unseen, and its questions are unknown."""
     changes: tuple[Question, ...]
+    endangers: tuple[RequestAction, ...]
+    """A request that does one of these to the objects of a finding warns of it. If the lab simulates the condition,
+    the request's own check does that, and may refuse."""
+    code: str = ""
+    """The code of that warning. Empty: the kind of the finding."""
+    told_as: tuple[str, ...] = ()
+    """The codes of a request's own problems that say the same, and so replace the warning."""
     doubt: str = ""
     """Why those questions are unknown while the condition is there, as a clause with `{names}`. Empty: the simulation
     has the condition, or the plan warns of it."""
@@ -40,16 +48,29 @@ _QUORUM = (Question.QUORUM,)
 _STORAGE = (Question.STORAGE,)
 _SPACE = (Question.SPACE,)
 
+_NO_ACTION: tuple[RequestAction, ...] = ()
+_START_OR_LEAVE = (RequestAction.START, RequestAction.MOVE_AWAY)
+_START_OR_ARRIVE = (RequestAction.START, RequestAction.MOVE_TO)
+_USE_OF_FILES = (*_START_OR_LEAVE, RequestAction.CHECKPOINT, RequestAction.REWRITE, RequestAction.COPY)
+_WITHOUT_A_NODE = (RequestAction.DRAIN, RequestAction.TAKE_OUT)
+
 CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
     "Quorum": (
         HealthCheck(
-            "Failed witness", ("witness-failed",), (Topic.QUORUM, Topic.WITNESS_STATE), _QUORUM, listed_as="witness"
+            "Failed witness",
+            ("witness-failed",),
+            (Topic.QUORUM, Topic.WITNESS_STATE),
+            _QUORUM,
+            (RequestAction.TAKE_OUT,),
+            code="witness",
+            listed_as="witness",
         ),
         HealthCheck(
             "No quorum, no witness, or votes removed",
             ("quorum", "no-witness", "no-spare-vote", "single-node"),
             (Topic.QUORUM,),
             _QUORUM,
+            (RequestAction.TAKE_OUT,),
             listed_as="quorum",
         ),
         HealthCheck(
@@ -57,6 +78,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("witness-inside",),
             (Topic.WITNESS_STATE,),
             _QUORUM,
+            (RequestAction.START, RequestAction.RESTART_NODE),
+            told_as=("stops-cluster",),
             remark="If the share's server has the name of the cluster, a node, a VM or a role, "
             "or the address of a node or a VM",
         ),
@@ -65,6 +88,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("witness-in-dfs",),
             (Topic.WITNESS_STATE,),
             _NOTHING,
+            _NO_ACTION,
             remark="If its path begins with the domain",
         ),
     ),
@@ -74,22 +98,31 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("no-reserve", "vm-too-large", "overload", "full-nodes", "n-1-unknown"),
             (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
             _MOVES,
+            _NO_ACTION,
             remark="Also if other VMs would be stopped or a node overloaded",
         ),
-        HealthCheck("Memory, processors or storage run out", ("runs-out",), (Topic.GROWTH,), _SPACE),
+        HealthCheck("Memory, processors or storage run out", ("runs-out",), (Topic.GROWTH,), _SPACE, _NO_ACTION),
         HealthCheck(
             "A site, rack or chassis can't fail",
             ("sites",),
             (Topic.FAULT_DOMAINS,),
             (Question.SITE,),
+            _NO_ACTION,
             remark="Not if all nodes are in it",
         ),
-        HealthCheck("Node down, paused, isolated or quarantined", ("node",), (Topic.NODE_STATES,), (*_MOVES, *_QUORUM)),
+        HealthCheck(
+            "Node down, paused, isolated or quarantined",
+            ("node",),
+            (Topic.NODE_STATES,),
+            (*_MOVES, *_QUORUM),
+            (RequestAction.MOVE_TO,),
+        ),
         HealthCheck(
             "The cluster avoids a node",
             ("node-avoided",),
             (Topic.NODE_STATES,),
             _MOVES,
+            (RequestAction.MOVE_TO,),
             doubt="the cluster avoids placing roles on {names}",
         ),
         HealthCheck(
@@ -97,48 +130,65 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("name-sign-in",),
             (Topic.CLUSTER_CONDITION,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+            code="real-fault",
             listed_as="the cluster's names",
             reads=Check.NETWORK_NAMES,
             remark="Active Directory itself isn't queried",
         ),
-        HealthCheck("A name can't register in DNS", ("name-not-in-dns",), (Topic.CLUSTER_CONDITION,), _NOTHING),
-        HealthCheck("Failed core resources", ("core-group",), (Topic.ROLES,), _NOTHING),
+        HealthCheck(
+            "A name can't register in DNS", ("name-not-in-dns",), (Topic.CLUSTER_CONDITION,), _NOTHING, _NO_ACTION
+        ),
+        HealthCheck("Failed core resources", ("core-group",), (Topic.ROLES,), _NOTHING, _NO_ACTION),
         HealthCheck(
             "A role or its resource isn't online",
             ("role-state",),
             (Topic.ROLES,),
             _MOVES,
+            _START_OR_LEAVE,
             doubt="the role of {names} isn't online",
         ),
-        HealthCheck("Pending restart", ("restart-pending",), (Topic.NODE_CONDITION,), _NOTHING),
+        HealthCheck("Pending restart", ("restart-pending",), (Topic.NODE_CONDITION,), _NOTHING, _NO_ACTION),
         HealthCheck(
             "Automatic updates",
             ("restart-scheduled",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.RESTART_NODE,),
+            code="real-fault",
             listed_as="restarts",
             is_of_nodes=True,
             reads=Check.RESTARTS,
             remark="The schedule of Cluster-Aware Updating isn't checked",
         ),
-        HealthCheck("Nodes aren't drained when they shut down", ("no-drain-on-shutdown",), (), _NOTHING),
+        HealthCheck("Nodes aren't drained when they shut down", ("no-drain-on-shutdown",), (), _NOTHING, _NO_ACTION),
         HealthCheck(
             "Stopped service",
             ("service-stopped",),
             (Topic.SERVICES,),
             _MOVES,
+            (RequestAction.START, RequestAction.MOVE_AWAY, RequestAction.MOVE_TO),
             doubt="a service that VMs need isn't running on {names}",
             listed_as="services",
             is_of_nodes=True,
             reads=Check.SERVICES,
             remark="Critical if it's Hyper-V's own",
         ),
-        HealthCheck("A service doesn't start automatically", ("service-not-automatic",), (Topic.SERVICES,), _DRAIN),
+        HealthCheck(
+            "A service doesn't start automatically",
+            ("service-not-automatic",),
+            (Topic.SERVICES,),
+            _DRAIN,
+            (RequestAction.RESTART_NODE,),
+            code="real-fault",
+        ),
         HealthCheck(
             "A group policy removes the logon right of VMs",
             ("vm-rights",),
             (Topic.RECENT_ERRORS,),
             _MOVES,
+            _START_OR_ARRIVE,
+            code="real-fault",
             doubt="VMs were denied a logon right on {names}",
             listed_as="recent errors",
             is_of_nodes=True,
@@ -150,6 +200,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("clock",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+            code="real-fault",
             listed_as="clocks",
             is_of_nodes=True,
             reads=Check.CLOCKS,
@@ -160,6 +212,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("system-drive-full",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.RESTART_NODE,),
+            code="real-fault",
             listed_as="free space on system drives",
             is_of_nodes=True,
             reads=Check.SYSTEM_DRIVES,
@@ -170,6 +224,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("validate:system.system-drive",),
             (Topic.NODE_WINDOWS,),
             _MOVES,
+            (RequestAction.MOVE_TO,),
+            code="system-drive",
             doubt="the path of ClusterStorage is different on {names}",
         ),
         HealthCheck(
@@ -177,38 +233,64 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("missing-updates", "validate:system.updates"),
             (Topic.UPDATES,),
             _NOTHING,
+            _NO_ACTION,
             listed_as="updates",
             is_of_nodes=True,
             remark="An update counts if at least half of the nodes have it",
         ),
         HealthCheck(
-            "Heartbeat settings are stricter than the default", ("strict-heartbeats",), (Topic.HEARTBEATS,), _NOTHING
+            "Heartbeat settings are stricter than the default",
+            ("strict-heartbeats",),
+            (Topic.HEARTBEATS,),
+            _NOTHING,
+            _NO_ACTION,
         ),
         HealthCheck(
             "A node dropped out of the cluster",
             ("node-removed",),
             (Topic.RECENT_ERRORS,),
             _NOTHING,
+            _NO_ACTION,
             remark="In the last week",
         ),
     ),
     "VMs that can't start elsewhere": (
-        HealthCheck("VMs are unavailable already", ("vms-unavailable",), (Topic.VM_STATES,), _MOVES),
+        HealthCheck("VMs are unavailable already", ("vms-unavailable",), (Topic.VM_STATES,), _MOVES, _NO_ACTION),
         HealthCheck(
             "Virtual TPM's certificates missing on a node",
             ("no-tpm-certificates",),
             (Topic.VIRTUAL_TPMS, Topic.TPM_CERTIFICATES),
             _MOVES,
+            (RequestAction.MOVE_TO,),
         ),
         HealthCheck(
-            "Local configuration or parent disk", ("local-file",), (Topic.VM_FOLDERS, Topic.DISK_CHAINS), _MOVES
+            "Virtual TPM without certificates on its own node",
+            ("not-read:unmatched tpms",),
+            (Topic.UNMATCHED_TPMS,),
+            _MOVES,
+            _START_OR_LEAVE,
+            code="unmatched-tpm",
         ),
-        HealthCheck("Local disk or ISO", ("local-disk", "local-iso"), (Topic.VM_DISKS, Topic.DVD_DRIVES), _MOVES),
+        HealthCheck(
+            "Local configuration or parent disk",
+            ("local-file",),
+            (Topic.VM_FOLDERS, Topic.DISK_CHAINS),
+            _MOVES,
+            (RequestAction.MOVE_AWAY,),
+        ),
+        HealthCheck(
+            "Local disk or ISO",
+            ("local-disk", "local-iso"),
+            (Topic.VM_DISKS, Topic.DVD_DRIVES),
+            _MOVES,
+            (RequestAction.MOVE_AWAY,),
+        ),
         HealthCheck(
             "Disk on a share of a node",
             ("share-on-node",),
             (Topic.VM_DISKS,),
             _MOVES,
+            (RequestAction.RESTART_NODE,),
             remark="If the server has a node's name or address. The share fails with that node.",
         ),
         HealthCheck(
@@ -216,6 +298,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("share-inside",),
             (Topic.VM_DISKS, Topic.DVD_DRIVES, Topic.VM_FOLDERS),
             _MOVES,
+            (RequestAction.RESTART_NODE,),
             doubt="a file of {names} is on a share inside the cluster",
             remark="Also if the server has the name of a VM",
         ),
@@ -224,6 +307,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("not-clustered", "no-restart", "no-failover-left", "cannot-move"),
             (Topic.VMS, Topic.ROLES, Topic.VM_DISKS),
             _MOVES,
+            (RequestAction.MOVE_AWAY,),
             listed_as="VMs that can't move or aren't clustered",
         ),
         HealthCheck(
@@ -231,6 +315,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("one-owner",),
             (Topic.POSSIBLE_OWNERS, Topic.CONFIGURATION_OWNERS),
             _MOVES,
+            (RequestAction.MOVE_AWAY,),
             remark="Those of the configuration resource count too",
         ),
         HealthCheck(
@@ -238,13 +323,17 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("local-checkpoint-folder", "local-paging-folder"),
             (Topic.VM_FOLDERS,),
             _NOTHING,
+            (RequestAction.CHECKPOINT,),
         ),
-        HealthCheck("Stopped VM has lost its storage", ("vm-without-storage",), (Topic.VM_STATES,), _NOTHING),
+        HealthCheck(
+            "Stopped VM has lost its storage", ("vm-without-storage",), (Topic.VM_STATES,), _NOTHING, _USE_OF_FILES
+        ),
         HealthCheck(
             "Two VMs use one disk file",
             ("disk-used-twice",),
             (Topic.VM_DISKS,),
             _MOVES,
+            _START_OR_LEAVE,
             doubt="another VM uses a disk file of {names}",
             remark="Unless it's a shared disk",
         ),
@@ -253,6 +342,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("missing-iso",),
             (Topic.DVD_DRIVES, Topic.ISO_FILES),
             _MOVES,
+            _START_OR_LEAVE,
             doubt="an ISO file of {names} is gone",
             remark="Unless it's on a share. File permissions aren't read.",
         ),
@@ -261,33 +351,45 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("pass-through", "bound-device"),
             (Topic.VM_DISKS, Topic.VM_DEVICES),
             _MOVES,
+            (RequestAction.MOVE_AWAY,),
         ),
         HealthCheck(
             "Virtual Fibre Channel differs",
             ("no-virtual-san",),
             (Topic.FIBRE_CHANNEL, Topic.VIRTUAL_SANS),
             _MOVES,
+            (RequestAction.MOVE_TO,),
             remark="The zoning of the SAN isn't checked",
         ),
         HealthCheck(
-            "A VM exceeds a NUMA node, and NUMA spanning is off", ("not-read:numa",), (Topic.NUMA_NODES,), _MOVES
+            "A VM exceeds a NUMA node, and NUMA spanning is off",
+            ("not-read:numa",),
+            (Topic.NUMA_NODES,),
+            _MOVES,
+            (RequestAction.LIVE_MIGRATE_TO,),
         ),
         HealthCheck(
             "Redundant VMs share a node",
             ("together", "rule-broken"),
             (Topic.VMS, Topic.ROLES),
             _NOTHING,
+            _NO_ACTION,
             listed_as="VMs that belong apart",
             remark="From affinity rules, and from names such as DC01 and DC02",
         ),
         HealthCheck(
-            "A failure breaks a placement rule", ("failure-breaks-rule",), (Topic.AFFINITY_RULES,), (Question.FAILOVER,)
+            "A failure breaks a placement rule",
+            ("failure-breaks-rule",),
+            (Topic.AFFINITY_RULES,),
+            (Question.FAILOVER,),
+            _NO_ACTION,
         ),
         HealthCheck(
             "A guest hangs, reports a fault or lacks memory",
             ("guest-silent", "guest-application", "vm-short-of-memory"),
             (Topic.VMS,),
             _NOTHING,
+            _NO_ACTION,
         ),
     ),
     "Live migration, drains and networks": (
@@ -296,6 +398,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("missing-switch",),
             (Topic.SWITCHES,),
             _MOVES,
+            (RequestAction.MOVE_TO,),
             listed_as="virtual switches",
             is_of_nodes=True,
         ),
@@ -304,6 +407,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("switch-unknown",),
             (Topic.SWITCHES, Topic.VM_ADAPTERS),
             _MOVES,
+            _START_OR_LEAVE,
             doubt="no node has a virtual switch that is set for {names}",
         ),
         HealthCheck(
@@ -311,15 +415,19 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("switch-not-external",),
             (Topic.SWITCHES,),
             _MOVES,
+            _START_OR_ARRIVE,
             doubt="a virtual switch isn't external on {names}",
             remark="If VMs use it",
         ),
-        HealthCheck("A VM's adapter isn't connected", ("adapter-disconnected",), (Topic.VM_ADAPTERS,), _NOTHING),
+        HealthCheck(
+            "A VM's adapter isn't connected", ("adapter-disconnected",), (Topic.VM_ADAPTERS,), _NOTHING, _NO_ACTION
+        ),
         HealthCheck(
             "Different processors",
             ("processors",),
             (Topic.PROCESSOR_MODELS,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
             listed_as="processors",
             is_of_nodes=True,
         ),
@@ -328,33 +436,61 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("protected-inner-switch",),
             (Topic.SWITCHES, Topic.VM_ADAPTERS),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
         ),
         HealthCheck(
             "No network for live migration, or a slow one beside a faster one",
             ("no-migration-network", "slow-migration-network"),
             (Topic.MIGRATION_SETTINGS, Topic.LINK_SPEEDS),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+        ),
+        HealthCheck(
+            "Live migration is turned off",
+            ("not-read:live migration",),
+            (Topic.LIVE_MIGRATION,),
+            _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+            code="migration-off",
         ),
         HealthCheck(
             "Different performance options for live migration",
             ("migration-options",),
             (Topic.MIGRATION_SETTINGS,),
             _NOTHING,
+            _NO_ACTION,
         ),
-        HealthCheck("A cluster network is down or partitioned", ("network",), (Topic.NETWORKS,), _MOVES),
+        HealthCheck(
+            "A cluster network is down or partitioned",
+            ("network",),
+            (Topic.NETWORKS,),
+            _MOVES,
+            (RequestAction.MOVE_TO,),
+        ),
         HealthCheck(
             "Recent failed migrations",
             ("migration-failed",),
             (Topic.RECENT_ERRORS,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+            code="real-fault",
             remark="In the last week, unless the VM has moved since",
         ),
-        HealthCheck("The last drain has failed", ("drain-failed",), (Topic.NODE_STATES,), _DRAIN),
+        HealthCheck(
+            "The last drain has failed",
+            ("drain-failed",),
+            (Topic.NODE_STATES,),
+            _DRAIN,
+            (RequestAction.DRAIN,),
+            code="real-fault",
+        ),
         HealthCheck(
             "VM stuck in an operation",
             ("vm-busy",),
             (),
             _DRAIN,
+            (RequestAction.MOVE_AWAY, RequestAction.CHECKPOINT, RequestAction.REWRITE),
+            code="backing-up",
             listed_as="VMs that are stuck in an operation",
             reads=Check.VM_OPERATIONS,
             remark="Only mentioned, because one reading can't tell how long it has lasted",
@@ -364,6 +500,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("firmware",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
+            code="other-firmware",
             listed_as="firmware",
             is_of_nodes=True,
             reads=Check.FIRMWARE,
@@ -374,6 +512,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("no-migration-listener",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE_TO,),
+            code="real-fault",
             listed_as="migration ports",
             reads=Check.MIGRATION_PORTS,
             remark="If other nodes do. Firewalls aren't tested.",
@@ -383,30 +523,37 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("adapter-down",),
             (Topic.ADAPTER_STATES,),
             _MOVES,
+            _START_OR_ARRIVE,
+            code="no-uplink",
             doubt="a virtual switch has no link on {names}",
             listed_as="network adapters",
             reads=Check.ADAPTERS,
             remark="Answers change once it has none left. LBFO teams and RDMA aren't checked.",
         ),
-        HealthCheck("Packet sizes differ", ("packet-size",), (Topic.ADAPTER_STATES,), _NOTHING),
+        HealthCheck("Packet sizes differ", ("packet-size",), (Topic.ADAPTER_STATES,), _NOTHING, _NO_ACTION),
         HealthCheck(
             "A drain would save some VMs instead of live migrating them",
             ("saved-by-drains",),
             (Topic.MOVE_TYPES,),
             _DRAIN,
+            (RequestAction.DRAIN,),
         ),
         HealthCheck(
             "A patch night stops, overloads a node or interrupts VMs",
             ("patch-night",),
             (Topic.MIGRATION_SETTINGS,),
             _DRAIN,
+            _NO_ACTION,
         ),
-        HealthCheck("Duplicate MAC address", ("mac-duplicate",), (Topic.VM_ADAPTERS,), _NOTHING),
+        HealthCheck(
+            "Duplicate MAC address", ("mac-duplicate",), (Topic.VM_ADAPTERS,), _NOTHING, (RequestAction.START,)
+        ),
         HealthCheck(
             "Nodes share a range of MAC addresses",
             ("mac-range",),
             (),
             _NOTHING,
+            _NO_ACTION,
             listed_as="MAC address ranges",
             reads=Check.MAC_RANGES,
         ),
@@ -417,6 +564,8 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("volume-full", "volume-rising", "left-paused"),
             (Topic.VOLUMES, Topic.VOLUME_SPACE),
             _SPACE,
+            (RequestAction.WRITE,),
+            told_as=("nearly-full",),
             listed_as="free space",
             remark="If it's 85 % full, will be full within 60 days, or has suddenly begun to fill up. It's critical "
             "at 97 %, or with 14 days left. A date needs a week of history.",
@@ -426,6 +575,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("san-paths-lost", "san-single-path"),
             (Topic.SAN_PATHS,),
             _NOTHING,
+            _NO_ACTION,
             listed_as="SAN paths",
             reads=Check.SAN_PATHS,
             remark="With Microsoft's MPIO. The node's **Properties** tab shows them.",
@@ -435,6 +585,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("san-lun-missing",),
             (Topic.SAN_PATHS,),
             _NOTHING,
+            (RequestAction.MOVE_TO,),
             remark="With Microsoft's MPIO, from three nodes on",
         ),
         HealthCheck(
@@ -442,6 +593,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("volume-not-connected",),
             (Topic.VOLUME_ACCESS,),
             _MOVES,
+            (RequestAction.MOVE_TO,),
             listed_as="each node's access to volumes",
             reads=Check.VOLUME_ACCESS,
         ),
@@ -450,6 +602,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("volume-paused",),
             (Topic.VOLUME_ACCESS,),
             _MOVES,
+            (*_START_OR_ARRIVE, RequestAction.REWRITE, RequestAction.WRITE),
             doubt="a volume was paused or unavailable on {names}",
         ),
         HealthCheck(
@@ -457,48 +610,75 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("volume-filtered", "refs-on-san"),
             (Topic.VOLUME_ACCESS,),
             _NOTHING,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Volume or disk faulty, offline, redirected or in maintenance mode",
             ("storage",),
             (Topic.VOLUME_STATES, Topic.CLUSTER_DISKS),
             (*_MOVES, *_STORAGE),
+            (RequestAction.WRITE,),
         ),
         HealthCheck(
             "iSCSI doesn't reconnect",
             ("iscsi-not-persistent",),
             (Topic.NODE_CONDITION,),
             _DRAIN,
+            (RequestAction.RESTART_NODE,),
+            code="real-fault",
             listed_as="iSCSI sessions",
             reads=Check.ISCSI,
         ),
-        HealthCheck("Lost iSCSI connections", ("iscsi-connections-lost",), (Topic.NODE_CONDITION,), _NOTHING),
+        HealthCheck(
+            "Lost iSCSI connections", ("iscsi-connections-lost",), (Topic.NODE_CONDITION,), _NOTHING, _NO_ACTION
+        ),
         HealthCheck(
             "Recent storage errors",
-            ("storage-errors", "file-system-errors"),
+            ("storage-errors",),
             (Topic.RECENT_ERRORS,),
             _NOTHING,
+            (RequestAction.DRAIN,),
             remark="In the last week. Retries count from 10 on.",
         ),
-        HealthCheck("No room to save VMs", ("no-room-to-save",), (Topic.VOLUME_SPACE,), _NOTHING),
+        HealthCheck(
+            "Damaged file system",
+            ("file-system-errors",),
+            (Topic.RECENT_ERRORS,),
+            _NOTHING,
+            (RequestAction.WRITE,),
+            remark="In the last week",
+        ),
+        HealthCheck(
+            "No room to save VMs", ("no-room-to-save",), (Topic.VOLUME_SPACE,), _NOTHING, (RequestAction.SAVE,)
+        ),
     ),
     "Storage Spaces Direct": (
         HealthCheck(
-            "Unhealthy or detached virtual disk", ("virtual-disk-state", "pool-at-risk"), (Topic.POOL,), _STORAGE
+            "Unhealthy or detached virtual disk",
+            ("virtual-disk-state", "pool-at-risk"),
+            (Topic.POOL,),
+            _STORAGE,
+            _WITHOUT_A_NODE,
         ),
-        HealthCheck("Read-only or degraded pool", ("pool-state", "not-read:pool"), (Topic.POOL,), _STORAGE),
-        HealthCheck("Failed or failing drive", ("drive-failed", "drive-failing"), (Topic.POOL,), _STORAGE),
+        HealthCheck(
+            "Read-only or degraded pool", ("pool-state", "not-read:pool"), (Topic.POOL,), _STORAGE, _WITHOUT_A_NODE
+        ),
+        HealthCheck(
+            "Failed or failing drive", ("drive-failed", "drive-failing"), (Topic.POOL,), _STORAGE, _WITHOUT_A_NODE
+        ),
         HealthCheck(
             "Unfinished repair, or suspended drives (storage maintenance mode)",
             ("pool", "repair-failed"),
             (Topic.POOL,),
             _STORAGE,
+            _WITHOUT_A_NODE,
         ),
         HealthCheck(
             "Another storage job is running",
             ("storage-job",),
             (Topic.POOL,),
             _NOTHING,
+            (RequestAction.DRAIN,),
             remark="The runbook of a patch night waits for it",
         ),
         HealthCheck(
@@ -506,12 +686,14 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("pool-reserve", "pool-space", "two-copies"),
             (Topic.POOL,),
             _STORAGE,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Fault of the Health Service",
             ("health-service",),
             (Topic.HEALTH_FAULTS,),
             _NOTHING,
+            _NO_ACTION,
             listed_as="faults of the Health Service",
             reads=Check.HEALTH_SERVICE,
             remark="From 2019 on",
@@ -523,16 +705,21 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("checkpoint-failed",),
             (Topic.CHECKPOINT_EVENTS,),
             _MOVES,
+            _USE_OF_FILES,
+            code="damaged-chain",
             doubt="a checkpoint of {names} failed halfway",
-            remark="In the last 30 days. Health then doesn't offer to merge the files, balancing doesn't move the "
-            "VM, and hvgui warns you before a migration or a drain.",
+            remark="In the last 30 days. Health then doesn't offer to merge the files, and balancing doesn't move "
+            "the VM.",
         ),
-        HealthCheck("Broken disk chain", ("chain-broken",), (Topic.DISK_CHAINS,), _MOVES),
+        HealthCheck(
+            "Broken disk chain", ("chain-broken",), (Topic.DISK_CHAINS,), _MOVES, _USE_OF_FILES, code="damaged-chain"
+        ),
         HealthCheck(
             "Very long chain, or checkpoint files without a checkpoint",
             ("leftover-files",),
             (Topic.DISK_CHAINS,),
             _MOVES,
+            _USE_OF_FILES,
             doubt="the disk chain of {names} may be too long to start",
             remark="Answers change above 50 files",
         ),
@@ -541,6 +728,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("no-recent-backup", "old-backup"),
             (Topic.BACKUPS,),
             _NOTHING,
+            _NO_ACTION,
             remark="After a week, if your backup program has ever reported one to Hyper-V",
         ),
         HealthCheck(
@@ -548,14 +736,19 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("old-checkpoint",),
             (Topic.VMS, Topic.CHECKPOINTS),
             _SPACE,
+            _NO_ACTION,
             listed_as="checkpoints",
             remark="After 7 days, or one day if a backup has left it. A warning from 100 GB on, or without room to "
             "merge.",
         ),
         HealthCheck(
-            "No consistent backup from the host", ("backup-inconsistent",), (Topic.INTEGRATION_SERVICES,), _NOTHING
+            "No consistent backup from the host",
+            ("backup-inconsistent",),
+            (Topic.INTEGRATION_SERVICES,),
+            _NOTHING,
+            _NO_ACTION,
         ),
-        HealthCheck("Differencing disk in VHD format", ("differencing-vhd",), (Topic.VM_DISKS,), _NOTHING),
+        HealthCheck("Differencing disk in VHD format", ("differencing-vhd",), (Topic.VM_DISKS,), _NOTHING, _NO_ACTION),
     ),
     "Hyper-V Replica": (
         HealthCheck(
@@ -563,15 +756,19 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("replication",),
             (Topic.REPLICATION,),
             _NOTHING,
+            _NO_ACTION,
             remark="It lags if it has missed three cycles and is at least 15 minutes behind",
         ),
-        HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,), _NOTHING),
-        HealthCheck("Replica Broker is down", ("replica-broker",), (Topic.ROLES,), _NOTHING),
+        HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,), _NOTHING, _NO_ACTION),
+        HealthCheck(
+            "Replica Broker is down", ("replica-broker",), (Topic.ROLES,), _NOTHING, (RequestAction.MOVE_AWAY,)
+        ),
         HealthCheck(
             "Missing or expiring certificate",
             ("replica-certificate-missing", "replica-certificate-expires"),
             (Topic.REPLICA_CERTIFICATES,),
             _NOTHING,
+            (RequestAction.MOVE_TO,),
             remark="For primary VMs, from 30 days before it expires",
         ),
         HealthCheck(
@@ -579,6 +776,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ("replicas-dont-fit",),
             (Topic.REPLICATION,),
             _NOTHING,
+            _NO_ACTION,
             remark="Test failovers aren't checked",
         ),
     ),
@@ -593,37 +791,49 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ),
             (Topic.NETWORKS,),
             _NOTHING,
+            _NO_ACTION,
         ),
         HealthCheck(
             "A node blocks cluster traffic, or lacks a network of VMs",
             ("validate:network.firewall", "validate:cluster.vm-networks"),
             (Topic.NETWORKS,),
             _MOVES,
+            _NO_ACTION,
         ),
-        HealthCheck("Slow links", ("validate:network.latency", "validate:network.speed"), (Topic.LINK_SPEEDS,), _DRAIN),
+        HealthCheck(
+            "Slow links",
+            ("validate:network.latency", "validate:network.speed"),
+            (Topic.LINK_SPEEDS,),
+            _DRAIN,
+            _NO_ACTION,
+        ),
         HealthCheck(
             "Nodes can't use a LUN",
             ("validate:storage.potential", "validate:storage.reservation", "validate:storage.latency"),
             (Topic.CLUSTER_DISKS,),
             _MOVES,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Unsuitable or inaccessible witness",
             ("validate:storage.witness", "validate:storage.pool-witness", "validate:cluster.quorum"),
             (Topic.QUORUM,),
             _QUORUM,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Uneven drives, or a small reserve",
             ("validate:storage.pool-drives", "validate:storage.pool-reserve"),
             (Topic.POOL,),
             _STORAGE,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Different releases or hardware",
             ("validate:system.versions", "validate:system.hardware", "validate:system.virtualisation"),
             (Topic.NODE_WINDOWS, Topic.NODE_MEMORY),
             _MOVES,
+            _NO_ACTION,
         ),
         HealthCheck(
             "Processors, domains or services hinder a patch night",
@@ -635,6 +845,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ),
             (Topic.PROCESSOR_MODELS, Topic.NODE_CONDITION),
             _DRAIN,
+            (RequestAction.LIVE_MIGRATE,),
         ),
         HealthCheck(
             "Unsupported or untidy settings",
@@ -657,6 +868,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             ),
             (),
             _NOTHING,
+            _NO_ACTION,
         ),
     ),
 }
@@ -664,7 +876,15 @@ HEALTH_CHECKS = tuple(check for checks in CHECKS_BY_SUBJECT.values() for check i
 CHECK_OF_KIND = {kind: check for check in HEALTH_CHECKS for kind in check.kinds}
 
 
-def check_of(finding_key: str) -> HealthCheck | None:
-    """Return the check that gives a finding. Those of Validate are told apart by the test in their key."""
+def kind_in_table(finding_key: str) -> str:
+    """Return the kind under which a finding is listed. Those of Validate are told apart by the test in their key."""
     with_test = finding_key.partition(" ")[0]
-    return CHECK_OF_KIND.get(with_test) or CHECK_OF_KIND.get(with_test.partition(":")[0])
+    for kind in (finding_key, with_test):
+        if kind in CHECK_OF_KIND:
+            return kind
+    return with_test.partition(":")[0]
+
+
+def check_of(finding_key: str) -> HealthCheck | None:
+    """Return the check that gives a finding."""
+    return CHECK_OF_KIND.get(kind_in_table(finding_key))

@@ -23,6 +23,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode, Policy, WatchMode
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.metrics import Column
@@ -31,6 +32,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
+from hvgui.cluster.rules.effects import Effect, moving
 from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -41,6 +43,7 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.findings.join import endangering, warnings_of
 from hvgui.requests.verdicts.assessment import as_side_effect, assess, with_statements
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
@@ -115,6 +118,7 @@ def plan(
     order = in_rounds(of, steps, timing.usual_seconds)
     made = _written(cluster, of, wish, order, timing, emptied, present or loads)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
+    made = _with_findings(cluster, made)
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
 
 
@@ -158,6 +162,20 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
             text = f"{title}: {vm_names(cluster, running)} will still run there."
             warnings.append(Statement(Aspect.NODE_STATE, Rating.WARNING, title, text, text, name, node=node))
     return replace(made, left_out=tuple(left_out), assessment=with_statements(made.assessment, warnings))
+
+
+def _with_findings(cluster: Cluster, made: BalancePlan) -> BalancePlan:
+    """Return the plan with a warning for each finding of Health that endangers one of its moves."""
+    vms_by_route: dict[tuple[NodeId, NodeId], list[VirtualMachine]] = {}
+    for move in made.moves:
+        vms_by_route.setdefault((move.source, move.target), []).append(cluster.vms[move.vm])
+    effects: list[Effect] = []
+    for (source, target), vms in vms_by_route.items():
+        effects += moving(vms, (source,), (target,), is_live=True)
+    warnings = []
+    for problem, (first, *_) in warnings_of(endangering(cluster, effects)):
+        warnings.append(Statement(Aspect.FINDING, Rating.WARNING, first.title, str(problem), str(problem), first.key))
+    return replace(made, assessment=with_statements(made.assessment, warnings))
 
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:

@@ -11,7 +11,7 @@ from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
 from hvgui.cluster.values.ids import VmId
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import CRITICAL
+from hvgui.requests.findings.parts import CRITICAL
 from hvgui.requests.health.report import HealthFinding, Urgency
 
 

@@ -23,13 +23,13 @@ from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.growth import growth_card
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
 from hvgui.lab.maintenance.night import Tried
 from hvgui.lab.what_if.analysis import fault_domain_cases
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.storage_checks import vms_on_san
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
 from hvgui.requests.verdicts.failure_text import (
     state_each_place,

@@ -34,20 +34,17 @@ from hvgui.lab.health.findings.apart import apart_findings
 from hvgui.lab.health.findings.backups import backup_findings
 from hvgui.lab.health.findings.bound_vms import bound_vm_findings
 from hvgui.lab.health.findings.capacity import capacity_findings
-from hvgui.lab.health.findings.conditions import condition_findings, symptom_keys, vms_on_one_connection
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
-from hvgui.lab.health.findings.own_shares import own_share_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
 from hvgui.lab.health.findings.present import present_findings, without_volume
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
 from hvgui.lab.health.findings.validated import validated_findings
-from hvgui.lab.health.logged_outages import with_outages
+from hvgui.lab.health.logged_outages import with_lost_nodes, with_outages
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
-from hvgui.lab.health.parts import CRITICAL
 from hvgui.lab.health.questions import with_questions
 from hvgui.lab.health.quorum import quorum_findings
 from hvgui.lab.health.since import compared
@@ -56,6 +53,10 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
+from hvgui.requests.findings.conditions import condition_findings, symptom_keys, vms_on_one_connection
+from hvgui.requests.findings.nodes import system_drive_findings
+from hvgui.requests.findings.own_shares import own_share_findings
+from hvgui.requests.findings.parts import CRITICAL
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
 Progress = Callable[[float], None]
@@ -161,7 +162,8 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *quorum_findings(evidence),
         *setting_findings(evidence.cluster),
         *migration_network_findings(evidence.cluster),
-        *condition_findings(evidence.cluster),
+        *(with_lost_nodes(evidence.cluster, finding) for finding in condition_findings(evidence.cluster)),
+        *system_drive_findings(evidence.cluster, evidence.cluster.nodes),
         *bound,
         *capacity_findings(evidence, explained),
         *growth_findings(evidence),

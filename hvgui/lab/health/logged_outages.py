@@ -7,14 +7,15 @@ from datetime import datetime
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_rating, incident_sentence, incident_title, tally_text
 from hvgui.cluster.results.rating import worst_rating
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.reports.incident_clock import IncidentClock
-from hvgui.lab.health.parts import of_cluster, of_node
 from hvgui.lab.incidents.imported_logs import clock_zero, logged_account
+from hvgui.requests.findings.parts import of_cluster, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSince, SinceLine
 
 _RECENT_NS = 7 * DAY_NS
@@ -26,6 +27,8 @@ def with_lost_nodes(cluster: Cluster, finding: HealthFinding) -> HealthFinding:
 
     Without it, the finding can only name the nodes that logged the loss, which are usually the sound ones.
     """
+    if finding.kind != BadState.NODE_REMOVED.finding_kind:
+        return finding
     outages = [outage for outage in _outages_since(cluster, cluster.calendar.read_ns - _RECENT_NS) if outage.nodes]
     if not outages:
         return finding

@@ -9,35 +9,18 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.rules.fault_doubts import FAULT_TOPICS
-from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, is_of_absent_nodes, open_gaps
+from hvgui.cluster.rules.gaps import gap_remedy, is_of_absent_nodes, open_gaps
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import (
-    CRITICAL,
+from hvgui.requests.findings.gaps import gap_finding, pass_through_findings
+from hvgui.requests.findings.parts import (
     INFO,
-    WARNING,
-    key_of,
-    of_cluster,
-    of_node,
-    of_vms,
-    of_volume,
     offered,
 )
-from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.vms.corrections import ConfirmTable
-
-_KEYS = {
-    Topic.NODE: "nodes",
-    Topic.NODES: "list of nodes",
-    Topic.VM_MEMORY: "memory",
-    Topic.TABLE_QUESTION: "memory",
-    Topic.UNKNOWN_QUERY: "rest",
-    Topic.OTHER: "rest",
-}
-"""Accepted risks are stored under these keys. Every other topic is its own key."""
 
 
 def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
@@ -52,7 +35,7 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         if gap.topic is Topic.MISSING_PARENTS:
             continue  # Each of these VMs has a finding on its chain.
         if gap.topic is Topic.UNSHARED_DISKS and gap.vms:
-            yield from _pass_through_findings(cluster, gap)
+            yield from pass_through_findings(cluster, gap)
         elif gap.topic is Topic.NODE and is_of_absent_nodes(cluster, gap):
             yield _absent_nodes_finding(cluster, gap)
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
@@ -63,25 +46,7 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 
 def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
-    objects = (
-        *(of_node(cluster.nodes[node]) for node in gap.nodes),
-        *of_vms(cluster, () if gap.nodes else gap.vms),
-        *(of_volume(cluster.volumes[volume]) for volume in gap.volumes),
-    )
-    more = [f"File > Readings lists {gap.more_notes:,} more."] if gap.more_notes else []
-    clause = gap_clause(cluster, gap)
-    return HealthFinding(
-        key_of("not-read", _KEYS.get(gap.topic, gap.topic.value)),
-        {Topic.NODE: CRITICAL, Topic.DETAILS: INFO}.get(gap.topic, WARNING),
-        _title(gap, clause),
-        _consequence(gap),
-        objects or (of_cluster(cluster),),
-        _fix(cluster, gap),
-        {Topic.NODE: Urgency.NOW, Topic.UNMATCHED_TPMS: Urgency.ON_FAILURE}.get(gap.topic, Urgency.SOMEDAY),
-        details=(*gap.notes, *more),
-        is_gap=True,
-        questions=QUESTIONS[gap.topic],
-    )
+    return replace(gap_finding(cluster, gap), fix=_fix(cluster, gap))
 
 
 def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
@@ -104,39 +69,3 @@ def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:
     question = f"Confirm {sizes}? That is assumed. To enter another size, click the tag beside the node's memory."
     requests = [CorrectNodeMemory(node.id, node.memory_bytes) for node in nodes]
     return offered(cluster, "Confirm", gap_remedy(cluster, gap), requests, question)
-
-
-def _title(gap: FactGap, clause: str) -> str:
-    # The clause on a node begins with its name.
-    return clause if gap.topic is Topic.NODE and gap.nodes else capitalized(clause)
-
-
-def _consequence(gap: FactGap) -> str:
-    if gap.topic is Topic.NODE:
-        is_silent = gap.cause is GapCause.UNANSWERED
-        known = "VMs there are shown as they were last read" if is_silent else "Hardware and VMs there are assumed"
-        return f"{known}, so hvgui can't confirm that any node can fail."
-    if gap.topic is Topic.OTHER:
-        return "Answers can be wrong where the import had to assume something or leave it out."
-    if gap.topic is Topic.UNMATCHED_TPMS:
-        return "It runs, but may not start again, there or on another node."
-    if gap.topic is Topic.DETAILS:
-        return "No answer here depends on them."
-    if unknown := [question.clause for question in QUESTIONS[gap.topic]]:
-        return f"hvgui can't tell {list_names(unknown[:2], word='or')}."
-    return "Health can't find what may be wrong with them."
-
-
-def _pass_through_findings(cluster: Cluster, gap: FactGap) -> Iterator[HealthFinding]:
-    for vm in of_vms(cluster, gap.vms):
-        yield HealthFinding(
-            key_of("pass-through", vm.name),
-            WARNING,
-            f"{vm.name} has a pass-through disk that isn't a cluster disk",
-            "It isn't known whether it can fail over. hvgui assumes that every node has the disk.",
-            (vm,),
-            HealthFix(gap_remedy(cluster, gap)),
-            Urgency.ON_FAILURE,
-            1,
-            is_gap=True,
-        )

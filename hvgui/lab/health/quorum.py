@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator
 from itertools import combinations
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
@@ -16,21 +18,19 @@ from hvgui.cluster.rules.quorum import (
     members,
     model_of,
     quorum_status,
-    witness_host,
     witness_lun,
     witness_node,
-    witness_vm,
 )
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import CRITICAL, WARNING, count_of, of_cluster, of_node, of_vm, offered
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
+from hvgui.requests.findings.parts import CRITICAL, WARNING, count_of, of_cluster, offered
+from hvgui.requests.findings.witness import MOVE_WITNESS, witness_inside
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 _ELSEWHERE = "or choose your own under Configure Cluster Quorum Settings"
 
-_MOVE_WITNESS = HealthFix("Move the witness to a server outside the cluster.")
 _UNREAD_QUORUM = FactGap(Topic.QUORUM, GapCause.MISSING)
 
 
@@ -86,8 +86,8 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         )
     elif is_witness_on_any_node(cluster):
         yield _witness_on_any_node(cluster, running)
-    else:
-        yield from _witness_inside(evidence, running)
+    elif finding := witness_inside(cluster, evidence.without_quorum):
+        yield replace(finding, vms_affected=running)
 
 
 def _witness_on_any_node(cluster: Cluster, running: int) -> HealthFinding:
@@ -97,33 +97,11 @@ def _witness_on_any_node(cluster: Cluster, running: int) -> HealthFinding:
         "The cluster serves its own witness share",
         "If the node that serves it fails, the witness is lost with it.",
         (of_cluster(cluster),),
-        _MOVE_WITNESS,
+        MOVE_WITNESS,
         Urgency.ON_FAILURE,
         running,
+        endangers_instead=(),
         details=(f"The server in {cluster.quorum.witness_share} is the cluster or one of its roles.",),
-    )
-
-
-def _witness_inside(evidence: HealthEvidence, running: int) -> Iterator[HealthFinding]:
-    """Return the finding that the witness share is on one of the cluster's own nodes or VMs."""
-    cluster = evidence.cluster
-    if host := witness_host(cluster):
-        server = of_node(host)
-    elif vm := witness_vm(cluster):
-        server, host = of_vm(vm), cluster.nodes[vm.owner]
-    else:
-        return
-    stops = host in evidence.without_quorum
-    yield HealthFinding(
-        "witness-inside",
-        CRITICAL if stops else WARNING,
-        f"The witness share is on the cluster's own {'VM' if server.kind == 'vm' else 'node'} {server.name}",
-        f"If {host.name} fails, the witness is lost with it{', and the cluster stops' if stops else ''}.",
-        (server, of_cluster(cluster)),
-        _MOVE_WITNESS,
-        Urgency.ON_FAILURE,
-        running,
-        details=(f"The server in {cluster.quorum.witness_share} was recognized by its name or address.",),
     )
 
 

@@ -10,7 +10,7 @@ from hvgui.cluster.records.readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_date
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since
-from hvgui.lab.health.parts import count_of
+from hvgui.requests.findings.parts import count_of
 from hvgui.requests.health.report import HealthFinding, HealthSeverity, HealthSince, SinceLine
 
 _Topic = Literal["findings", "vms", "memory", "storage", "updates", "moves", "other"]

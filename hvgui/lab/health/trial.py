@@ -21,8 +21,8 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.health.check import Progress, findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import INFO, about
 from hvgui.requests.core.request import Request
+from hvgui.requests.findings.parts import INFO, about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthObject
 from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.verdicts.storage_statements import fullness

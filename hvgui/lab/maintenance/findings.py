@@ -20,7 +20,6 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.maintenance_plan import (
-    WEAK_DRIVES,
     Downtime,
     FindingKind,
     MaintenanceChoices,
@@ -31,9 +30,6 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.gaps import gap_clause, gap_remedy
-from hvgui.cluster.rules.pool_health import drive_warning
-from hvgui.cluster.rules.quorum import has_lost_witness
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -41,6 +37,7 @@ from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND, Candidates
 from hvgui.lab.maintenance.choices import requests_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
+from hvgui.lab.maintenance.real_night import real_night_findings
 from hvgui.lab.maintenance.watching import (
     BALANCED,
     FAILED_BACK,
@@ -53,14 +50,11 @@ from hvgui.lab.maintenance.watching import (
     StopCause,
     Trouble,
 )
-from hvgui.requests.checks.damaged_chains import emptied_node_problems, fragile_vms
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
-from hvgui.requests.checks.real_faults import real_night_notes, real_night_problems
-from hvgui.requests.core.problems import by_priority, capitalized, vm_names
+from hvgui.requests.core.problems import by_priority, vm_names
 from hvgui.requests.core.request import node_name, node_names
 from hvgui.requests.verdicts.assessment import worsened
-from hvgui.requests.verdicts.failures import FailureVerdicts
 
 SIMULATED_FAILURE = "simulated failure"
 """The subject of the finding that says so."""
@@ -131,10 +125,7 @@ def findings_of(
         *maker.misplaced(),
         *maker.afterward(),
         *maker.elsewhere(),
-        *_assumptions(watch.before),
-        *_damaged_chains(watch.before, night),
-        *_real_faults(watch.before, night),
-        *_weak_drives(watch.before),
+        *real_night_findings(watch.before, [turn.node for turn in night.nodes if turn.node in watch.before.nodes]),
         *_notes(watch.before, choices),
         *_simulated_failure(watch.before, choices),
     )
@@ -490,42 +481,6 @@ def _them(vms: Collection[VmId]) -> str:
 def downtime_seconds(downtime: Downtime) -> float:
     """Return the length of a downtime, or 0 if it has no end."""
     return 0.0 if downtime.end_ns is None else in_seconds(downtime.end_ns - downtime.start_ns)
-
-
-def _assumptions(cluster: Cluster) -> Iterator[NightFinding]:
-    for gap in FailureVerdicts(cluster).doubts_on_drains():
-        text = f"It isn't known whether the real cluster does the same: {gap_clause(cluster, gap)}."
-        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, advice=gap_remedy(cluster, gap), gap=gap)
-
-
-def _damaged_chains(cluster: Cluster, night: Night) -> Iterator[NightFinding]:
-    """Tell of VMs that move in the lab, but may lose data on the real cluster."""
-    nodes = [result.node for result in night.nodes if result.node in cluster.nodes]
-    for problem in emptied_node_problems(cluster, nodes):
-        vms = tuple(fragile_vms(cluster, nodes))
-        yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), vms=vms, subject=problem.code)
-
-
-def _real_faults(cluster: Cluster, night: Night) -> Iterator[NightFinding]:
-    """Tell of what was wrong before the night, and makes the real one riskier than the lab's."""
-    nodes = [result.node for result in night.nodes if result.node in cluster.nodes]
-    for problem in real_night_problems(cluster, nodes):
-        yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), subject=problem.code)
-    for problem in real_night_notes(cluster, nodes):
-        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, str(problem), subject=problem.code)
-    if has_lost_witness(cluster):
-        text = "The witness is unavailable, so the cluster stops sooner while a node is down. Restore it first."
-        yield NightFinding(FindingKind.NOTE, Rating.WARNING, text, subject="witness")
-
-
-def _weak_drives(cluster: Cluster) -> Iterator[NightFinding]:
-    """Tell of drives with a warning. They work in the lab, but the real night can't begin with them unnoticed."""
-    if weak := cluster.pool.weak_drives:
-        first, *others = (drive_warning(cluster, drive) for drive in weak)
-        text = f"{capitalized(list_names([first, *others], MAX_OF_A_KIND))}. The runbook's preflight stops until"
-        text += f" you replace {'them' if others else 'it'}, or accept the risk with -Ignore."
-        nodes = tuple(dict.fromkeys(drive.node for drive in weak if drive.node in cluster.nodes))
-        yield NightFinding(FindingKind.NOTE, Rating.WARNING, text, nodes=nodes, subject=WEAK_DRIVES)
 
 
 def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:

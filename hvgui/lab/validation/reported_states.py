@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.results.validation import ValidationFinding
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.lab.validation.definitions import ValidatedCluster, failure_finding, warning_finding
+from hvgui.requests.findings.conditions import still_applies
 
 _SENTENCES_BY_TEST: dict[str, dict[BadState, str]] = {
     "network.configuration": {BadState.ADAPTER_DOWN: "The adapter {part} of {name} had no link"},
@@ -66,7 +66,6 @@ _SENTENCES_BY_TEST: dict[str, dict[BadState, str]] = {
 """The other bad states are outside the subject of every test, and only Health has them."""
 _FAILING = (BadState.ROLE, BadState.CORE_GROUP, BadState.VM_WITHOUT_STORAGE)
 _NOT_OF_NODES = (*_FAILING, BadState.REPLICA_BROKER, BadState.POOL, BadState.VIRTUAL_DISK, BadState.REPAIR)
-OF_VOLUMES = (BadState.VOLUME_NOT_CONNECTED, BadState.VOLUME_PAUSED, BadState.VOLUME_FILTERED, BadState.REFS_ON_SAN)
 
 
 def reported_state_findings(subject: ValidatedCluster, test_id: str) -> Iterator[ValidationFinding]:
@@ -88,18 +87,3 @@ def reported_state_findings(subject: ValidatedCluster, test_id: str) -> Iterator
         say = failure_finding if fault.kind in _FAILING else warning_finding
         remedy = "Fix it on the real cluster, and read that again."
         yield say(name, f"{clause} when the cluster was read.", remedy, code="reported", of=vms)
-
-
-def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
-    """Return whether the lab still has a fault's node and volume, and hasn't removed its cause."""
-    if fault.kind is BadState.VM_SHORT_OF_MEMORY and fault.vm is not None:
-        return cluster.vms[fault.vm].memory.settings.most_bytes < fault.amount
-    node = next((node for node in cluster.nodes.values() if node.name == fault.name and node.is_member), None)
-    if fault.name and node is None:
-        return False
-    if fault.kind not in OF_VOLUMES:
-        return True
-    volume = next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
-    if volume is not None and node is not None and fault.kind is BadState.VOLUME_NOT_CONNECTED:
-        return node.id not in (cluster.luns[volume.lun].paths or cluster.nodes)
-    return volume is not None

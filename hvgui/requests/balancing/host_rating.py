@@ -27,16 +27,19 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
+from hvgui.cluster.rules.numa import nodes_without_spanning
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
-from hvgui.requests.checks.real_faults import DOUBT_CODES, doubtful_destinations, has_doubtful_targets, is_doubtful_for
+from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover_rules.order import hosts_anti_affined
+from hvgui.requests.findings.join import findings_against_targets
+from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
 from hvgui.requests.verdicts.failure_text import state_each_node
@@ -78,14 +81,17 @@ class HostRatings:
         self._carried: dict[NodeId, _Carried] = {}
         self._placed: Counter[NodeId] = Counter()
         self._resting_bytes: Counter[NodeId] | None = None
+        self._last_findings: tuple[VirtualMachine, dict[NodeId, HealthFinding]] | None = None
 
     @cached_property
     def _cover(self) -> NMinus1Check:
         return NMinus1Check(self._cluster)
 
-    @cached_property
-    def _doubtful(self) -> dict[NodeId, str]:
-        return doubtful_destinations(self._cluster)
+    def _findings_against(self, vm: VirtualMachine) -> dict[NodeId, HealthFinding]:
+        """Return the findings that speak against some targets of a VM. Those of the last VM are kept."""
+        if self._last_findings is None or self._last_findings[0] is not vm:
+            self._last_findings = (vm, findings_against_targets(self._cluster, vm))
+        return self._last_findings[1]
 
     @cached_property
     def _unread(self) -> dict[NodeId, FactGap]:
@@ -120,15 +126,15 @@ class HostRatings:
                 continue
             target = self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
             if target.is_suitable:
-                may_fail = node in doubted or any(problem.code in DOUBT_CODES for problem in target.problems)
+                may_fail = node in doubted or any(problem.code == NUMA for problem in target.problems)
                 target = _with_drawbacks(target, check.of(node, target.left, may_fail=may_fail))
             yield target
 
     def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
         """Return the nodes whose room wasn't read, or that may refuse the VM on the real cluster."""
-        doubted = {*self._unread, *self._doubtful}
-        if has_doubtful_targets(self._cluster):
-            doubted.update(node for node in self._cluster.nodes if is_doubtful_for(self._cluster, vm, node))
+        doubted = {*self._unread, *self._findings_against(vm)}
+        if nodes_without_spanning(self._cluster):
+            doubted.update(node for node in self._cluster.nodes if any(numa_problems(self._cluster, vm, node)))
         return doubted
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
@@ -210,10 +216,10 @@ class HostRatings:
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
         for problem in problems:
-            if problem.code in DOUBT_CODES:
+            if problem.code == NUMA:
                 stars, explanation = MIN_STARS, problem.message.removesuffix(".")
-        if clause := self._doubtful.get(node):
-            stars, explanation = MIN_STARS, f"A live migration may fail, because {clause}"
+        if finding := self._findings_against(machine).get(node):
+            stars, explanation = MIN_STARS, finding.title
         if gap := self._unread.get(node):
             stars, explanation = MIN_STARS, f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
             if not any(one.code == "not-read" for one in problems):

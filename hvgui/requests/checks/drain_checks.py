@@ -122,6 +122,7 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
             vm.processor_compatibility,
             switches,
             vm.dvd,
+            _has_local_disk(vm),
             needs_key(vm),
             bool(_live_only_problems(cluster, vm)),
             vm.version,
@@ -155,24 +156,40 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
     others = _others(cluster, vm)
     obstacles: dict[str, list[NodeId]] = {}
     for node in others:
-        lacking = (
-            *switch_problems(cluster, vm, node),
-            *dvd_problems(cluster, vm, node),
-            *local_file_problems(cluster, vm, node),
-            *need_problems(cluster, vm, node),
-            *gpu_problems(cluster, vm, node),
-            *size_problems(cluster, vm, node),
-            *numa_problems(cluster, vm, node),
-            *release_problems(cluster, vm, node),
-            *_rule_problems(cluster, vm, node),
-            *_live_only_problems(cluster, vm),
-        )
-        processors = () if restarts_to_move(vm) else processor_problems(cluster, vm, node)
-        problems = blockers((*processors, *lacking))
+        problems = lasting_obstacles(cluster, vm, node)
         if not problems:
             return None
         obstacles.setdefault(problems[0].code, []).append(node)
     return refused_stay(cluster, vm, obstacles)
+
+
+def lasting_obstacles(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
+    """Return what keeps a running VM from moving to one of its possible owners, however much memory is free there."""
+    lacking = (
+        *switch_problems(cluster, vm, node),
+        *dvd_problems(cluster, vm, node),
+        *_local_disk_problems(cluster, vm, node),
+        *local_file_problems(cluster, vm, node),
+        *need_problems(cluster, vm, node),
+        *gpu_problems(cluster, vm, node),
+        *size_problems(cluster, vm, node),
+        *numa_problems(cluster, vm, node),
+        *release_problems(cluster, vm, node),
+        *_rule_problems(cluster, vm, node),
+        *_live_only_problems(cluster, vm),
+    )
+    processors = () if restarts_to_move(vm) else processor_problems(cluster, vm, node)
+    return blockers((*processors, *lacking))
+
+
+def _local_disk_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
+    if not _has_local_disk(vm):
+        return ()
+    return tuple(problem for problem in storage_problems(cluster, vm, node) if problem.code == "local-disk")
+
+
+def _has_local_disk(vm: VirtualMachine) -> bool:
+    return any(disk.local_node is not None for disk in vm.disks)
 
 
 def _live_only_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

@@ -21,8 +21,8 @@ from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.new_vm_checks import Home, all_disks, first_start_warnings, needs_of, next_id
 from hvgui.requests.checks.numa_checks import numa_problems
-from hvgui.requests.checks.real_faults import real_copy_problems, real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.unread_facts import real_copy_problems, real_room_problems
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import node_names

@@ -1,4 +1,4 @@
-"""Warnings about what was read of a real cluster and can spoil a move, although the lab carries it out.
+"""Warnings about what can spoil a move that the lab carries out: lost networks, and settings of a real cluster.
 
 Each takes several VMs or nodes, so that a migration, a drain and a patch night share it.
 """
@@ -6,51 +6,25 @@ Each takes several VMs or nodes, so that a migration, a drain and a patch night 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.gaps import gap_remedy
+from hvgui.cluster.rules.effects import drain_targets, leaving_vms
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
+from hvgui.cluster.rules.numa import nodes_too_narrow_for
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
+from hvgui.requests.checks.migration_checks import network_problems
+from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.core.problems import Problem, vm_names, warning
-from hvgui.requests.core.request import node_names
+from hvgui.requests.core.request import node_name, node_names
 
 _TIME = IntegrationService.TIME
 _MAX_NAMED = 3
-
-
-def has_own_warnings(vm: VirtualMachine) -> bool:
-    """Return whether a warning on discs, backups or the guest can concern the VM. Most VMs have none."""
-    return (
-        vm.dvd is not None or vm.protection.is_backing_up or _TIME in vm.services_off or _is_linux_with_dynamic_mac(vm)
-    )
-
-
-def missing_iso_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
-    """Warn of discs whose files are gone. The target has to open them again."""
-    missing = {vm.id: disc for vm in vms for disc in vm.discs if disc.is_missing}
-    if not missing:
-        return
-    names = vm_names(cluster, list(missing))
-    if len(missing) > 1:
-        yield warning("missing-iso", f"Moving {names} can fail, because their ISO files are gone.", "Eject the discs.")
-        return
-    (disc,) = missing.values()
-    text = f"Moving {names} can fail, because {disc.file_name} in its DVD drive is gone."
-    yield warning("missing-iso", text, "Eject the disc.")
-
-
-def backup_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
-    """Warn of backups. They may have ended since, so only the script's check can refuse."""
-    busy = [vm.id for vm in vms if vm.protection.is_backing_up]
-    if busy:
-        who = f"{vm_names(cluster, busy)} {plural(len(busy), 'was', 'were')}"
-        text = f"{who} being backed up when the cluster was read, and can't move until that ends."
-        yield warning("backing-up", text, "Wait for the backup, or end it in the backup software.")
 
 
 def later_start_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
@@ -73,18 +47,6 @@ def _is_linux_with_dynamic_mac(vm: VirtualMachine) -> bool:
     return any(adapter.network is not None and not adapter.static_mac for adapter in vm.adapters)
 
 
-def migration_off_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:
-    """Warn if one of the nodes has turned live migration off."""
-    for gap in cluster.gaps.gaps:
-        if gap.topic is not Topic.LIVE_MIGRATION:
-            continue
-        turned_off = [node for node in gap.nodes if node in nodes]
-        if turned_off:
-            names = node_names(cluster, turned_off, _MAX_NAMED)
-            text = f"The real cluster may refuse this, because live migration is turned off on {names}."
-            yield warning("migration-off", text, gap_remedy(cluster, gap))
-
-
 def workgroup_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:
     """Warn of nodes without a domain, if the release needs one for live migration."""
     if cluster.profile.functional_level >= LIVE_WORKGROUPS_FROM:
@@ -94,3 +56,39 @@ def workgroup_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[
         who = f"{node_names(cluster, outside, _MAX_NAMED)} {plural(len(outside), 'is', 'are')}"
         text = f"{who} in a workgroup, where live migration isn't supported before Windows Server 2025."
         yield warning("workgroup", text, "Use quick migration, or join the nodes to a domain.")
+
+
+def mass_move_problems(
+    cluster: Cluster, sources: Collection[NodeId], vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    """Yield the warnings of migrations whose targets the cluster chooses among some, as in a drain or a failback."""
+    if not vms:
+        return
+    yield from _lost_network_problems(cluster, vms, targets)
+    if not cluster.gaps.is_recorded:
+        return
+    yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
+    others = (target for target in targets if target != vms[0].owner)
+    of_networks = (problem for target in others for problem in network_problems(cluster, vms[0], target, None))
+    yield from islice((problem for problem in of_networks if problem.code == "faster-network"), 1)
+    narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
+    for vm, target in islice(narrow, 1):
+        for problem in numa_problems(cluster, vm, target):
+            yield warning(NUMA, problem.message, "Allow NUMA spanning there, or migrate it elsewhere first.")
+    yield from later_start_problems(cluster, vms)
+
+
+def emptying_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:
+    """Yield `mass_move_problems` for the drains of these nodes, one after the other."""
+    return mass_move_problems(cluster, nodes, leaving_vms(cluster, nodes), drain_targets(cluster, nodes))
+
+
+def _lost_network_problems(
+    cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    outages = NetworkOutages(cluster)
+    for node in outages.nodes:
+        causes = (outages.cause(vm, node) for vm in vms if node in targets)
+        if cause := next(filter(None, causes), ""):
+            text = f"{cause}, so virtual machines that move there have no connection to it."
+            yield warning("network-down", text, f"Restore the network, or pause {node_name(cluster, node)} first.")

@@ -161,7 +161,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             "The volume has space for the disk and its growth",
             Handling.REFUSES,
             "Select another volume, or extend this one.",
-            codes=("no-room", "nearly-full", FILLS_VOLUME, "overcommitted"),
+            codes=("no-room", "nearly-full", "volume-full", FILLS_VOLUME, "overcommitted"),
             applies=_creates_files,
             why_unknown=_unread_space,
             fix=fixes.find_space,

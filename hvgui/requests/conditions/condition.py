@@ -54,7 +54,7 @@ class Condition(Generic[R]):
     remedy: str
     """What to do otherwise, for the guide. A problem has its own remedy, with names."""
     codes: tuple[str, ...] = ()
-    """The codes of the problems that say that it doesn't hold."""
+    """The codes of the problems that say that it doesn't hold. For a warning from Health, the kind of its finding."""
     applies: Callable[[Cluster, R], bool] | None = None
     """Whether it concerns this request at all. None: always."""
     why_unknown: Callable[[Cluster, R], str] | None = None

@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.azure_arc import ArcLimit, arc_problems
@@ -48,6 +49,14 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
         """Return the problems with the request at the moment: blockers and warnings. The engine accepts a request
         without blockers."""
         raise NotImplementedError
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        """Return what it does that a finding of Health can endanger. It's only asked if the request isn't refused.
+
+        A request that has effects passes the result of its `check` through `with_findings`.
+        """
+        del cluster
+        return ()
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         """Return `on_azure_local`, unless that depends on what the request changes in its VM."""

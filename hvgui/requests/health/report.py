@@ -17,6 +17,8 @@ from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
 from hvgui.cluster.results.what_if import WhatIfCase
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health_checks import check_of
 from hvgui.cluster.values.ids import WordedState
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
@@ -109,6 +111,16 @@ class HealthFinding(msgspec.Struct, frozen=True):
     """Whether it's about a fact that wasn't read."""
     questions: tuple[Question, ...] = ()
     """Those whose answers it can change. They come from its row in `health_checks.py`."""
+    endangers_instead: tuple[RequestAction, ...] | None = None
+    """For a case that differs from the others of its row, such as a team that has a link left."""
+
+    @property
+    def endangers(self) -> tuple[RequestAction, ...]:
+        """Return the actions on its objects that get a warning."""
+        if self.endangers_instead is not None:
+            return self.endangers_instead
+        check = check_of(self.key)
+        return check.endangers if check else ()
 
     @property
     def bearing(self) -> str:

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.rules.effects import (
+    Effect,
+    moving,
+)
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.migration_checks import (
     alone_problems,
     concurrency_problems,
@@ -19,10 +24,11 @@ from hvgui.requests.checks.migration_checks import (
     running_move_problems,
     target_parameters,
 )
-from hvgui.requests.checks.real_faults import real_migration_problems
+from hvgui.requests.checks.unread_facts import real_migration_problems
 from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.findings.join import with_findings
 
 
 class LiveMigrate(Request, frozen=True, tag="live-migrate"):
@@ -44,10 +50,9 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
         if found:
             return found
         vm = cluster.vms[self.vm]
-        return (
+        problems = (
             *not_running_problems(vm, "live migrate", cluster),
             *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
-            *damaged_chain_problems(vm),
             *real_migration_problems(cluster, vm, self.to),
             *alone_problems(cluster, vm),
             *inner_switch_problems(cluster, vm),
@@ -55,6 +60,11 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
             *protected_network_problems(cluster, vm, self.to, is_live=True),
             *concurrency_problems(cluster, vm, self.to, may_queue=self.queue),
         )
+        return with_findings(self, cluster, problems)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return moving((vm,), (vm.owner,), (self.to,), is_live=True)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Windows can't select the network of one migration, only exclude networks for all VMs.

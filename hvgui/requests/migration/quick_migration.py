@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    moving,
+    starting,
+)
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import without_affinity_rules
 from hvgui.requests.checks.migration_checks import (
     apart_problems,
@@ -22,12 +29,13 @@ from hvgui.requests.checks.migration_checks import (
     storage_problems,
     target_parameters,
 )
-from hvgui.requests.checks.real_faults import real_move_problems, real_start_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
+from hvgui.requests.checks.unread_facts import real_move_problems, real_start_problems
 from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.lifecycle import StartVm
 
 _SAVE, _SHUT_DOWN = 1, 2
@@ -50,15 +58,21 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
             return found
         vm = cluster.vms[self.vm]
         found = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
-        return (
+        problems = (
             *not_running_problems(vm, "quick migrate", cluster),
             *found,
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
-            *damaged_chain_problems(vm),
             *protected_network_problems(cluster, vm, self.to),
             *real_move_problems(cluster, vm, self.to),
         )
+        return with_findings(self, cluster, problems)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        yield from moving((vm,), (vm.owner,), (self.to,), is_live=False)
+        yield Effect(RequestAction.SAVE, (vm,))
+        yield starting(vm, self.to)
 
     def powershell(self, cluster: Cluster) -> str:
         node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
@@ -96,7 +110,6 @@ class MoveVm(Request, frozen=True, tag="move"):
             *(memory_problems(cluster, booted, self.to) if runs else ()),
             *storage_problems(cluster, vm, self.to),
             *group_problems(cluster, booted, self.to),
-            *damaged_chain_problems(vm),
             *(self._start_problems(cluster, vm) if self.then_start else ()),
             *apart_problems(cluster, vm, self.to),
             *protected_network_problems(cluster, vm, self.to),
@@ -104,7 +117,7 @@ class MoveVm(Request, frozen=True, tag="move"):
             *real_move_problems(cluster, vm, self.to),
         )
         # Moving it there and starting it there may be refused for the same reason.
-        return tuple(dict.fromkeys(found))
+        return with_findings(self, cluster, dict.fromkeys(found))
 
     def _start_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if vm.state is not VmState.OFF:
@@ -113,6 +126,12 @@ class MoveVm(Request, frozen=True, tag="move"):
         # The rules for that node have already been checked.
         found = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
         return (*found, *real_start_problems(cluster, vm, self.to))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        yield from moving((vm,), (vm.owner,), (self.to,), is_live=False)
+        if self.then_start or vm.state.holds_memory:
+            yield starting(vm, self.to)
 
     def powershell(self, cluster: Cluster) -> str:
         vm, node = cluster.vms.get(self.vm), target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)

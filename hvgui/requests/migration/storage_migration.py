@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 from msgspec.structs import replace
@@ -14,6 +14,12 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    moving,
+    writing,
+)
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage_access import disk_access, others_with
@@ -23,7 +29,6 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.disk_plan import NewDisk, folder
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
@@ -40,6 +45,7 @@ from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
 from hvgui.requests.core.request import FreeVmRequest, node_name, vm_name
+from hvgui.requests.findings.join import with_findings
 
 _WITH_CREDENTIAL_GUARD = 12
 """The functional level of Windows Server 2025, which turns it on."""
@@ -92,7 +98,6 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         yield from found
         if found:
             return
-        yield from damaged_chain_problems(vm)
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
         yield from self._room(cluster, relocation(cluster, vm, self))
         if self.to is not None and self.takes_vm(vm):
@@ -178,6 +183,17 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(disk)):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."
             yield Problem("no-room", text, "Free space there, or select another location.")
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        node = vm.owner if self.to is None else self.to
+        yield Effect(RequestAction.REWRITE, (vm,), (vm.owner,))
+        yield writing(node, (self.volume,))
+        if self.takes_vm(vm):
+            yield from moving((vm,), (vm.owner,), (node,), is_live=vm.is_running)
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)

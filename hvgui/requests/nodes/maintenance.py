@@ -10,11 +10,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.settings import PlanState, RepairWait, Unmovable
 from hvgui.cluster.releases.profiles import DrainedDrives, Profile, capabilities
+from hvgui.cluster.rules.effects import (
+    Effect,
+    maintaining,
+)
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds
-from hvgui.requests.checks.damaged_chains import emptied_node_problems
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, pool_problems, saved_problems, still_there
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.maintenance_checks import (
@@ -25,6 +28,7 @@ from hvgui.requests.checks.maintenance_checks import (
     restart_problems,
     together_problems,
 )
+from hvgui.requests.checks.move_warnings import emptying_problems
 from hvgui.requests.checks.pool_checks import heals_by_itself, turn_problems, unhealthy_problems
 from hvgui.requests.core.powershell import (
     cim_session,
@@ -44,6 +48,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.pause_and_drain import VM_RESOURCES, VMS_LEAVE, DrainNode
 
@@ -143,7 +148,7 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
             return (wrong,)
         if not self.meant(cluster):
             return (Problem("no-node", "No nodes are up.", "Bring a node up first."),)
-        return tuple(self._node_problems(cluster))
+        return with_findings(self, cluster, self._node_problems(cluster))
 
     def _choice_problems(self, cluster: Cluster) -> Iterator[Problem]:
         if not 0.0 <= self.offline_seconds <= _LONGEST_SECONDS:
@@ -169,13 +174,17 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
         yield from self._pool_problems(cluster)
         for number, node in enumerate(self.meant(cluster)):
-            found = tuple(one for one in DrainNode(node).check(cluster) if one.code not in _OF_POOL)
+            found = tuple(
+                one
+                for one in DrainNode(node).node_problems(cluster, cluster.nodes[node].state)
+                if one.code not in _OF_POOL
+            )
             yield from (one for one in blockers(found) if one.code != "no-other" or not number)
             yield from (self._as_planned(problem) for problem in found if problem.code in _PER_NODE)
         yield from islice((one for batch in self.batches(cluster) for one in together_problems(cluster, batch)), 1)
         if interrupted := interruptions(cluster, self.meant(cluster), self.protected, restarts=self.restarts):
             yield warning("protected", interruption_text(cluster, interrupted), "Maintenance stops before that.")
-        yield from emptied_node_problems(cluster, self.meant(cluster))
+        yield from emptying_problems(cluster, self.meant(cluster))
         yield from saved_problems(cluster, self._saved(cluster))
         yield from self._room(cluster)
         yield from pool_problems(cluster)
@@ -246,6 +255,9 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
                     remedy = "Shut down some virtual machines first. Maintenance stops if a node can't be drained."
                     yield warning("no-room", text, remedy)
             free.update((node, max(0, cluster.free_bytes_on(node))) for node in batch)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return maintaining(cluster, self.meant(cluster), restarts=self.restarts)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Cluster-Aware Updating can't do this for some of the nodes, hence a loop."""

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import can_communicate, is_alive
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    draining,
+)
 from hvgui.cluster.rules.misconfigurations import lacks_domain
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, quorum_status_among, reaches_witness, tally_of
 from hvgui.cluster.rules.versions import binding_features, needs_slat, release_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.requests.checks.damaged_chains import emptied_node_problems
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
     bound_vms,
@@ -24,11 +28,13 @@ from hvgui.requests.checks.drain_checks import (
     still_there,
 )
 from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.move_warnings import emptying_problems
 from hvgui.requests.checks.pool_checks import addition_problems, eviction_warnings, leaving_warnings
 from hvgui.requests.checks.witness_checks import leaving_witness_problems
 from hvgui.requests.core.powershell import is_2012, quoted
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 
 _RESTART = "Restart them after the node has joined. Processor compatibility then hides these features."
 _COMPATIBILITY = "Turn on processor compatibility for the virtual machines that you want to migrate."
@@ -76,6 +82,13 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
             )
         return tuple(_leaving_problems(cluster, self, powers_off=powers_off))
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        yield from draining(cluster, (self.node,), is_live=cluster.profile.failures.drains_on_stop)
+        yield Effect(RequestAction.TAKE_OUT, nodes=(self.node,))
+
 
 def _leaving_problems(cluster: Cluster, request: NodeRequest, *, powers_off: bool) -> Iterator[Problem]:
     """Warn of what stops when the node leaves."""
@@ -96,7 +109,7 @@ def _leaving_problems(cluster: Cluster, request: NodeRequest, *, powers_off: boo
         yield from drain_save_problems(cluster, request.node, stays)
     elif vms:
         yield warning("vms-move", f"{vm_names(cluster, vms)} will be saved, moved to other nodes and restored there.")
-    yield from emptied_node_problems(cluster, (request.node,))
+    yield from emptying_problems(cluster, (request.node,))
     yield from drain_restart_problems(cluster, request.node, stays)
     yield from bound_vm_problems(cluster, request.node, stays, service_stops=True, saves=drains)
     yield from pool_problems(cluster)
@@ -166,6 +179,13 @@ class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
         if bound:
             text = f"Can't evict {name} because it is the only possible owner of {vm_names(cluster, bound)}."
             yield Problem("only-owner", text, "Select other possible owners first.")
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        del cluster
+        return (Effect(RequestAction.TAKE_OUT, nodes=(self.node,)),)
 
 
 class AddNode(NodeRequest, frozen=True, tag="add-node"):

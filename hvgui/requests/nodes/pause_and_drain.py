@@ -2,31 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.effects import (
+    Effect,
+    draining,
+    moving,
+)
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.damaged_chains import emptied_node_problems
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
     bound_vms,
     drain_restart_problems,
     drain_save_problems,
     is_saved_by_drains,
+    lasting_obstacles,
     not_clustered,
     pool_problems,
     still_there,
 )
 from hvgui.requests.checks.host_rules import class_conflict
 from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
+from hvgui.requests.checks.move_warnings import emptying_problems, mass_move_problems
 from hvgui.requests.checks.pool_checks import drain_problems
-from hvgui.requests.checks.real_faults import real_drain_problems
 from hvgui.requests.core.powershell import get, is_2012, on_node, on_role, quoted, steps
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name
+from hvgui.requests.findings.join import with_findings
 
 VM_RESOURCES = "Get-ClusterResource | Where-Object { $_.ResourceType.Name -eq 'Virtual Machine' }"
 VMS_LEAVE = VM_RESOURCES + " | ForEach-Object { Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup }"
@@ -67,17 +73,21 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
         stays = bound_vms(cluster, self.node)
         return (
             *drain_problems(cluster, self.node),
-            *emptied_node_problems(cluster, (self.node,)),
             *bound_vm_problems(cluster, self.node, stays),
             *_apart_problems(cluster, self.node),
             *_conflict_problems(cluster, self.node),
-            *_network_problems(cluster, self.node),
             *drain_save_problems(cluster, self.node, stays),
             *drain_restart_problems(cluster, self.node, stays),
             *pool_problems(cluster),
-            *real_drain_problems(cluster, self.node),
+            *emptying_problems(cluster, (self.node,)),
             *_limit_problems(cluster, self.node),
         )
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return draining(cluster, (self.node,))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Before 2012 a paused node keeps its VMs: each is moved."""
@@ -102,16 +112,6 @@ def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
             f"{vm_names(cluster, apart)} {'is' if one else 'are'}n't clustered, so {'it stays' if one else 'they stay'}"
         )
         yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
-
-
-def _network_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
-    """Warn of nodes that the drain may choose although the VMs have no connection to a network there."""
-    outages = NetworkOutages(cluster)
-    for other in (one for one in outages.nodes if one != node):
-        vms = still_there(cluster, node) if cluster.nodes[other].takes_vms else ()
-        if cause := next(filter(None, (outages.cause(vm, other) for vm in vms)), ""):
-            text = f"{cause}, so virtual machines that move there have no connection to it."
-            yield warning("network-down", text, f"Restore the network, or pause {node_name(cluster, other)} first.")
 
 
 def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
@@ -159,6 +159,15 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
     def title(self, cluster: Cluster) -> str:
         return f"{super().title(cluster)}{' and fail roles back' if self.failback else ''}"
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        if not self.failback:
+            return ()
+        away = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)]
+        return moving(away, {vm.owner for vm in away}, (self.node,), is_live=True)
+
     def powershell(self, cluster: Cluster) -> str:
         if not self.failback:
             return super().powershell(cluster)
@@ -179,6 +188,22 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
         if saved:
             text = f"{vm_names(cluster, saved)} will be saved, moved and restored: clients may lose their connections."
             yield warning("saved-by-drain", text)
+        running = [vm for vm in away if vm.is_running]
+        if running:
+            yield from _unable_to_return(cluster, running, self.node)
+            yield from mass_move_problems(cluster, {vm.owner for vm in running}, running, (self.node,))
+
+
+def _unable_to_return(cluster: Cluster, vms: Sequence[VirtualMachine], node: NodeId) -> Iterator[Problem]:
+    """Warn of the first VM that can't move back however much memory is free."""
+    for vm in vms:
+        if vm.possible_owners is not None and node not in vm.possible_owners:
+            text = f"{vm.name} can't move back, because {node_name(cluster, node)} isn't a possible owner."
+            yield warning("cannot-return", text, "Add it to the possible owners.")
+            return
+        if obstacles := lasting_obstacles(cluster, vm, node):
+            yield warning("cannot-return", f"{vm.name} can't move back. {obstacles[0].message}", obstacles[0].remedy)
+            return
 
 
 def drained_vms(cluster: Cluster, node: NodeId) -> tuple[VmId, ...]:

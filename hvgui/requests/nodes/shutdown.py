@@ -9,12 +9,18 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    restarting_nodes,
+)
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.core.powershell import comment, get_vm, is_2012, on_node, quoted, quoted_list, steps
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
 
@@ -46,6 +52,14 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         text = f"{vm_names(cluster, apart)} {'is' if len(apart) == 1 else 'are'}n't clustered, and will be unavailable"
         return (*found, warning("not-clustered", f"{text} until {node.name} is powered on."))
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        if cluster.nodes[self.node].is_up:
+            yield from StopClusterService(self.node).effects(cluster)
+        yield from restarting_nodes(cluster, (self.node,))
+
     def powershell(self, cluster: Cluster) -> str:
         is_in = self.node in cluster.nodes and cluster.nodes[self.node].is_up
         stop = on_node(cluster, "Stop-ClusterNode", self.node) if is_in else ""
@@ -68,9 +82,9 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
         found = self.refusals(cluster)
         running = [] if found else [vm.id for vm in self.concerned(cluster)]
         if not running:
-            return found
+            return with_findings(self, cluster, found)
         text = f"{vm_names(cluster, running)} will be unavailable until the cluster is started again."
-        return (warning("vms-stop", text),)
+        return with_findings(self, cluster, (warning("vms-stop", text),))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. It doesn't look at every VM."""
@@ -87,6 +101,11 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
         for node in members(cluster):
             vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
             yield from (vm for vm in vms if vm.state.holds_memory and (vm.highly_available or self.power_off))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        yield Effect(RequestAction.START, list(self.concerned(cluster)), members(cluster))
+        if self.power_off:
+            yield Effect(RequestAction.RESTART_NODE, nodes=members(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Stop-Cluster saves the VMs, so others are stopped before."""

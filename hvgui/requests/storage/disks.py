@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import (
@@ -17,6 +17,10 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.effects import (
+    Effect,
+    writing,
+)
 from hvgui.cluster.rules.file_users import other_users
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.vm_hardware import dvd_slots_of
@@ -38,7 +42,7 @@ from hvgui.requests.checks.needed_files import (
     unread_user_warnings,
     user_names,
 )
-from hvgui.requests.checks.real_faults import real_disk_problems
+from hvgui.requests.checks.unread_facts import real_disk_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
     REMOVE_FILE,
@@ -58,6 +62,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 from hvgui.requests.storage.guest_disks import guest_problems
 
@@ -117,6 +122,13 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         del vm
         is_shared = any(isinstance(disk, NewDisk | ExistingDisk) and disk.shared for disk in self.disks)
         return ArcLimit.UNSUPPORTED if is_shared else self.on_azure_local
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        volumes = [disk.volume for disk in self.disks if isinstance(disk, NewDisk)]
+        return (writing(cluster.vms[self.vm].owner, volumes),) if volumes else ()
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)

@@ -6,7 +6,7 @@ Disk Resizing Overview"). A file that others depend on must keep its size (Micro
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -25,6 +25,11 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    writing,
+)
 from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.volume_space import StoragePlace
@@ -39,6 +44,7 @@ from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, get_drive, get_vm, in_hyper_v_manager, is_2012, steps, stop_if
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.storage.disks import HardwareRequest
 
 _EXTENSIBLE = ("NTFS", "ReFS")
@@ -152,6 +158,14 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         if contents.style is PartitionStyle.MBR and self.new_bytes > MAX_MBR_BYTES:
             text = f"The guest can use only 2 TB of {disk.name} if it has an MBR partition table, as in the lab."
             yield warning("mbr", text, "Add another disk for the rest.")
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        yield Effect(RequestAction.REWRITE, (vm,), (vm.owner,))
+        yield writing(vm.owner, (disk.volume for disk in vm.disks if disk.slot == self.slot))
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -19,6 +19,10 @@ from hvgui.cluster.records.storage_pool import (
     Resiliency,
     StoragePool,
     lun_name_of,
+)
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
 )
 from hvgui.cluster.rules.pool_capacity import (
     REPAIR_SPEED_FROM,
@@ -38,6 +42,7 @@ from hvgui.requests.checks.pool_checks import offline_warnings, unhealthy_proble
 from hvgui.requests.core.powershell import cim_session, comment, on_drives, quoted, steps
 from hvgui.requests.core.problems import Problem, Severity, blockers, capitalized, warning
 from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 
 MAX_ADVISED_VOLUMES = 64
 MAX_ADVISED_BYTES = 64 * TIB
@@ -440,6 +445,13 @@ class EnableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="enab
             return (Problem("node-down", f"{name} is {cluster.nodes[self.node].state_text}."),)
         offline = (replace(one, severity=Severity.BLOCKER) for one in offline_warnings(cluster, (self.node,)))
         return unhealthy_problems(cluster) or tuple(offline)
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        del cluster
+        return (Effect(RequestAction.TAKE_OUT, nodes=(self.node,)),)
 
 
 class DisableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="disable-storage-maintenance"):

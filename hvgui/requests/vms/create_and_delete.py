@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -20,6 +20,11 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile, in_terms_of
+from hvgui.cluster.rules.effects import (
+    Effect,
+    starting_new,
+    writing_disks,
+)
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.guests import starts_with_uefi, system_of, usual_guest
 from hvgui.cluster.rules.storage_access import others_with
@@ -36,8 +41,8 @@ from hvgui.requests.checks.needed_files import (
     user_names,
 )
 from hvgui.requests.checks.new_vm_checks import first_start_warnings, is_unused, machine_problems, next_id
-from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.unread_facts import real_room_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
     REMOVE_FILE,
@@ -57,6 +62,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.settings import home_of, image_problems
 
 MIN_MEMORY_BYTES = 8 * MIB
@@ -111,7 +117,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             found += (*self._start_problems(cluster, machine), *real_room_problems(cluster, self.node))
         if self.then_start and not blockers(tuple(found)):
             found += first_start_warnings(cluster, machine)
-        return tuple(dict.fromkeys(found))
+        return with_findings(self, cluster, dict.fromkeys(found))
 
     def _start_problems(self, cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
         # An unused LUN goes to the VM's node before the start, whichever node owns it now.
@@ -179,6 +185,12 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             yield Problem(
                 "disk-size", f"The size of a disk must be between 3 MB and {most:,} GB.", "Enter another size."
             )
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        machine = new_machine(cluster, self)
+        yield writing_disks(machine)
+        if self.then_start:
+            yield starting_new(machine)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -12,11 +12,12 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.rules.effects import Effect, RequestAction, starting_new, writing_disks
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.versions import exports_running_vms
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
-from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import extension, lun_root, shared_file_name
@@ -36,6 +37,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.import_script import SYSPREP, import_script, in_export_folder
 
 
@@ -80,7 +82,10 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
         return self.copies and identity_of(self.machine) != self.machine.guid.lower()
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return _arrival_problems(cluster, self.incoming(cluster))
+        return with_findings(self, cluster, _arrival_problems(cluster, self.incoming(cluster)))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return _arrival_effects(self.incoming(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
         return import_script(cluster, self.incoming(cluster))
@@ -116,7 +121,10 @@ class RecordExport(Request, frozen=True, tag="record-export"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        return ()
+        return with_findings(self, cluster, ())
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return (Effect(RequestAction.COPY, (cluster.vms[self.vm],)),)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The lab's folder is on this computer, and Hyper-V needs one that the node reaches."""
@@ -179,7 +187,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         why_not = self._why_not(cluster, vm)
         if why_not is not None:
             return (why_not,)
-        return (*_arrival_problems(cluster, self.incoming(cluster)), *memory_warnings(vm))
+        return (*_arrival_problems(cluster, self.incoming(cluster)), *_shared_disk_warnings(vm), *memory_warnings(vm))
 
     def _why_not(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         """Return what prevents the clone: the original, the node or the location."""
@@ -199,6 +207,13 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         if self.volume is not None and self.lun is not None:
             return f"The disks of {self.name[:100]} can be stored on a volume or on a LUN, but not on both."
         return ""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        yield Effect(RequestAction.COPY, (cluster.vms[self.vm],))
+        yield from _arrival_effects(self.incoming(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. No cmdlet clones a VM: an export and an import with a new ID do."""
@@ -251,6 +266,25 @@ def _state_problem(cluster: Cluster | None, vm: VirtualMachine, verb: str, may_r
 
 def _arrival_problems(cluster: Cluster, incoming: IncomingVm) -> tuple[Problem, ...]:
     return import_problems(cluster, incoming, machine_problems(cluster, incoming.vm))
+
+
+def _arrival_effects(incoming: IncomingVm) -> Iterator[Effect]:
+    if incoming.copies_files:
+        yield writing_disks(incoming.vm)
+    if incoming.then_start:
+        yield starting_new(incoming.vm)
+
+
+def _shared_disk_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
+    names = [disk.name for disk in vm.disks if disk.shared]
+    if not names:
+        return ()
+    text = f"{vm.name} has the shared disk {list_names(names, 2)}. The lab gives the copy a disk of its own"
+    if vm.state.holds_memory:
+        text += ", but Hyper-V may refuse to export a running VM with a shared disk."
+    else:
+        text += ", but on the real cluster the copy's disk stays a shared one."
+    return (warning("shared-disk", text, "Remove the shared disk from the VM first, or copy it by hand."),)
 
 
 def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:

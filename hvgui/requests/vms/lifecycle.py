@@ -7,6 +7,7 @@ Resume from Paused (and Paused-Critical without room); Delete saved state from S
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import ClassVar
 
 from hvgui.cluster.cluster import Cluster
@@ -14,20 +15,25 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+)
 from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
-from hvgui.requests.checks.real_faults import real_start_problems
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
+from hvgui.requests.checks.unread_facts import real_start_problems
 from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, vm_by_wmi
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.findings.join import with_findings
 
 _IN_BETWEEN = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
 
@@ -45,6 +51,8 @@ class VmRequest(Request, frozen=True):
     allowed: ClassVar[tuple[VmState, ...]]
     wmi_state: ClassVar[int] = 0
     """The state to request through WMI if there is no cmdlet."""
+    actions: ClassVar[tuple[RequestAction, ...]] = (RequestAction.START,)
+    """What it does to the VM on its node."""
     from_states: ClassVar[tuple[VmState, ...]] = ()
     """States from which starting or resuming the VM leads to an allowed state."""
 
@@ -60,7 +68,8 @@ class VmRequest(Request, frozen=True):
             return (busy_problem(cluster, vm, holder),)
         if not self.fits(vm):
             return (self._wrong_state(cluster, vm),)
-        return self.with_arc_warning(cluster, vm, self.further_problems(cluster, vm))
+        problems = self.with_arc_warning(cluster, vm, self.further_problems(cluster, vm))
+        return with_findings(self, cluster, problems)
 
     def fits(self, vm: VirtualMachine) -> bool:
         """Whether the VM's state allows it."""
@@ -92,6 +101,10 @@ class VmRequest(Request, frozen=True):
             text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
             return (Problem("node-down", text, "Bring the node up first."),)
         return witness_vm_problems(cluster, vm)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return [Effect(action, (vm,), (vm.owner,)) for action in self.actions]
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. WMI of 2008 R2 asks for a state by its number."""
@@ -210,6 +223,7 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Save"
+    actions = (RequestAction.START, RequestAction.SAVE)
     allowed = (VmState.RUNNING, VmState.PAUSED)
     from_states = _AT_REST
     cmdlet = "Save-VM"
@@ -226,6 +240,7 @@ class PauseVm(VmRequest, frozen=True, tag="pause"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Pause"
+    actions = ()
     allowed = (VmState.RUNNING,)
     from_states = _AT_REST
     cmdlet = "Suspend-VM"
@@ -236,6 +251,7 @@ class ResumeVm(VmRequest, frozen=True, tag="resume"):
     """Resume a paused VM."""
 
     verb = "Resume"
+    actions = ()
     allowed = (VmState.PAUSED,)
     from_states = _AT_REST
     cmdlet = "Resume-VM"
@@ -289,6 +305,7 @@ class DeleteSavedState(VmRequest, frozen=True, tag="delete-saved-state"):
     """Delete the saved state of a VM, which then is off."""
 
     verb = "Delete"
+    actions = ()
     of_vm = "the saved state of "
     allowed = (VmState.SAVED,)
     cmdlet = "Remove-VMSavedState"

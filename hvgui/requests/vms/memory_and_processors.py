@@ -12,6 +12,10 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemorySettings, Scheduling
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.corrections import with_vm_size
+from hvgui.cluster.rules.effects import (
+    Effect,
+    starting,
+)
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
@@ -40,6 +44,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 
 _AT_REST = (VmState.OFF, VmState.CRITICAL)
@@ -254,6 +259,13 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
         else:
             yield warning("restart", f"On the real cluster, {vm.name} is unavailable while it's shut down for this.")
             yield from problems
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (starting(vm, vm.owner),)
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -9,12 +11,17 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.corrections import resized
+from hvgui.cluster.rules.effects import (
+    Effect,
+    starting,
+)
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import FreeVmRequest, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, commands_with_restart
 
@@ -46,7 +53,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             return refusals
         off = _turned_off(scratch.vms[self.vm])
         scratch.put(off)
-        return self._problems_while_off(scratch, off)
+        return with_findings(self, scratch, self._problems_while_off(scratch, off))
 
     def _problems_while_off(self, cluster: Cluster, off: VirtualMachine) -> tuple[Problem, ...]:
         problems = self.change.problems_of(cluster, off)
@@ -54,6 +61,13 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             return problems
         problems += StartVm(self.vm).further_problems(cluster, resized(off, rounded_settings(off, self.settings)))
         return tuple(dict.fromkeys(problems))
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (starting(vm, vm.owner),)
 
     def powershell(self, cluster: Cluster) -> str:
         if self.vm not in cluster.vms:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import ClassVar
 
 import msgspec
@@ -27,6 +27,12 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.effects import (
+    Effect,
+    RequestAction,
+    starting,
+    writing_disks,
+)
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.storage_access import disk_access
@@ -34,7 +40,6 @@ from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnot
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import place_of
@@ -52,6 +57,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, vm_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
 
 LONGEST_NAME = 100
@@ -164,6 +170,13 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if memory and vm.is_running:
             yield from _memory_problems(cluster, vm)
         yield from room_problems(cluster, vm, memory)
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (Effect(RequestAction.CHECKPOINT, (vm,)), writing_disks(vm))
 
     def powershell(self, cluster: Cluster) -> str:
         by_hand = f"Select Snapshot, and call it {self.name}." if self.name.strip() else "Select Snapshot."
@@ -283,6 +296,16 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         yield warning("rests-afterwards", f"{vm.name} {rest_after(one)}")
         yield from _comes_back_otherwise(cluster, vm, one)
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        if self.takes_first:
+            yield from TakeSnapshot(self.vm).effects(cluster)
+        yield Effect(RequestAction.REWRITE, (vm,), (vm.owner,))
+        yield starting(vm, vm.owner)
+
     def powershell(self, cluster: Cluster) -> str:
         return self._commands(cluster, "")
 
@@ -359,6 +382,13 @@ class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
         else:
             yield from ApplySnapshot(self.vm, current.id).problems_of(cluster, vm)
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (Effect(RequestAction.REWRITE, (vm,), (vm.owner,)), starting(vm, vm.owner))
+
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The snapshot that "Now" builds on may not be the newest one."""
         if not is_2012(cluster):
@@ -408,7 +438,6 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             return
         yield from _in_reach(cluster, vm, checkpoint.disks)
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"merge '{checkpoint.name}' of {vm.name}")
-        yield from damaged_chain_problems(vm)
         if self.subtree:
             below = len(shown(descendants(vm.snapshots, self.snapshot)))
             yield warning(
@@ -431,6 +460,13 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
         if short is not None:
             text = f"{short.message} The files are merged when there is enough space. No data is lost."
             yield warning("merge-needs-room", text, short.remedy)
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (Effect(RequestAction.REWRITE, (vm,), (vm.owner,)), writing_disks(vm))
 
     def powershell(self, cluster: Cluster) -> str:
         more = " -IncludeAllChildSnapshots" if self.subtree else ""
@@ -559,6 +595,13 @@ class MergeSnapshots(FreeVmRequest, frozen=True, tag="merge-snapshots"):
         if problem is None and merging is not None:
             problem = room_problem(cluster, vm, merging)
         return (problem,) if problem is not None else ()
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        vm = cluster.vms[self.vm]
+        return (Effect(RequestAction.REWRITE, (vm,), (vm.owner,)), writing_disks(vm))
 
     def powershell(self, cluster: Cluster) -> str:
         return comment(f"Hyper-V merges the files of {vm_name(cluster, self.vm)} by itself while it is off.")

@@ -15,13 +15,16 @@ from dormant_conditions import CRITICAL, KESSEL, NO_ADAPTER, VMMS_STOPPED, WARNI
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.cluster.rules.effects import maintaining
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.rules.quorum import with_assigned_votes
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.requests.checks.drain_checks import bound_vms
-from hvgui.requests.checks.real_faults import real_night_problems
+from hvgui.requests.checks.move_warnings import workgroup_problems
+from hvgui.requests.findings.join import endangering
+from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from less_knowledge import FAILURES
 
@@ -183,7 +186,9 @@ def answers_of(inventory: Json) -> Answers:
     yes = set()
     if all(verdict.value is VerdictValue.YES for verdict in verdicts.of_each_node):
         yes.add(Question.FAILOVER)
-        is_warned = verdicts.doubts_on_drains() or any(real_night_problems(cluster, verdicts.up))
+        findings = endangering(cluster, maintaining(cluster, verdicts.up))
+        is_warned = verdicts.doubts_on_drains() or any(found.severity is not HealthSeverity.INFO for found in findings)
+        is_warned = is_warned or any(workgroup_problems(cluster, verdicts.up))
         if not is_warned and not any(bound_vms(cluster, node) for node in verdicts.up):
             yes.add(Question.DRAIN)
     is_pool_known = cluster.pool.exists and not doubts(cluster, Question.STORAGE)

@@ -108,12 +108,12 @@ CASES = {
         "refused", "ERP needs 160", (LARGE, of_vm("SQL", MemoryStartup=99 * GIB, MemoryAssigned=99 * GIB))
     ),
     "M2": MigrationCase("refused", "lacks features", (of_host("Processors", Name="Intel(R) Xeon(R) CPU E5-2680 v3"),)),
-    "M3": MigrationCase("warned", "OAK has other firmware than ELM", (of_host("Bios", SMBIOSBIOSVersion="2.1"),)),
+    "M3": MigrationCase("warned", "ELM has different firmware", (of_host("Bios", SMBIOSBIOSVersion="2.1"),)),
     "M4": MigrationCase("refused", "version is 10.0", (_OLDER_NODE,)),
     "M5": MigrationCase(
         "refused", "no virtual switch", (of_host("Switches", Name="Lab", SwitchType="Private"),), "Add the switch"
     ),
-    "M6": MigrationCase("warned", "no network on ELM", (of_host("Switches", SwitchType="Private"),)),
+    "M6": MigrationCase("warned", "isn't external on ELM", (of_host("Switches", SwitchType="Private"),)),
     "M7": MigrationCase("refused", "protected adapter on Lab", (_private_switch,), "Turn off Protected network"),
     "M8": MigrationCase(
         "refused", "a.iso", (of_vm(DvdDrives=[dvd_drive("SCSI", 0, 1, r"D:\a.iso")]),), "Eject the ISO"
@@ -126,7 +126,7 @@ CASES = {
         "refused", "possible owner", (_of_row("resources", 0, ConfigurationOwners=["OAK"]),), "Allow ELM"
     ),
     "M12 paused": MigrationCase("refused", "paused", (_of_row("nodes", 1, State="Paused"),), "Resume ELM"),
-    "M13": MigrationCase("warned", "ERP was being backed up", (of_vm(OperationalStatus=[2, 32776]),)),
+    "M13": MigrationCase("warned", "ERP is busy with a backup", (of_vm(OperationalStatus=[2, 32776]),)),
     "M14": MigrationCase(
         "refused",
         "already involved",
@@ -138,8 +138,8 @@ CASES = {
         "warned", "off on OAK", (of_host("VMHost", "OAK", VirtualMachineMigrationEnabled=False),)
     ),
     "M16": MigrationCase("refused", "every network is excluded", (_excluding(0, 1, 2),), "Allow all networks"),
-    "M17": MigrationCase("warned", "nothing listens", (of_host(MigrationPorts=[]),)),
-    "M18": MigrationCase("warned", "the time on ELM", (of_host(ClockOffsetSeconds=900),)),
+    "M17": MigrationCase("warned", "Nothing listens", (of_host(MigrationPorts=[]),)),
+    "M18": MigrationCase("warned", "The time on ELM", (of_host(ClockOffsetSeconds=900),)),
     "M19": MigrationCase("warned", "in a workgroup", (_workgroup,)),
     "M20": MigrationCase("warned", "a NUMA node has 128", (LARGE, NO_SPANNING)),
     "M20 processors": MigrationCase(

@@ -43,9 +43,9 @@ from hvgui.gui.model.labels.storage import mpio_rows
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import findings_of, first_look
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.condition_wording import CONDITIONS
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
 from hvgui.lab.what_if.trial import remaining_capacity
+from hvgui.requests.findings.condition_wording import CONDITIONS
 from hvgui.requests.health.report import HealthFinding
 
 

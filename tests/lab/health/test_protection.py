@@ -22,9 +22,9 @@ from hvgui.gui.model.labels.protection import protection_rows
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
 from hvgui.lab.health.check import first_look
-from hvgui.lab.health.parts import offered
 from hvgui.lab.maintenance.patch_night import patch_night
 from hvgui.requests.checks.host_rules import is_held
+from hvgui.requests.findings.parts import offered
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate

@@ -21,8 +21,8 @@ from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.validated_wording import WORDING
 from hvgui.lab.health.questions import with_questions
+from hvgui.lab.maintenance.real_night import real_night_findings
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.checks.real_faults import real_night_notes
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
 
 
@@ -119,7 +119,7 @@ def test_running_storage_job_is_in_health_and_in_the_plan() -> None:
     change(inventory)
     cluster = imported(inventory)
     assert [finding.kind for finding in findings_of(HealthEvidence(cluster)) if words in finding.title] == [kind]
-    assert kind in [problem.code for problem in real_night_notes(cluster, cluster.nodes)]
+    assert kind in [finding.subject for finding in real_night_findings(cluster, list(cluster.nodes))]
 
 
 def test_unread_memory_stays_unknown_until_it_is_entered(tmp_path: Path) -> None:

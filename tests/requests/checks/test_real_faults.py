@@ -17,7 +17,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.health.check import check_health
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.checks.disk_plan import NewDisk
-from hvgui.requests.checks.real_faults import real_disk_problems
+from hvgui.requests.checks.unread_facts import real_disk_problems
 from hvgui.requests.core.problems import Severity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -86,7 +86,7 @@ def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_pa
     lab = lab_of(inventory, tmp_path)
     assert quorum_statement(lab.world.cluster).rating is Rating.WARNING
     findings = lab.plan_maintenance(seeds=1).findings
-    assert any("witness is unavailable" in finding.text for finding in findings)
+    assert any("witness has failed" in finding.text for finding in findings)
 
 
 @pytest.mark.parametrize("cut", ["without the state of one VM", "without the memory of one VM"])

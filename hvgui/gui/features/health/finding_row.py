@@ -16,7 +16,7 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_role, set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox
-from hvgui.lab.health.parts import about
+from hvgui.requests.findings.parts import about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
 
 _BUTTON_LETTERS, _BAR_WIDTH, _APART = 14, 220, 8

@@ -10,11 +10,11 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.rules.domain_controllers import may_be_controller, name_stem
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import INFO, WARNING, about, key_of, of_node, of_vms, offered, some_vms
 from hvgui.requests.checks.host_rules import affinity_conflict
-from hvgui.requests.checks.real_faults import doubtful_destinations
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
+from hvgui.requests.findings.join import findings_against_targets
+from hvgui.requests.findings.parts import INFO, WARNING, about, key_of, of_node, of_vms, offered, some_vms
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.live_migration import LiveMigrate
 
@@ -148,7 +148,7 @@ def _moves_text(cluster: Cluster, moves: Sequence[LiveMigrate]) -> str:
 def moves_apart(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMigrate]:
     """Return moves that leave one of the VMs on each of their nodes, as far as other nodes take the rest."""
     used = {vm.owner for vm in vms}
-    doubtful = doubtful_destinations(cluster)
+    doubtful = {node for vm in vms for node in findings_against_targets(cluster, vm)}
     free = (node for node in cluster.nodes if node not in used)
     nodes = sorted(free, key=lambda node: (node in doubtful, -cluster.free_bytes_on(node)))
     moves: list[LiveMigrate] = []

@@ -6,37 +6,29 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.protection import CHECKPOINT_FILES
-from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.rules.protection import (
-    MAX_CHAIN_LINKS,
     RECENT_BACKUP_SECONDS,
     age_text,
-    chain_links,
-    disk_chains,
     is_shared_vhdx,
 )
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, count_of, key_of, of_vm, one_if_many
 from hvgui.requests.checks.disk_plan import extension
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
-
-_MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent with Merge-VHD, the newest first."
-_COPY_FIRST = "Don't merge, move or restart it. Back it up from inside the guest"
+from hvgui.requests.findings.parts import INFO, WARNING, of_vm, one_if_many
+from hvgui.requests.findings.vm_files import damaged_chain, leftover_files, on_vm
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 
 def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the backups and disk chains of an imported cluster."""
     vms = [vm for vm in cluster.vms.values() if vm.can_run]
     yield from _old_backups(_in_use(cluster))
-    yield from (finding for vm in cluster.vms.values() if (finding := _fragile(vm)))
+    yield from (finding for vm in cluster.vms.values() if (finding := damaged_chain(vm)))
     yield from one_if_many(
-        [finding for vm in vms if not vm.protection.is_fragile and (finding := _leftover_files(vm))],
+        [finding for vm in vms if not vm.protection.is_fragile and (finding := leftover_files(vm))],
         "{vms} run on chains of leftover files",
         "The files grow unseen, slow the disks down, and keep them from being expanded.",
         "Find out why the backups don't finish. Then merge the files of each VM with Merge-VHD while it is off.",
@@ -60,15 +52,6 @@ def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
 def _in_use(cluster: Cluster) -> list[VirtualMachine]:
     """Return the VMs whose data changes."""
     return [vm for vm in cluster.vms.values() if vm.state.holds_memory]
-
-
-def _on_vm(
-    kind: str, vm: VirtualMachine, severity: HealthSeverity, title: str, consequence: str, advice: str
-) -> HealthFinding:
-    urgency = Urgency.SOON if severity is CRITICAL else Urgency.ON_FAILURE
-    return HealthFinding(
-        key_of(kind, vm.name), severity, title, consequence, (of_vm(vm),), HealthFix(advice), urgency, 1
-    )
 
 
 def _backup_ages(vms: Sequence[VirtualMachine]) -> list[tuple[VirtualMachine, int]]:
@@ -96,7 +79,7 @@ def _old_backups(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
         return
     consequence = "Other VMs have recent backups. A restore would lose all changes since."
     findings = [
-        _on_vm(
+        on_vm(
             "old-backup",
             vm,
             WARNING,
@@ -110,64 +93,16 @@ def _old_backups(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     yield from one_if_many(findings, title, consequence, advice)
 
 
-def _fragile(vm: VirtualMachine) -> HealthFinding | None:
-    if (age_seconds := vm.protection.failed_checkpoint_age_seconds) is not None:
-        return _on_vm(
-            "checkpoint-failed",
-            vm,
-            CRITICAL,
-            f"A checkpoint of {vm.name} failed halfway {age_text(age_seconds)} ago",
-            "Its next migration or restart can fall back to the base disk, without the newer data.",
-            f"{_COPY_FIRST}, and have the chain of its files checked.",
-        )
-    for disk, chain in disk_chains(vm):
-        if chain.missing_path:
-            first = _COPY_FIRST if vm.state.holds_memory else "Don't merge or move it. Copy its files"
-            return _on_vm(
-                "chain-broken",
-                vm,
-                CRITICAL,
-                f"A parent disk of {vm.name} can't be opened",
-                f"{disk.name} needs {chain.missing_path}. The VM won't start again, and backups fail.",
-                f"{first}, restore the parent, and reconnect it with Set-VHD -ParentPath.",
-            )
-    return None
-
-
-def _leftover_files(vm: VirtualMachine) -> HealthFinding | None:
-    chains = disk_chains(vm)
-    listed = len(checkpoints_below(vm.snapshots, vm.current_snapshot))
-    links = chain_links(vm)
-    if links > MAX_CHAIN_LINKS:
-        title = f"{vm.name} runs on a chain of {links:,} differencing disks"
-        consequence = "Such a chain is slow, and starts, merges and backups can fail."
-        advice = "Delete its checkpoints, the oldest first." if links == listed else _MERGE_BY_HAND
-        return _on_vm("leftover-files", vm, WARNING, title, consequence, advice)
-    if unlisted := [(disk, chain) for disk, chain in chains if chain.unlisted_files]:
-        count = count_of(sum(chain.unlisted_files for _, chain in unlisted), "checkpoint file")
-        count = f"at least {count}" if vm.protection.has_unread_chain else count
-        size_bytes = sum(disk.file_bytes for disk, _ in unlisted)
-        size = f" The newest data takes {format_bytes(size_bytes)}." if size_bytes and not vm.snapshots else ""
-        consequence = f"A backup has probably left {count}. They grow unseen, and its disks can't be expanded.{size}"
-        title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
-        return _on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
-    if vm.protection.has_unread_checkpoints and any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks):
-        consequence = "Its checkpoints weren't read, so the file may be old, or left by a backup."
-        advice = "Look at its checkpoints with Get-VMSnapshot."
-        return _on_vm("leftover-files", vm, INFO, f"{vm.name} runs on a checkpoint file", consequence, advice)
-    return None
-
-
 def _inconsistent(vm: VirtualMachine) -> HealthFinding | None:
     title = f"{vm.name} can't be backed up consistently from the host"
     if IntegrationService.BACKUP in vm.services_off:
         fails = vm.checkpoints is CheckpointType.PRODUCTION_ONLY
         result = "its production checkpoints fail" if fails else "a backup is like one after a crash"
         consequence, advice = f"Its integration service for backup is off, so {result}.", "Turn on that service."
-        return _on_vm("backup-inconsistent", vm, WARNING if fails else INFO, title, consequence, advice)
+        return on_vm("backup-inconsistent", vm, WARNING if fails else INFO, title, consequence, advice)
     if names := [disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL or is_shared_vhdx(disk)]:
         consequence = f"Such a backup fails, or lacks the pass-through or shared disk {list_names(names, 2)}."
-        return _on_vm("backup-inconsistent", vm, INFO, title, consequence, "Back it up from inside the guest.")
+        return on_vm("backup-inconsistent", vm, INFO, title, consequence, "Back it up from inside the guest.")
     return None
 
 
@@ -178,7 +113,7 @@ def _old_format(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None:
         return None
     title, consequence = f"{vm.name} has a differencing disk in the old VHD format", "A power failure can damage"
     advice = "Merge it into its parent, and convert that to VHDX while the VM is off."
-    return _on_vm("differencing-vhd", vm, WARNING, title, f"{consequence} {list_names(names, 2)}.", advice)
+    return on_vm("differencing-vhd", vm, WARNING, title, f"{consequence} {list_names(names, 2)}.", advice)
 
 
 def backup_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:

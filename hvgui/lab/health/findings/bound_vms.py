@@ -19,18 +19,6 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.host_needs import is_offline_for, lacking_on_nodes, missed_later
 from hvgui.lab.health.findings.space import roomiest_volume
-from hvgui.lab.health.parts import (
-    CRITICAL,
-    INFO,
-    WARNING,
-    about,
-    key_of,
-    of_node,
-    of_vm,
-    of_vms,
-    offered,
-    some_vms,
-)
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.host_needs import binding_device, binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict
@@ -42,6 +30,18 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveTy
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.failover_rules.reasons import RefusalCode
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    about,
+    key_of,
+    of_node,
+    of_vm,
+    of_vms,
+    offered,
+    some_vms,
+)
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage

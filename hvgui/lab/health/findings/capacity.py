@@ -24,10 +24,10 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent
 from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.verdicts.failures import MAX_PLACED_FOR_PRICE

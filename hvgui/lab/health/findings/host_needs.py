@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import (
     VirtualMachine,
     discs_to_eject,
@@ -17,10 +16,14 @@ from hvgui.cluster.records.vms import (
 )
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.volume_facts import is_size_known
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import (
+from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm, lacking_sans
+from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.failover_rules.reasons import RefusalCode
+from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
     WARNING,
@@ -31,10 +34,9 @@ from hvgui.lab.health.parts import (
     of_volume,
     offered,
     some_vms,
+    with_button,
 )
-from hvgui.requests.checks.host_needs import TPM_STORE, binding_files, can_unlock_tpm, lacking_sans
-from hvgui.requests.checks.storage_checks import place_of
-from hvgui.requests.failover_rules.reasons import RefusalCode
+from hvgui.requests.findings.vm_files import local_folders, missing_isos
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.settings import SetDvdDrive
@@ -67,7 +69,7 @@ def lacking_on_nodes(evidence: HealthEvidence, clustered: Sequence[VirtualMachin
 def missed_later(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     """Return the findings that keep no VM on its node today."""
     yield from _missing_isos(cluster)
-    yield from _local_folders(cluster, clustered)
+    yield from local_folders(cluster, clustered)
     yield from _no_room_to_save(cluster)
 
 
@@ -149,48 +151,11 @@ def _protected_inner_adapters(evidence: HealthEvidence, vms: Sequence[VirtualMac
 
 
 def _missing_isos(cluster: Cluster) -> Iterator[HealthFinding]:
-    by_path: dict[str, list[VirtualMachine]] = {}
-    for vm in cluster.vms.values():
-        for disc in vm.discs if vm.can_run else ():
-            if disc.is_missing:
-                by_path.setdefault(disc.file_name, []).append(vm)
-    for name, vms in by_path.items():
-        held = list(dict.fromkeys(vm.id for vm in vms))
+    for name, finding in missing_isos(cluster, cluster.vms.values()).items():
+        vms = [cluster.vms[VmId(thing.id)] for thing in finding.objects]
         # A VM's local discs are ejected first, and have a finding of their own.
-        ready = [vm for vm in held if name in (disc.file_name for disc in discs_to_eject(cluster.vms[vm]))]
-        yield HealthFinding(
-            key_of("missing-iso", name),
-            WARNING,
-            f"{name} in the DVD drive of {some_vms(cluster, held)} is gone",
-            "The next start can fail, also that after a failover.",
-            of_vms(cluster, held),
-            offered(cluster, "Eject", f"Eject {name}.", [SetDvdDrive(vm) for vm in ready]),
-            Urgency.ON_FAILURE,
-            len(held),
-        )
-
-
-def _local_folders(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
-    """A VM that is bound by its disks or its configuration has a finding whose fix moves these folders too."""
-    with_files = (vm for vm in clustered if vm.local_files and not binding_files(vm))
-    free = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
-    paging = [vm for vm in free if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
-    kinds = (
-        (FileUse.CHECKPOINTS, free, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),
-        (FileUse.SMART_PAGING, paging, "local-paging-folder", "A node with little memory may fail to restart"),
-    )
-    for use, vms, key, consequence in kinds:
-        if held := [vm.id for vm in vms if any(file.use is use for file in vm.local_files)]:
-            yield HealthFinding(
-                key,
-                WARNING if use is FileUse.CHECKPOINTS else INFO,
-                f"The {use.value} of {some_vms(cluster, held)} is on a local disk",
-                f"{consequence} {plural(len(held), 'it', 'them')}.",
-                of_vms(cluster, held),
-                HealthFix("Move the folder to a shared volume."),
-                Urgency.SOMEDAY,
-                len(held),
-            )
+        ready = [vm for vm in vms if name in (disc.file_name for disc in discs_to_eject(vm))]
+        yield with_button(cluster, finding, "Eject", [SetDvdDrive(vm.id) for vm in ready])
 
 
 def _no_room_to_save(cluster: Cluster) -> Iterator[HealthFinding]:

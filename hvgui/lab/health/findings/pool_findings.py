@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
@@ -11,15 +11,22 @@ from hvgui.cluster.records.storage_pool import Drive, DriveState, Health, Resili
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
-from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
+from hvgui.cluster.rules.pool_health import drive_name, health
 from hvgui.cluster.rules.thin_volumes import is_above_alert
-from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import CRITICAL, WARNING, about, key_of, of_node, of_pool, of_volume, offered
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.findings.drives import drive_finding, go_offline, weak_drive
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    WARNING,
+    key_of,
+    of_pool,
+    of_volume,
+    with_button,
+)
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 
 _MORE_DRIVES = "Add drives, or make volumes smaller, until one drive per node is unallocated, up to four."
@@ -94,7 +101,7 @@ def _two_copies(cluster: Cluster) -> Iterator[HealthFinding]:
             "two-copies",
             WARNING,
             f"{volume_names(cluster, luns)} {plural(len(luns), 'has', 'have')} only two copies",
-            f"If a drive fails while another node is down, as in a patch night, {_go_offline(cluster, luns)}.",
+            f"If a drive fails while another node is down, as in a patch night, {go_offline(cluster, luns)}.",
             tuple(of_volume(volume) for volume in cluster.volumes.values() if volume.lun in luns),
             HealthFix(f"Move {plural(len(luns), 'its', 'their')} VMs to a three-way mirror."),
             Urgency.IN_MAINTENANCE,
@@ -153,10 +160,6 @@ def _at_risk(evidence: HealthEvidence) -> str:
     return next((statement.sentence for statement in found), "")
 
 
-def _go_offline(cluster: Cluster, luns: Sequence[LunId]) -> str:
-    return f"{volume_names(cluster, luns)} {plural(len(luns), 'goes', 'go')} offline"
-
-
 def _failed_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
     cluster, risk = evidence.cluster, _at_risk(evidence)
     is_degraded = any(state is not Health.HEALTHY for state in health(cluster).values())
@@ -172,26 +175,16 @@ def _failed_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
     else:
         consequence = "The pool has no room left to rebuild another drive."
     title = f"{capitalized(drive_name(cluster, drive.key))} has failed"
-    return _of_drive(cluster, drive, title, consequence, Urgency.NOW, is_critical=bool(risk) or is_degraded)
+    finding = drive_finding(cluster, drive, title, consequence, is_critical=bool(risk) or is_degraded)
+    return with_button(cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)])
 
 
 def _weak_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
-    cluster, key = evidence.cluster, (drive.key,)
-    others = (node for node in evidence.up if node.id != drive.node)
-    with_node = next((luns for node in others if (luns := offline_without(cluster, (node.id,), key))), ())
+    cluster = evidence.cluster
     repairs = (outcome.repair_seconds for outcome in evidence.drive_failures if outcome.case.drive == drive.key)
-    repair_seconds = next(repairs, None)
-    if luns := offline_without(cluster, (), key):
-        consequence = f"If it fails, {_go_offline(cluster, luns)}."
-    elif with_node:
-        consequence = f"If it fails while another node is down, {_go_offline(cluster, with_node)}."
-    elif not drive.is_cache and not has_room_for_repair(cluster.pool, without=key):
-        consequence = "If it fails, the volumes stay degraded until it's replaced."
-    else:
-        how_long = f"for {about(repair_seconds)}" if repair_seconds else "until it's rebuilt"
-        consequence = f"If it fails, the volumes are degraded {how_long}, and no node can be drained."
-    title = capitalized(drive_warning(cluster, drive))
-    return _of_drive(cluster, drive, title, consequence, Urgency.SOON, is_critical=True)
+    finding = weak_drive(cluster, drive, next(repairs, None))
+    question = _one_copy_question(cluster, drive_name(cluster, drive.key))
+    return with_button(cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)], question)
 
 
 def _one_copy_question(cluster: Cluster, drive: str) -> str:
@@ -203,23 +196,4 @@ def _one_copy_question(cluster: Cluster, drive: str) -> str:
     return (
         f"Replace {drive} now? {mirrors}, so the data on this drive has no second copy until the rebuild ends. "
         "Check your backup first."
-    )
-
-
-def _of_drive(
-    cluster: Cluster, drive: Drive, title: str, consequence: str, urgency: Urgency, *, is_critical: bool
-) -> HealthFinding:
-    name, node = drive_name(cluster, drive.key), cluster.nodes[drive.node]
-    question = _one_copy_question(cluster, name) if drive.state is DriveState.OK else ""
-    known = ", ".join(filter(None, (drive.model, drive.serial and f"serial number {drive.serial}")))
-    return HealthFinding(
-        key_of("drive-failing" if drive.state is DriveState.OK else "drive-failed", drive.serial or name),
-        CRITICAL if is_critical else WARNING,
-        title,
-        consequence,
-        (HealthObject("drive", capitalized(name), drive.node, drive.number), of_node(node)),
-        offered(cluster, "Replace", f"Replace {name}.", [ReplaceDrive(drive.node, drive.number)], question),
-        urgency,
-        details=(f"The drive is {known}.",) if known else (),
-        explains=() if drive.state is DriveState.OK else ("pool-reserve",),
     )

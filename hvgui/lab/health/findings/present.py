@@ -10,11 +10,12 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
-from hvgui.cluster.records.storage import Lun, Volume, VolumeState
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.quorum import model_of, shown_quorum_status, witness_lun
+from hvgui.cluster.rules.gaps import open_faults
+from hvgui.cluster.rules.quorum import shown_quorum_status
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_state
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import VmId
@@ -22,8 +23,8 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.capacity import unexplained
-from hvgui.lab.health.findings.reported import reported_findings
-from hvgui.lab.health.parts import (
+from hvgui.requests.failover.quorum import RestoreWitnessShare
+from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
     count_of,
@@ -34,8 +35,10 @@ from hvgui.lab.health.parts import (
     of_volume,
     offered,
     some_vms,
+    with_button,
 )
-from hvgui.requests.failover.quorum import RestoreWitnessShare, is_in_cloud
+from hvgui.requests.findings.reported import reported_findings
+from hvgui.requests.findings.witness import failed_witness, witness_disk
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
@@ -61,10 +64,10 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
         if found.node is not None and (cluster.nodes[found.node] in evidence.absent or found.rating is Rating.BAD):
             yield _node_state(evidence, cluster.nodes[found.node], found, explained)
     yield from _unavailable(evidence)
-    yield from reported_findings(cluster)
+    yield from reported_findings(cluster, open_faults(cluster))
     yield from _failed_witness(cluster)
     stated = [found for found in assessment.about(*_ADVICE) if found.rating.is_trouble]
-    if witness := _witness_disk(cluster):
+    if witness := witness_disk(cluster):
         stated = [found for found in stated if (found.aspect, found.subject) != (Aspect.STORAGE, witness.name)]
     for network in cluster.networks.values():
         if symptoms := _of_broken_network(cluster, network, stated):
@@ -86,31 +89,12 @@ def without_volume(cluster: Cluster) -> set[VmId]:
 
 
 def _failed_witness(cluster: Cluster) -> Iterator[HealthFinding]:
-    """Return the finding on a witness that is down itself. A disk's has the key of any other disk's."""
-    model, lun = model_of(cluster), _witness_disk(cluster)
-    if lun is not None and not lun.up:
-        key, title = key_of("storage", lun.name), f"The disk witness {lun.name} has failed"
-        fix = HealthFix("Restore the disk, or configure another witness.")
-    elif model.has_witness and not model.needs_disk and not cluster.quorum.share_up:
-        key, title = "witness-failed", f"The {'cloud' if is_in_cloud(cluster) else 'file share'} witness has failed"
-        fix = offered(cluster, "Restore", "Restore the witness, or configure another one.", [RestoreWitnessShare()])
-    else:
+    finding = failed_witness(cluster)
+    if finding is None:
         return
-    yield HealthFinding(
-        key,
-        CRITICAL if model.needs_disk else WARNING,
-        title,
-        "It has no vote, so the cluster stops sooner when nodes fail.",
-        (of_cluster(cluster),),
-        fix,
-        Urgency.NOW,
-        explains=("witness-down", "witness-inaccessible", "witness-disk-inaccessible"),
-    )
-
-
-def _witness_disk(cluster: Cluster) -> Lun | None:
-    lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
-    return None if lun is None else cluster.luns[lun]
+    if witness_disk(cluster) is None:
+        finding = with_button(cluster, finding, "Restore", [RestoreWitnessShare()])
+    yield finding
 
 
 def _of_broken_network(cluster: Cluster, network: Network, stated: Sequence[Statement]) -> list[Statement]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
@@ -12,11 +12,10 @@ from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many, some_vms
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many
+from hvgui.requests.findings.replica_certificates import certificate_findings, host_names
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
-_EXPIRES_SOON_SECONDS = 30 * DAY_SECONDS
-"""Our own limit."""
 _FIND_THE_CAUSE = "Find the cause under Replication > View Replication Health"
 _ADVICE_IF_STOPPED = {
     ReplicationState.NOT_STARTED: "Start the first copy with Start-VMInitialReplication on the primary VM.",
@@ -49,11 +48,7 @@ def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         "A disaster loses the data on these disks, although the replications look healthy.",
         "Add the disks with Set-VMReplication -ReplicatedDisks, or accept the risk if they only hold paging files.",
     )
-    users: dict[str, list[tuple[VirtualMachine, Replication]]] = {}
-    for vm, replication in replicated:
-        users.setdefault(replication.thumbprint.lower(), []).append((vm, replication))
-    for pairs in users.values():
-        yield from _certificate_findings(cluster, [vm for vm, _ in pairs], pairs[0][1])
+    yield from certificate_findings(cluster, (vm for vm, _ in replicated))
     yield from _without_room(cluster)
 
 
@@ -113,49 +108,6 @@ def _lacks_disks(vm: VirtualMachine) -> HealthFinding:
     )
 
 
-def _certificate_findings(
-    cluster: Cluster, vms: Sequence[VirtualMachine], replication: Replication
-) -> Iterator[HealthFinding]:
-    """`vms` all sign in with the certificate of this replication."""
-    whose, objects = some_vms(cluster, [vm.id for vm in vms]), tuple(map(of_vm, vms))
-    details = (f"Its thumbprint is {replication.thumbprint}.",)
-    needing = {name for vm in vms for name in _host_names(cluster, vm)}
-    copies = [copy for copy in replication.certificates if copy.node_name in needing]
-    if lacking := [copy.node_name for copy in copies if not copy.is_present]:
-        yield HealthFinding(
-            key_of("replica-certificate-missing", replication.thumbprint),
-            WARNING,
-            f"{list_names(lacking)} {plural(len(lacking), 'lacks', 'lack')} a certificate for Hyper-V Replica",
-            f"The replication of {whose} stops there, as after a failover or a drain.",
-            objects,
-            HealthFix("Import the certificate with its private key into the Personal store of each node."),
-            Urgency.ON_FAILURE,
-            len(vms),
-            details=details,
-        )
-    left_seconds = min((copy.valid_seconds for copy in copies if copy.valid_seconds is not None), default=None)
-    if left_seconds is not None and left_seconds <= _EXPIRES_SOON_SECONDS:
-        when = f"expires in {age_text(left_seconds)}" if left_seconds > 0 else "has expired"
-        yield HealthFinding(
-            key_of("replica-certificate-expires", replication.thumbprint),
-            WARNING,
-            f"A certificate for Hyper-V Replica {when}",
-            f"The replication of {whose} stops without a valid one.",
-            objects,
-            HealthFix("Install a new one on each node, and select it with Set-VMReplication -CertificateThumbprint."),
-            Urgency.SOON,
-            len(vms),
-            max(0, left_seconds) / DAY_SECONDS,
-            details,
-        )
-
-
-def _host_names(cluster: Cluster, vm: VirtualMachine) -> list[str]:
-    """Return the names of the nodes that a VM may come to run on."""
-    hosts = (vm.possible_owners or cluster.nodes) if vm.highly_available else (vm.owner,)
-    return [node.name for node in cluster.nodes.values() if node.id in hosts and node.is_member]
-
-
 def _without_room(cluster: Cluster) -> Iterator[HealthFinding]:
     waiting = waiting_replicas(cluster)
     if waiting.without_room and not doubts(cluster, Question.FAILOVER):
@@ -199,5 +151,5 @@ def _unread_parts(cluster: Cluster, vm: VirtualMachine, replication: Replication
     if replication.unreplicated is None:
         yield "whether all disks of {} are replicated"
     read = {copy.node_name for copy in replication.certificates}
-    if replication.thumbprint and not read.issuperset(_host_names(cluster, vm)):
+    if replication.thumbprint and not read.issuperset(host_names(cluster, vm)):
         yield "the replication certificates of {}"

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.quorum import usual_heartbeat
 from hvgui.cluster.rules.quorum import is_witness_in_dfs
-from hvgui.lab.health.parts import WARNING, of_cluster, offered
 from hvgui.requests.failover.quorum import SetHeartbeat
+from hvgui.requests.findings.parts import WARNING, of_cluster, offered
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 

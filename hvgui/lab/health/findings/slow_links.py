@@ -12,8 +12,8 @@ from hvgui.cluster.results.validation import ValidationFinding
 from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_link_speed
-from hvgui.lab.health.parts import WARNING, about, of_node
 from hvgui.requests.checks.migration_checks import migration_network
+from hvgui.requests.findings.parts import WARNING, about, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 SLOW_LINK_CODES = ("slow-link", "uneven-links")

@@ -12,17 +12,16 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, deleted, grown_bytes, shown
-from hvgui.cluster.records.storage import DiskKind, Volume
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.use_trend import UseRise
-from hvgui.cluster.rules.past_use import volume_trend
+from hvgui.cluster.rules.past_use import past_use_of, volume_trend
 from hvgui.cluster.rules.pool_health import present_outage
-from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
-from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS, rating_of_space
+from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.names import plural
@@ -30,7 +29,9 @@ from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.lab.capacity.changes import RISE_SHARE, extended_bytes, use_to_plan_for
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.pool_findings import more_drives_fix
-from hvgui.lab.health.parts import (
+from hvgui.requests.checks.storage_checks import without_room
+from hvgui.requests.core.request import Request
+from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
     WARNING,
@@ -42,8 +43,7 @@ from hvgui.lab.health.parts import (
     offered,
     some_vms,
 )
-from hvgui.requests.checks.storage_checks import without_room
-from hvgui.requests.core.request import Request
+from hvgui.requests.findings.volumes import full_volume, gain_text, more_space_fix
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 from hvgui.requests.migration.moving_off import ROOMY, propose_moves, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -115,58 +115,23 @@ def roomiest_volume(cluster: Cluster, vm: VirtualMachine) -> Volume | None:
 
 
 def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> HealthFinding | None:
-    growth, rating = volume_trend(cluster.readings, volume.name), fullness(volume)
+    """Return the finding on a volume's space, with a fix that makes room for its growth."""
+    growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))
-    days = growth.days_until_used(free_bytes) if growth else None
-    if not rating.is_trouble and (days is None or days > WARNING_DAYS):
+    finding = full_volume(cluster, volume)
+    if finding is None:
         return _rising_volume(volume, growth.rise, free_bytes) if growth and growth.rise else None
-    vms = [cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id)]
-    growing = [vm for vm in vms if vm.state.holds_memory and _grows_on(vm, volume)]
-    paused = [vm.id for vm in vms if vm.lacks_room]
-    when = f"in about {span_text(days)}" if days is not None else f"when the last {format_bytes(free_bytes)} are used"
-    if paused:
-        consequence = f"{some_vms(cluster, paused)} {plural(len(paused), 'is', 'are')} paused for lack of space."
-    elif growing:
-        when = when if free_bytes else "as soon as a disk grows"
-        consequence = (
-            f"{some_vms(cluster, [vm.id for vm in growing])} {plural(len(growing), 'pauses', 'pause')} {when}."
-        )
-    else:
-        consequence = f"No disk of a running VM grows there, but new files have only {format_bytes(free_bytes)}."
-    details = [f"{format_bytes(free_bytes)} of {format_bytes(volume.size_bytes)} are free."]
-    if is_limited_by_pool(cluster, volume):
-        details = [f"The volume is thin, and its pool has room for {format_bytes(free_bytes)} more."]
-    if growth is None:
-        details.append("Its growth isn't known. A second reading, a week or more later, shows it.")
-    elif days is not None:
-        per_day = growth.per_day if growth.teeth is None else growth.teeth.per_day
-        pace = f"{format_bytes(per_day)} a day{'' if growth.teeth is None else ' between cleanups'}"
-        details.append(f"It grows by {pace}, estimated from {growth.basis}.")
     growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
     if growth is not None and growth.rise is not None and growth.rise.is_pace:
         growth_bytes = min(growth_bytes, free_bytes + RISE_SHARE * volume.size_bytes)
     fix = _free_space(cluster, volume, olds, round(growth_bytes))
-    title = f"{volume.name} is {100 * volume.used_bytes / max(1, volume.size_bytes):.0f} % full"
     if growth is not None and growth.rise is not None:
-        title += f", and {_gain_text(growth.rise)}"
         fix = replace(fix, advice=f"{_FIND_CAUSE} This only buys time: {fix.advice}")
+    details = list(finding.details)
     if olds:
         size, whose = format_bytes(sum(old.size_bytes for old in olds)), some_vms(cluster, [old.vm.id for old in olds])
         details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {whose} take {size}.")
-    used_share = volume.used_bytes / max(1, volume.size_bytes)
-    is_critical = bool(paused or growing) and rating_of_space(used_share, days) is Rating.BAD
-    return HealthFinding(
-        key_of("volume-full", volume.name),
-        CRITICAL if is_critical else WARNING,
-        title,
-        consequence,
-        (of_volume(volume),),
-        fix,
-        Urgency.NOW if paused else Urgency.SOON,
-        len(growing),
-        days,
-        tuple(details),
-    )
+    return replace(finding, fix=fix, details=tuple(details))
 
 
 def _left_paused(cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
@@ -188,10 +153,6 @@ def _left_paused(cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachi
     )
 
 
-def _gain_text(rise: UseRise) -> str:
-    return f"has grown by {format_bytes(rise.per_day * rise.days)} in {rise.days:,.0f} days"
-
-
 def _rising_volume(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFinding | None:
     """Return the finding on a rise that hasn't ended, but doesn't surely fill the volume soon."""
     days = rise.days_for(free_bytes)
@@ -200,19 +161,15 @@ def _rising_volume(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFind
     return HealthFinding(
         key_of("volume-rising", volume.name),
         WARNING if days <= RISE_WARNING_DAYS else INFO,
-        f"{volume.name} {_gain_text(rise)}",
+        f"{volume.name} {gain_text(rise)}",
         f"If that goes on, it's full in about {span_text(days)}.",
         (of_volume(volume),),
         HealthFix(_FIND_CAUSE),
         Urgency.SOON if days <= RISE_WARNING_DAYS else Urgency.SOMEDAY,
         days_left=days,
         details=(f"{format_bytes(free_bytes)} of {format_bytes(volume.size_bytes)} are free.",),
+        endangers_instead=(),
     )
-
-
-def _grows_on(vm: VirtualMachine, volume: Volume) -> bool:
-    there = (disk for disk in vm.disks if disk.volume == volume.id and disk.file_bytes < disk.size_bytes)
-    return any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in there)
 
 
 def _free_space(cluster: Cluster, volume: Volume, olds: Sequence[_Old], growth_bytes: int) -> HealthFix:
@@ -221,7 +178,7 @@ def _free_space(cluster: Cluster, volume: Volume, olds: Sequence[_Old], growth_b
     if not {task.vm for task in busy}.isdisjoint(cluster.vms_on_volume(volume.id)):
         return HealthFix(f"Wait until the files on {volume.name} have been moved or merged.")
     if not cluster.luns[volume.lun].up:
-        return _by_hand(volume)
+        return more_space_fix(volume)
     olds = [old for old in olds if _merges_now(cluster, old)]
     free_bytes = volume.size_bytes - volume.used_bytes
     wanted_bytes = max(round((1 - ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in olds)
@@ -232,10 +189,6 @@ def _free_space(cluster: Cluster, volume: Volume, olds: Sequence[_Old], growth_b
     if not olds:
         return offered(cluster, "Move VMs", f"{_move_text(cluster, moves)}.", moves)
     return _merge_fix(cluster, olds, moves)
-
-
-def _by_hand(volume: Volume) -> HealthFix:
-    return HealthFix(f"Extend {volume.name}, or delete files that you no longer need.")
 
 
 def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthFix:
@@ -250,7 +203,7 @@ def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthF
         planned_bytes = max(planned_bytes, use_to_plan_for(use, CapacityQuestion().months))
     more_bytes = extended_bytes(volume, planned_bytes) - volume.size_bytes
     if in_pool is not None and in_pool.is_thin and more_bytes < GIB:
-        return more_drives_fix(cluster, lambda grown: room_bytes(grown, volume) >= free_bytes) or _by_hand(volume)
+        return more_drives_fix(cluster, lambda grown: room_bytes(grown, volume) >= free_bytes) or more_space_fix(volume)
     request = ExtendVolume(volume.id, volume.size_bytes + more_bytes)
     what = f"{volume.name} to {format_bytes(request.size_bytes)}"
     if in_pool is not None and request.size_bytes > request.extension(cluster).largest_bytes():

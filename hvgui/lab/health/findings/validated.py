@@ -9,8 +9,8 @@ from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.slow_links import SLOW_LINK_CODES, with_cost_of_slow_link
 from hvgui.lab.health.findings.validated_wording import WORDING, CauseWording
-from hvgui.lab.health.parts import INFO, WARNING, key_of, of_cluster
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
+from hvgui.requests.findings.parts import INFO, WARNING, key_of, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 
 _MAX_DETAILS = 20

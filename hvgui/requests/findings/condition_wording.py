@@ -6,7 +6,7 @@ import enum
 from typing import NamedTuple
 
 from hvgui.cluster.records.gaps import BadState
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING
 from hvgui.requests.health.report import HealthSeverity, Urgency
 
 

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
-from hvgui.cluster.rules.gaps import open_faults
-from hvgui.lab.health.parts import CRITICAL, WARNING, key_of, of_cluster, of_node, of_pool, of_vm
+from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_cluster, of_node, of_pool, of_vm
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 
 
@@ -97,9 +96,9 @@ _UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
 """States of a pool or a virtual disk that waiting doesn't end."""
 
 
-def reported_findings(cluster: Cluster) -> Iterator[HealthFinding]:
-    """Return a finding for each of these bad states. `conditions.py` has those that objects can share."""
-    for fault in open_faults(cluster):
+def reported_findings(cluster: Cluster, faults: Iterable[ReportedFault]) -> Iterator[HealthFinding]:
+    """Return a finding for each fault that is one of these states. `conditions.py` has those that objects share."""
+    for fault in faults:
         if fault.kind not in _WORDING:
             continue
         vm, wording = None if fault.vm is None else cluster.vms[fault.vm], _WORDING[fault.kind]

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.fault_doubts import SHARE_INSIDE, files_on_inner_shares
-from hvgui.cluster.rules.own_shares import server_of, shares_on
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.rules.own_shares import node_with_share, server_of, shares_on
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vms, some_vms
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vms, some_vms
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 _MAX_DETAILS = 20
@@ -17,11 +18,19 @@ _MAX_DETAILS = 20
 
 def own_share_findings(cluster: Cluster) -> list[HealthFinding]:
     """Return the findings of each server."""
-    return [*_disks_on_nodes(cluster), *_other_files(cluster)]
+    return [*_disks_on_nodes(cluster, cluster.nodes), *_other_files(cluster, files_on_inner_shares(cluster))]
 
 
-def _disks_on_nodes(cluster: Cluster) -> Iterator[HealthFinding]:
-    for node in cluster.nodes.values():
+def share_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on the shares that an effect's nodes serve."""
+    yield from _disks_on_nodes(cluster, effect.nodes)
+    paths = files_on_inner_shares(cluster)
+    served = {vm: path for vm, path in paths.items() if node_with_share(cluster, path) in effect.nodes}
+    yield from _other_files(cluster, served)
+
+
+def _disks_on_nodes(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:
+    for node in (cluster.nodes[node] for node in nodes):
         shares = shares_on(cluster, (node.id,))
         vms = sorted({vm for volume in shares for vm in cluster.vms_on_volume(volume.id)})
         if not vms:
@@ -39,8 +48,7 @@ def _disks_on_nodes(cluster: Cluster) -> Iterator[HealthFinding]:
         )
 
 
-def _other_files(cluster: Cluster) -> Iterator[HealthFinding]:
-    paths = files_on_inner_shares(cluster)
+def _other_files(cluster: Cluster, paths: dict[VmId, str]) -> Iterator[HealthFinding]:
     by_server: dict[str, list[VmId]] = {}
     for vm, path in paths.items():
         by_server.setdefault(server_of(path), []).append(vm)

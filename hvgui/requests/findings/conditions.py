@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import PATH_STATES, BadState, ReportedFault
@@ -10,33 +10,62 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.switches import unbound_switches
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
-from hvgui.lab.health.findings.condition_wording import CONDITIONS, SERVICES, Each
-from hvgui.lab.health.logged_outages import with_lost_nodes
-from hvgui.lab.health.parts import CRITICAL, count_of, key_of, of_cluster, of_node, of_vms, of_volume
-from hvgui.lab.validation.reported_states import OF_VOLUMES, still_applies
+from hvgui.requests.findings.condition_wording import CONDITIONS, SERVICES, Each
+from hvgui.requests.findings.parts import CRITICAL, count_of, key_of, of_cluster, of_node, of_vms, of_volume
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _EXHAUSTED_BYTES = GIB
 _MAX_DETAILS = 20
+_KERBEROS_SECONDS = 300
+"""The default limit for the difference between two clocks."""
+OF_VOLUMES = (BadState.VOLUME_NOT_CONNECTED, BadState.VOLUME_PAUSED, BadState.VOLUME_FILTERED, BadState.REFS_ON_SAN)
 _OF_LOST_REDUNDANCY = (*PATH_STATES, BadState.ADAPTER_DOWN)
 """They put all VMs of their nodes at risk."""
 
 
 def condition_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return one finding for each cause."""
+    for faults in by_cause(cluster, open_faults(cluster)):
+        yield condition_finding(cluster, faults)
+
+
+def by_cause(cluster: Cluster, faults: Iterable[ReportedFault]) -> list[list[ReportedFault]]:
+    """Return the faults that are such conditions, with those of one finding together."""
     causes: dict[tuple[BadState, str], list[ReportedFault]] = {}
-    for fault in open_faults(cluster):
+    for fault in faults:
         if fault.kind in CONDITIONS and still_applies(cluster, fault):
-            names = {Each.NODE: fault.name, Each.PART: fault.part, Each.CLUSTER: ""}
-            causes.setdefault((fault.kind, names[CONDITIONS[fault.kind].each].casefold()), []).append(fault)
-    for (kind, name), faults in causes.items():
-        if kind is BadState.NODE_REMOVED:
-            yield with_lost_nodes(cluster, _finding(cluster, name, faults))
-        elif kind is not BadState.MAC_DUPLICATE or len(faults) > 1:
-            yield _finding(cluster, name, faults)
+            causes.setdefault((fault.kind, _cause_name(fault)), []).append(fault)
+    return [group for group in causes.values() if group[0].kind is not BadState.MAC_DUPLICATE or len(group) > 1]
+
+
+def _cause_name(fault: ReportedFault) -> str:
+    names = {Each.NODE: fault.name, Each.PART: fault.part, Each.CLUSTER: ""}
+    return names[CONDITIONS[fault.kind].each].casefold()
+
+
+def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the lab still has a fault's node and volume, and hasn't removed its cause."""
+    if fault.kind is BadState.VM_SHORT_OF_MEMORY and fault.vm is not None:
+        return cluster.vms[fault.vm].memory.settings.most_bytes < fault.amount
+    node = next((node for node in cluster.nodes.values() if node.name == fault.name and node.is_member), None)
+    if fault.name and node is None:
+        return False
+    if fault.kind not in OF_VOLUMES:
+        return True
+    volume = next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
+    if volume is not None and node is not None and fault.kind is BadState.VOLUME_NOT_CONNECTED:
+        return node.id not in (cluster.luns[volume.lun].paths or cluster.nodes)
+    return volume is not None
+
+
+def is_harmless(fault: ReportedFault) -> bool:
+    """Return whether a fault is too slight to endanger anything yet."""
+    if fault.kind is BadState.CLOCK:
+        return fault.amount <= _KERBEROS_SECONDS
+    return fault.has_link_left
 
 
 def symptom_keys(cluster: Cluster) -> set[str]:
@@ -75,7 +104,9 @@ def _leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
     return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(cluster.vms_on_volume(volume.id))
 
 
-def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> HealthFinding:
+def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding:
+    """Return the finding on faults with one cause."""
+    name = _cause_name(faults[0])
     first, wording = faults[0], CONDITIONS[faults[0].kind]
     names, parts = {fault.name for fault in faults}, list(dict.fromkeys(fault.part for fault in faults))
     nodes = [of_node(node) for node in cluster.nodes.values() if node.name in names]
@@ -96,8 +127,8 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
         "connections": count_of(first.amount, "connection"),
         "adapters": count_of(min(fault.amount for fault in faults), "working adapter"),
     }
-    exposed = {node.id for node in nodes} if first.kind in _OF_LOST_REDUNDANCY else ()
-    at_risk = sum(vm.is_running and vm.owner in exposed for vm in cluster.vms.values()) if exposed else 0
+    exposed = {NodeId(node.id) for node in nodes} if first.kind in _OF_LOST_REDUNDANCY else ()
+    at_risk = sum(cluster.vms[vm].is_running for node in exposed for vm in cluster.vms_on(node))
     key = first.kind.finding_kind
     return HealthFinding(
         key_of(key, name) if name else key,
@@ -110,6 +141,7 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
         len(vms) + at_risk,
         details=_details(cluster, faults),
         explains=wording.explains,
+        endangers_instead=() if all(map(is_harmless, faults)) else None,
     )
 
 

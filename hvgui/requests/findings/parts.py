@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
-from hvgui.requests.checks.damaged_chains import DAMAGED_CHAIN
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity
@@ -64,12 +65,19 @@ def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Reques
     return HealthFix(advice, label, tuple(requests), question) if requests else HealthFix(advice)
 
 
+def with_button(
+    cluster: Cluster, finding: HealthFinding, label: str, requests: Sequence[Request], question: str = ""
+) -> HealthFinding:
+    """Return a finding with the requests that follow its advice."""
+    return replace(finding, fix=offered(cluster, label, finding.fix.advice, requests, question))
+
+
 def _dangers(cluster: Cluster, request: Request) -> tuple[Problem, ...]:
     """Warnings can take long to find, so they are only asked for where a chain may be damaged."""
     vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not vm.protection.is_fragile:
         return ()
-    return tuple(problem for problem in request.check(cluster) if problem.code == DAMAGED_CHAIN)
+    return tuple(problem for problem in request.check(cluster) if problem.code == "damaged-chain")
 
 
 def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str, advice: str) -> list[HealthFinding]:

@@ -1,0 +1,133 @@
+"""What a request does, in the terms in which a finding of Health says what it endangers.
+
+`health_checks.py` names the actions that each check endangers, and `Request.effects` those that a request takes.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Iterable, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+
+
+class RequestAction(enum.IntEnum):
+    """Something that a finding can endanger. Each says which nodes or volumes its `Effect` has."""
+
+    START = enum.auto()
+    """VMs start on a node. A stop counts too, because whoever stops a VM expects to get it back."""
+    SAVE = enum.auto()
+    """The memory of VMs is written to their storage."""
+    MOVE_AWAY = enum.auto()
+    """VMs leave these nodes, in any way."""
+    MOVE_TO = enum.auto()
+    """VMs arrive on one of these nodes, in any way."""
+    LIVE_MIGRATE = enum.auto()
+    """VMs live migrate between these nodes."""
+    LIVE_MIGRATE_TO = enum.auto()
+    """VMs live migrate to one of these nodes."""
+    CHECKPOINT = enum.auto()
+    REWRITE = enum.auto()
+    """A node merges, moves, expands or discards the disk files of VMs."""
+    COPY = enum.auto()
+    WRITE = enum.auto()
+    """A node creates or enlarges files on these volumes."""
+    DRAIN = enum.auto()
+    TAKE_OUT = enum.auto()
+    """The cluster has to do without the votes or the drives of these nodes."""
+    RESTART_NODE = enum.auto()
+    """These nodes shut down, and are expected to come back."""
+
+
+class Effect(NamedTuple):
+    """One action of a request, with its objects."""
+
+    action: RequestAction
+    vms: Sequence[VirtualMachine] = ()
+    nodes: Collection[NodeId] = ()
+    volumes: Collection[VolumeId] = ()
+
+    def uses_volume(self, volume: VolumeId) -> bool:
+        """Return whether it names a volume, or has a VM with a disk there."""
+        return volume in self.volumes or any(disk.volume == volume for vm in self.vms for disk in vm.disks)
+
+
+def starting(vm: VirtualMachine, node: NodeId) -> Effect:
+    """Return the effect of starting or stopping a VM on a node."""
+    return Effect(RequestAction.START, (vm,), (node,))
+
+
+def starting_new(vm: VirtualMachine) -> Effect:
+    """Return the effect of the first start of a planned VM. Its record may have the ID of another VM."""
+    return starting(replace(vm, id=VmId(-1)), vm.owner)
+
+
+def writing(node: NodeId, volumes: Iterable[VolumeId | None]) -> Effect:
+    """Return the effect of writing files. None stands for a place that is no shared volume."""
+    shared = dict.fromkeys(volume for volume in volumes if volume is not None)
+    return Effect(RequestAction.WRITE, (), (node,), tuple(shared))
+
+
+def writing_disks(vm: VirtualMachine) -> Effect:
+    """Return the effect of writing where a VM has its disks."""
+    return writing(vm.owner, (disk.volume for disk in vm.disks))
+
+
+def moving(
+    vms: Sequence[VirtualMachine], sources: Collection[NodeId], targets: Collection[NodeId], *, is_live: bool
+) -> list[Effect]:
+    """Return the effects of moving VMs from some nodes to any of some others."""
+    if not vms:
+        return []
+    effects = [Effect(RequestAction.MOVE_AWAY, vms, sources), Effect(RequestAction.MOVE_TO, vms, targets)]
+    if is_live:
+        effects.append(Effect(RequestAction.LIVE_MIGRATE, vms, (*sources, *targets)))
+        effects.append(Effect(RequestAction.LIVE_MIGRATE_TO, vms, targets))
+    return effects
+
+
+def draining(cluster: Cluster, nodes: Collection[NodeId], *, is_live: bool = True) -> list[Effect]:
+    """Return the effects of emptying nodes, one after the other."""
+    moves = moving(leaving_vms(cluster, nodes), nodes, drain_targets(cluster, nodes), is_live=is_live)
+    return [Effect(RequestAction.DRAIN, (), nodes), *moves]
+
+
+def drain_targets(cluster: Cluster, nodes: Collection[NodeId]) -> list[NodeId]:
+    """Return where the real cluster may put the VMs of nodes. Of several nodes, each can take those of another."""
+    if len(nodes) == 1:
+        return [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in nodes]
+    return [node.id for node in cluster.nodes.values() if node.takes_vms or node.id in nodes]
+
+
+def restarting_nodes(cluster: Cluster, nodes: Collection[NodeId]) -> list[Effect]:
+    """Return the effects of shutting down nodes once they're drained. The VMs that aren't clustered stop."""
+    effects = [Effect(RequestAction.RESTART_NODE, (), nodes)]
+    for node in nodes:
+        staying = [vm for vm in _running_on(cluster, (node,)) if not vm.highly_available]
+        if staying:
+            effects.append(Effect(RequestAction.START, staying, (node,)))
+    return effects
+
+
+def maintaining(cluster: Cluster, nodes: Collection[NodeId], *, restarts: bool = True) -> list[Effect]:
+    """Return the effects of a patch night."""
+    effects = draining(cluster, nodes)
+    if restarts:
+        effects.append(Effect(RequestAction.TAKE_OUT, (), nodes))
+        effects += restarting_nodes(cluster, nodes)
+    return effects
+
+
+def leaving_vms(cluster: Cluster, nodes: Iterable[NodeId]) -> list[VirtualMachine]:
+    """Return the running VMs that drains of these nodes have to move."""
+    return [vm for vm in _running_on(cluster, nodes) if vm.highly_available]
+
+
+def _running_on(cluster: Cluster, nodes: Iterable[NodeId]) -> list[VirtualMachine]:
+    vms = (cluster.vms[vm] for node in nodes for vm in cluster.vms_on(node))
+    return [vm for vm in vms if vm.state.holds_memory]

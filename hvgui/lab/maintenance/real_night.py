@@ -1,0 +1,58 @@
+"""What makes the real night riskier than the lab's: findings of Health that endanger it, and facts that are assumed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap
+from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, NightFinding
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.effects import leaving_vms, maintaining
+from hvgui.cluster.rules.gaps import gap_clause, gap_remedy
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.move_warnings import later_start_problems, workgroup_problems
+from hvgui.requests.findings.gaps import finding_kind_of
+from hvgui.requests.findings.join import FindingWarning, endangering, warnings_of
+from hvgui.requests.health.report import HealthSeverity
+from hvgui.requests.verdicts.failures import FailureVerdicts
+
+_PREFLIGHT_STOPS = "The runbook's preflight stops until you do, or accept the risk with -Ignore."
+
+
+def real_night_findings(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[NightFinding]:
+    """Yield what to know about the maintenance of these nodes, although the simulated night doesn't show it."""
+    warnings = warnings_of(endangering(cluster, maintaining(cluster, nodes)))
+    causes = {warning.problem.cause for warning in warnings}
+    gap_of_cause: dict[str, FactGap] = {}
+    for gap in FailureVerdicts(cluster).doubts_on_drains():
+        if finding_kind_of(gap) in causes:
+            gap_of_cause[finding_kind_of(gap)] = gap
+        else:
+            text = f"It isn't known whether the real cluster does the same: {gap_clause(cluster, gap)}."
+            yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, advice=gap_remedy(cluster, gap), gap=gap)
+    for warning in warnings:
+        yield _as_night_finding(warning, gap_of_cause.get(warning.problem.cause))
+    if cluster.gaps.is_recorded:
+        for problem in workgroup_problems(cluster, nodes):
+            yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), subject=problem.code)
+        for problem in later_start_problems(cluster, leaving_vms(cluster, nodes)):
+            yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, str(problem), subject=problem.code)
+
+
+def _as_night_finding(warning: FindingWarning, gap: FactGap | None) -> NightFinding:
+    """`gap`: the doubt that the same cause casts on the night."""
+    problem = warning.problem
+    objects = dict.fromkeys(thing for finding in warning.findings for thing in finding.objects)
+    vms = tuple(VmId(thing.id) for thing in objects if thing.kind == "vm")
+    nodes = tuple(NodeId(thing.id) for thing in objects if thing.kind == "node")
+    finding = NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), nodes=nodes, vms=vms, subject=problem.code)
+    if gap is not None:
+        return replace(finding, kind=FindingKind.ASSUMED, text=problem.message, advice=problem.remedy, gap=gap)
+    if problem.cause == "drive-failing":
+        return replace(finding, text=f"{problem} {_PREFLIGHT_STOPS}", subject=WEAK_DRIVES)
+    if warning.findings[0].severity is HealthSeverity.INFO:
+        return replace(finding, rating=Rating.IN_PROGRESS)
+    return finding

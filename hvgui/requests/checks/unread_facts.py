@@ -1,0 +1,105 @@
+"""What works in the lab but can fail on the real cluster, because a fact wasn't read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import chain, islice
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
+from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off
+from hvgui.cluster.rules.sources import has_unread_disks
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.checks.move_warnings import (
+    later_start_problems,
+    workgroup_problems,
+)
+from hvgui.requests.checks.numa_checks import numa_problems
+from hvgui.requests.core.problems import Problem, warning
+
+_READ_DISKS = "If it has any, read the cluster again."
+_OF_THE_VM = (Topic.NODE, Topic.VM_MEMORY)
+
+
+def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Yield a warning for each reason why the real live migration may not go as in the lab."""
+    if not cluster.gaps.is_recorded:
+        return
+    yield from workgroup_problems(cluster, (vm.owner, to))
+    yield from real_move_problems(cluster, vm, to)
+    if problem := next(_size_problems(cluster, vm), None):
+        yield problem
+    elif not vm.disks and has_unread_disks(cluster, vm):
+        destination = cluster.nodes[to].name
+        text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
+        yield warning("not-read", text, _READ_DISKS)
+
+
+def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Yield a warning if a move of any kind may not go as in the lab."""
+    if cluster.gaps.is_recorded:
+        yield from later_start_problems(cluster, (vm,))
+    yield from _state_problems(cluster, vm)
+    if vm.state.holds_memory:
+        yield from real_room_problems(cluster, to)
+
+
+def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:
+    """Yield what the real node has against a start, and the first reason why it isn't known whether it has room."""
+    yield from numa_problems(cluster, vm, on, starts=True)
+    reasons = chain(_state_problems(cluster, vm), _size_problems(cluster, vm), real_room_problems(cluster, on))
+    yield from islice(reasons, 1)
+
+
+def real_room_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Yield a warning if the real node may have less memory free than the lab assumes."""
+    if gap := doubt_on_free_memory(cluster, node):
+        name = cluster.nodes[node].name
+        text = f"It isn't known whether {name} has enough memory, because {gap_clause(cluster, gap)}."
+        yield warning("not-read", text, gap_remedy(cluster, gap))
+
+
+def _size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    if (
+        any(gap.topic in _OF_THE_VM and vm.id in gap.vms for gap in cluster.gaps.gaps)
+        or with_coded_doubt(vm).unread_memory
+    ):
+        unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
+        if gap := next(unread, None):
+            text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
+            yield warning("not-read", text, gap_remedy(cluster, gap))
+
+
+def _state_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    if is_assumed_off(cluster, vm):
+        text = f"The state of {vm.name} wasn't read, so it may be running."
+        yield warning("not-read", text, "Read the cluster again.")
+
+
+def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if the real VM may be running, or have disks where the lab would attach a new one."""
+    yield from _state_problems(cluster, vm)
+    if has_unread_disks(cluster, vm):
+        text = f"No disks of {vm.name} were read, so it isn't known which locations and drive letters are free."
+        yield warning("not-read", text, _READ_DISKS)
+
+
+def real_copy_problems(cluster: Cluster, original: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if the real VM has files that the lab doesn't count for its copy."""
+    if has_unread_disks(cluster, original):
+        text = f"No disks of {original.name} were read, so it isn't known how much space and time its copy takes."
+        yield warning("files-not-read", text, _READ_DISKS)
+    elif cluster.gaps.is_recorded and _has_unread_parent(original):
+        text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
+        yield warning("files-not-read", text, "Check that the volume also has room for the parent.")
+
+
+def _has_unread_parent(vm: VirtualMachine) -> bool:
+    """The files of checkpoints are read, but nothing below the oldest one."""
+    lowest_disks = vm.disks
+    if vm.snapshots:
+        lowest_disks = vm.snapshots[0].disks
+    return any(disk.kind is DiskKind.DIFFERENCING and not disk.parent for disk in lowest_disks)

@@ -1,0 +1,65 @@
+"""Findings on single drives of a pool."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage_pool import Drive, DriveState
+from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_health import drive_name, drive_warning, offline_without
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.names import plural
+from hvgui.requests.checks.pool_checks import volume_names
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.findings.parts import CRITICAL, WARNING, about, key_of, of_node
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+
+
+def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on drives with a warning. The pool needs them most while any node is out."""
+    for drive in cluster.pool.weak_drives:
+        if drive.node in cluster.nodes:
+            yield weak_drive(cluster, drive)
+
+
+def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = None) -> HealthFinding:
+    """Return the finding on a drive with a warning. `repair_seconds`: from a trial of its failure."""
+    key = (drive.key,)
+    others = (node for node in cluster.nodes.values() if node.is_up and node.id != drive.node)
+    with_node = next((luns for node in others if (luns := offline_without(cluster, (node.id,), key))), ())
+    if luns := offline_without(cluster, (), key):
+        consequence = f"If it fails, {go_offline(cluster, luns)}."
+    elif with_node:
+        consequence = f"If it fails while another node is down, {go_offline(cluster, with_node)}."
+    elif not drive.is_cache and not has_room_for_repair(cluster.pool, without=key):
+        consequence = "If it fails, the volumes stay degraded until it's replaced."
+    else:
+        how_long = f"for {about(repair_seconds)}" if repair_seconds else "until it's rebuilt"
+        consequence = f"If it fails, the volumes are degraded {how_long}, and no node can be drained."
+    title = capitalized(drive_warning(cluster, drive))
+    return drive_finding(cluster, drive, title, consequence, is_critical=True)
+
+
+def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, *, is_critical: bool) -> HealthFinding:
+    """Return a finding that a drive has to be replaced."""
+    name = drive_name(cluster, drive.key)
+    still_works = drive.state is DriveState.OK
+    known = ", ".join(filter(None, (drive.model, drive.serial and f"serial number {drive.serial}")))
+    return HealthFinding(
+        key_of("drive-failing" if still_works else "drive-failed", drive.serial or name),
+        CRITICAL if is_critical else WARNING,
+        title,
+        consequence,
+        (HealthObject("drive", capitalized(name), drive.node, drive.number), of_node(cluster.nodes[drive.node])),
+        HealthFix(f"Replace {name}."),
+        Urgency.SOON if still_works else Urgency.NOW,
+        details=(f"The drive is {known}.",) if known else (),
+        explains=() if still_works else ("pool-reserve",),
+    )
+
+
+def go_offline(cluster: Cluster, luns: Sequence[LunId]) -> str:
+    """Return the clause that volumes go offline."""
+    return f"{volume_names(cluster, luns)} {plural(len(luns), 'goes', 'go')} offline"

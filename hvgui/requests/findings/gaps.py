@@ -1,0 +1,129 @@
+"""The finding on a fact that wasn't read, or on a fault whose effect the lab can't tell."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, open_part
+from hvgui.cluster.values.names import list_names
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    key_of,
+    of_cluster,
+    of_node,
+    of_vms,
+    of_volume,
+)
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+
+_KEYS = {
+    Topic.NODE: "nodes",
+    Topic.NODES: "list of nodes",
+    Topic.VM_MEMORY: "memory",
+    Topic.TABLE_QUESTION: "memory",
+    Topic.UNKNOWN_QUERY: "rest",
+    Topic.OTHER: "rest",
+}
+"""Accepted risks are stored under these keys. Every other topic is its own key."""
+
+
+_CONSEQUENCES = {
+    Topic.OTHER: "Answers can be wrong where the import had to assume something or leave it out.",
+    Topic.UNMATCHED_TPMS: "It runs, but may not start again, there or on another node.",
+    Topic.LIVE_MIGRATION: "The real cluster may refuse live migrations and drains there.",
+    Topic.DETAILS: "No answer here depends on them.",
+}
+_KIND_OF_TOPIC = {
+    Topic.MISSING_PARENTS: "chain-broken",
+    Topic.UNSHARED_DISKS: "pass-through",
+    Topic.UNMATCHED_TPMS: "not-read:unmatched tpms",
+    Topic.LIVE_MIGRATION: "not-read:live migration",
+}
+
+
+def finding_kind_of(gap: FactGap) -> str:
+    """Return the kind of the finding whose fault casts this doubt. Empty: a fact just wasn't read."""
+    return gap.finding_kind or _KIND_OF_TOPIC.get(gap.topic, "")
+
+
+def gap_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on the doubts that faults of an effect's nodes and VMs cast."""
+    for gap in cluster.gaps.gaps:
+        if gap.topic is Topic.LIVE_MIGRATION:
+            if any(node in effect.nodes for node in gap.nodes):
+                nodes = tuple(node for node in gap.nodes if node in cluster.nodes)
+                yield gap_finding(cluster, replace(gap, nodes=nodes))
+        elif gap.topic is Topic.UNMATCHED_TPMS:
+            if part := _part_of_vms(cluster, gap, effect):
+                yield gap_finding(cluster, part)
+        elif gap.topic is Topic.UNSHARED_DISKS and (part := _part_of_vms(cluster, gap, effect)):
+            yield from pass_through_findings(cluster, part)
+
+
+def _part_of_vms(cluster: Cluster, gap: FactGap, effect: Effect) -> FactGap | None:
+    vms = tuple(vm.id for vm in effect.vms if vm.id in gap.vms)
+    return open_part(cluster, replace(gap, vms=vms)) if vms else None
+
+
+def gap_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
+    """Return the finding on a gap, which names the fact and says how to read or enter it."""
+    objects = (
+        *(of_node(cluster.nodes[node]) for node in gap.nodes),
+        *of_vms(cluster, () if gap.nodes else gap.vms),
+        *(of_volume(cluster.volumes[volume]) for volume in gap.volumes),
+    )
+    more = [f"File > Readings lists {gap.more_notes:,} more."] if gap.more_notes else []
+    clause = gap_clause(cluster, gap)
+    return HealthFinding(
+        key_of("not-read", _KEYS.get(gap.topic, gap.topic.value)),
+        {Topic.NODE: CRITICAL, Topic.DETAILS: INFO}.get(gap.topic, WARNING),
+        _title(gap, clause),
+        _consequence(gap),
+        objects or (of_cluster(cluster),),
+        HealthFix(gap_remedy(cluster, gap)),
+        {Topic.NODE: Urgency.NOW, Topic.UNMATCHED_TPMS: Urgency.ON_FAILURE}.get(gap.topic, Urgency.SOMEDAY),
+        details=(*gap.notes, *more),
+        is_gap=True,
+        questions=QUESTIONS[gap.topic],
+    )
+
+
+def _title(gap: FactGap, clause: str) -> str:
+    # The clause on a node begins with its name.
+    return clause if gap.topic is Topic.NODE and gap.nodes else capitalized(clause)
+
+
+def _consequence(gap: FactGap) -> str:
+    if gap.topic is Topic.NODE:
+        is_silent = gap.cause is GapCause.UNANSWERED
+        known = "VMs there are shown as they were last read" if is_silent else "Hardware and VMs there are assumed"
+        return f"{known}, so hvgui can't confirm that any node can fail."
+    if gap.topic in _CONSEQUENCES:
+        return _CONSEQUENCES[gap.topic]
+    if unknown := [question.clause for question in QUESTIONS[gap.topic]]:
+        return f"hvgui can't tell {list_names(unknown[:2], word='or')}."
+    return "Health can't find what may be wrong with them."
+
+
+def pass_through_findings(cluster: Cluster, gap: FactGap) -> Iterator[HealthFinding]:
+    """Yield a finding for each VM with a pass-through disk that other nodes may not have."""
+    for vm in of_vms(cluster, gap.vms):
+        yield HealthFinding(
+            key_of("pass-through", vm.name),
+            WARNING,
+            f"{vm.name} has a pass-through disk that isn't a cluster disk",
+            "It isn't known whether it can fail over. hvgui assumes that every node has the disk.",
+            (vm,),
+            HealthFix(gap_remedy(cluster, gap)),
+            Urgency.ON_FAILURE,
+            1,
+            is_gap=True,
+        )

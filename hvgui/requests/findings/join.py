@@ -1,0 +1,151 @@
+"""Joins what requests do with what findings endanger. Where they meet, the request warns in the finding's words.
+
+Only the objects of the request are looked at, so the work doesn't grow with the cluster. A finding that was accepted
+warns too: living with a risk doesn't make an action safe.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.effects import Effect, RequestAction, moving
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, kind_in_table
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.findings.drives import weak_drive_findings
+from hvgui.requests.findings.faults import fault_findings
+from hvgui.requests.findings.gaps import gap_findings
+from hvgui.requests.findings.nodes import failed_drain_findings, other_drive_findings
+from hvgui.requests.findings.own_shares import share_findings
+from hvgui.requests.findings.replica_certificates import lacking_certificate_findings
+from hvgui.requests.findings.vm_files import file_findings
+from hvgui.requests.findings.volumes import volume_findings
+from hvgui.requests.findings.witness import failed_witness_findings, inner_witness_findings
+from hvgui.requests.health.report import HealthFinding, HealthSeverity
+
+Finder = Callable[[Cluster, Effect], Iterator[HealthFinding]]
+"""Yields the findings on the objects of an effect. Health gets them from the same code, for the whole cluster."""
+
+_OF_EVERY_LAB: dict[Finder, tuple[str, ...]] = {
+    volume_findings: ("volume-full",),
+    failed_witness_findings: ("witness-failed",),
+    inner_witness_findings: ("witness-inside",),
+    weak_drive_findings: ("drive-failing",),
+    share_findings: ("share-on-node", "share-inside"),
+}
+"""Each finder with the kinds of its findings. It's only asked about the actions that those endanger."""
+_OF_WHAT_WAS_READ: dict[Finder, tuple[str, ...]] = {
+    file_findings: ("chain-broken", "checkpoint-failed", "leftover-files", "missing-iso", "local-checkpoint-folder"),
+    fault_findings: tuple(state.finding_kind for state in BadState),
+    gap_findings: ("pass-through", "not-read:unmatched tpms", "not-read:live migration"),
+    lacking_certificate_findings: ("replica-certificate-missing",),
+    other_drive_findings: ("validate:system.system-drive",),
+    failed_drain_findings: ("drain-failed",),
+}
+_MAX_OF_A_KIND = 2
+"""More findings of one kind share a warning."""
+
+
+def _by_action(finders: dict[Finder, tuple[str, ...]]) -> dict[RequestAction, list[Finder]]:
+    by_action: dict[RequestAction, list[Finder]] = {action: [] for action in RequestAction}
+    for finder, kinds in finders.items():
+        for action in {action for kind in kinds for action in CHECK_OF_KIND[kind].endangers}:
+            by_action[action].append(finder)
+    return by_action
+
+
+_FINDERS_OF_OWN_LABS = _by_action(_OF_EVERY_LAB)
+_FINDERS_OF_REAL_CLUSTERS = _by_action(_OF_WHAT_WAS_READ | _OF_EVERY_LAB)
+
+
+class FindingWarning(NamedTuple):
+    """A warning, with the findings of one kind that it stands for."""
+
+    problem: Problem
+    findings: Sequence[HealthFinding]
+
+
+def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Problem]) -> tuple[Problem, ...]:
+    """Return the problems of a request after the warnings of the findings that endanger it, unless it's refused."""
+    problems = tuple(own_problems)
+    if blockers(problems):
+        return problems
+    findings = endangering(cluster, request.effects(cluster))
+    if not findings:
+        return problems
+    codes = {problem.code for problem in problems}
+    warnings = [warning.problem for warning in warnings_of(findings)]
+    untold = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.cause].told_as)]
+    return tuple(dict.fromkeys((*untold, *problems)))
+
+
+def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFinding]:
+    """Return the findings that endanger these effects, each once and the worst first."""
+    finders = _FINDERS_OF_REAL_CLUSTERS if _was_read(cluster) else _FINDERS_OF_OWN_LABS
+    findings: dict[tuple[str, str], HealthFinding] = {}
+    for effect in effects:
+        for finder in finders[effect.action]:
+            for finding in finder(cluster, effect):
+                if effect.action in finding.endangers:
+                    findings.setdefault((finding.key, finding.title), finding)
+    if not findings:
+        return []
+    worst_first = list(HealthSeverity)
+    return sorted(findings.values(), key=lambda finding: worst_first.index(finding.severity))
+
+
+def _was_read(cluster: Cluster) -> bool:
+    return cluster.gaps.is_recorded or bool(cluster.collected)
+
+
+def warnings_of(findings: Iterable[HealthFinding]) -> list[FindingWarning]:
+    """Return findings as warnings. The `cause` of each is the kind of its findings."""
+    by_kind: dict[str, list[HealthFinding]] = {}
+    for finding in findings:
+        by_kind.setdefault(kind_in_table(finding.key), []).append(finding)
+    warnings = []
+    for kind, alike in by_kind.items():
+        if len(alike) > _MAX_OF_A_KIND:
+            warnings.append(_warning(kind, alike))
+        else:
+            warnings += (_warning(kind, [finding]) for finding in alike)
+    return warnings
+
+
+def _warning(kind: str, findings: Sequence[HealthFinding]) -> FindingWarning:
+    first, *others = findings
+    message = f"{first.title}. {first.consequence}"
+    if others:
+        names = dict.fromkeys(finding.objects[0].name for finding in others)
+        message += f" Health has the same finding for {list_names(list(names))}."
+    problem = Problem(CHECK_OF_KIND[kind].code or kind, message, first.fix.advice, Severity.WARNING, kind)
+    return FindingWarning(problem, findings)
+
+
+def findings_against_targets(cluster: Cluster, vm: VirtualMachine) -> dict[NodeId, HealthFinding]:
+    """Return the worst finding that endangers the move of a VM to each node, and that another target may not have."""
+    if not _was_read(cluster):
+        return {}
+
+    def of_moves_to(targets: Sequence[NodeId]) -> list[HealthFinding]:
+        return endangering(cluster, moving((vm,), sources, targets, is_live=True))
+
+    # A VM that doesn't exist yet leaves no node.
+    sources = (vm.owner,) if vm.id in cluster.vms and cluster.vms[vm.id].guid == vm.guid else ()
+    others = [node for node in cluster.nodes if node not in sources]
+    possible = of_moves_to(others)
+    unavoidable = {finding.key for finding in of_moves_to(())} if possible else set()
+    if all(finding.key in unavoidable for finding in possible):
+        return {}
+    against = {}
+    for node in others:
+        avoidable = [finding for finding in of_moves_to((node,)) if finding.key not in unavoidable]
+        if avoidable:
+            against[node] = avoidable[0]
+    return against

@@ -1,0 +1,58 @@
+"""Findings on nodes that follow from their own records: another system drive, and a drain that has failed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.fault_doubts import with_other_system_drive
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
+from hvgui.requests.findings.parts import WARNING, key_of, of_node
+from hvgui.requests.findings.reported import reported_findings
+from hvgui.requests.health.report import HealthFinding, HealthFix
+
+
+def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[HealthFinding]:
+    """Yield the finding on different drive letters, if one of these nodes of a real cluster has an unusual one."""
+    if not cluster.gaps.is_recorded:
+        return
+    unusual = _with_unusual_drive(cluster)
+    if unusual.isdisjoint(nodes):
+        return
+    objects = tuple(of_node(cluster.nodes[node]) for node in sorted(unusual))
+    names = list_names([node.name for node in objects])
+    yield HealthFinding(
+        key_of("validate", "system.system-drive use the same"),
+        WARNING,
+        "The nodes have different system drive letters",
+        f"The path of ClusterStorage is different on {names}, so VMs don't find their files there.",
+        objects,
+        HealthFix("Use the same system drive letter on all nodes."),
+        explains=("uneven-system-drives",),
+    )
+
+
+def _with_unusual_drive(cluster: Cluster) -> set[NodeId]:
+    """It's kept until a node changes, because plans check thousands of migrations."""
+    nodes: set[NodeId]
+    gaps, nodes = cluster.remembered.get(_with_unusual_drive, (None, None))
+    if gaps is not cluster.gaps:
+        nodes = with_other_system_drive(cluster)
+        cluster.remembered[_with_unusual_drive] = (cluster.gaps, nodes)
+    return nodes
+
+
+def other_drive_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the finding on different drive letters, if an effect's nodes have an unusual one."""
+    return system_drive_findings(cluster, effect.nodes)
+
+
+def failed_drain_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on nodes that are still paused after a failed drain. That's a state, and no reported fault."""
+    nodes = (cluster.nodes[node] for node in effect.nodes)
+    faults = [ReportedFault(BadState.NODE_DRAIN, node.name) for node in nodes if node.drain is DrainState.FAILED]
+    return reported_findings(cluster, faults)

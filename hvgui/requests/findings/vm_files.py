@@ -1,0 +1,166 @@
+"""Findings on the files of VMs: damaged and long chains, missing discs, and local folders."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
+from hvgui.cluster.records.snapshots import checkpoints_below
+from hvgui.cluster.records.vm_settings import FileUse
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.effects import Effect, RequestAction
+from hvgui.cluster.rules.protection import (
+    MAX_CHAIN_LINKS,
+    age_text,
+    chain_links,
+    disk_chains,
+)
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_needs import binding_files
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    count_of,
+    key_of,
+    of_vm,
+    of_vms,
+    some_vms,
+)
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
+
+_MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent with Merge-VHD, the newest first."
+
+
+_COPY_FIRST = "Don't merge, move or restart it. Back it up from inside the guest"
+
+
+def on_vm(
+    kind: str, vm: VirtualMachine, severity: HealthSeverity, title: str, consequence: str, advice: str
+) -> HealthFinding:
+    """Return a finding on one VM."""
+    urgency = Urgency.SOON if severity is CRITICAL else Urgency.ON_FAILURE
+    return HealthFinding(
+        key_of(kind, vm.name), severity, title, consequence, (of_vm(vm),), HealthFix(advice), urgency, 1
+    )
+
+
+def damaged_chain(vm: VirtualMachine) -> HealthFinding | None:
+    """Return the finding on a checkpoint that failed halfway, or on a missing parent disk."""
+    if (age_seconds := vm.protection.failed_checkpoint_age_seconds) is not None:
+        return on_vm(
+            "checkpoint-failed",
+            vm,
+            CRITICAL,
+            f"A checkpoint of {vm.name} failed halfway {age_text(age_seconds)} ago",
+            "Its next migration or restart can fall back to the base disk, without the newer data.",
+            f"{_COPY_FIRST}, and have the chain of its files checked.",
+        )
+    for disk, chain in disk_chains(vm):
+        if chain.missing_path:
+            first = _COPY_FIRST if vm.state.holds_memory else "Don't merge or move it. Copy its files"
+            return on_vm(
+                "chain-broken",
+                vm,
+                CRITICAL,
+                f"A parent disk of {vm.name} can't be opened",
+                f"{disk.name} needs {chain.missing_path}. The VM won't start again, and backups fail.",
+                f"{first}, restore the parent, and reconnect it with Set-VHD -ParentPath.",
+            )
+    return None
+
+
+def leftover_files(vm: VirtualMachine) -> HealthFinding | None:
+    """Return the finding on a very long chain, or on checkpoint files without a checkpoint."""
+    chains = disk_chains(vm)
+    listed = len(checkpoints_below(vm.snapshots, vm.current_snapshot))
+    links = chain_links(vm)
+    if links > MAX_CHAIN_LINKS:
+        title = f"{vm.name} runs on a chain of {links:,} differencing disks"
+        consequence = "Such a chain is slow, and starts, merges and backups can fail."
+        advice = "Delete its checkpoints, the oldest first." if links == listed else _MERGE_BY_HAND
+        return on_vm("leftover-files", vm, WARNING, title, consequence, advice)
+    if unlisted := [(disk, chain) for disk, chain in chains if chain.unlisted_files]:
+        count = count_of(sum(chain.unlisted_files for _, chain in unlisted), "checkpoint file")
+        count = f"at least {count}" if vm.protection.has_unread_chain else count
+        size_bytes = sum(disk.file_bytes for disk, _ in unlisted)
+        size = f" The newest data takes {format_bytes(size_bytes)}." if size_bytes and not vm.snapshots else ""
+        consequence = f"A backup has probably left {count}. They grow unseen, and its disks can't be expanded.{size}"
+        title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
+        finding = on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
+        return replace(finding, endangers_instead=(RequestAction.CHECKPOINT, RequestAction.REWRITE))
+    if vm.protection.has_unread_checkpoints and any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks):
+        consequence = "Its checkpoints weren't read, so the file may be old, or left by a backup."
+        advice = "Look at its checkpoints with Get-VMSnapshot."
+        finding = on_vm("leftover-files", vm, INFO, f"{vm.name} runs on a checkpoint file", consequence, advice)
+        return replace(finding, endangers_instead=())
+    return None
+
+
+def file_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on the files of an effect's VMs."""
+    for vm in effect.vms:
+        protection = vm.protection
+        has_chain = protection.chains or (vm.snapshots and is_imported(cluster))
+        if has_chain or protection.failed_checkpoint_age_seconds is not None:
+            finding = damaged_chain(vm) or leftover_files(vm)
+            if finding is not None:
+                yield finding
+    if with_discs := [vm for vm in effect.vms if vm.dvd is not None]:
+        yield from missing_isos(cluster, with_discs).values()
+    if effect.action is RequestAction.CHECKPOINT:
+        yield from local_folders(cluster, [vm for vm in effect.vms if vm.highly_available])
+
+
+def missing_isos(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[str, HealthFinding]:
+    """Return the finding on each ISO file of these VMs that is gone, by its name."""
+    users: dict[str, dict[VmId, None]] = {}
+    for vm in vms:
+        for disc in vm.discs if vm.can_run else ():
+            if disc.is_missing:
+                users.setdefault(disc.file_name, {})[vm.id] = None
+    return {name: _missing_iso(cluster, name, list(held)) for name, held in users.items()}
+
+
+def _missing_iso(cluster: Cluster, name: str, vms: Sequence[VmId]) -> HealthFinding:
+    return HealthFinding(
+        key_of("missing-iso", name),
+        WARNING,
+        f"{name} in the DVD drive of {some_vms(cluster, vms)} is gone",
+        "The next start or move can fail, also the start after a failover.",
+        of_vms(cluster, vms),
+        HealthFix(f"Eject {name}."),
+        Urgency.ON_FAILURE,
+        len(vms),
+    )
+
+
+def local_folders(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """Yield the findings on local folders for checkpoints and for Smart Paging."""
+    # A VM that is bound by its disks or its configuration has a finding whose fix moves these folders too.
+    with_files = (vm for vm in clustered if vm.local_files and not binding_files(vm))
+    free = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
+    paging = [vm for vm in free if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
+    kinds = (
+        (FileUse.CHECKPOINTS, free, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),
+        (FileUse.SMART_PAGING, paging, "local-paging-folder", "A node with little memory may fail to restart"),
+    )
+    for use, vms, key, consequence in kinds:
+        if held := [vm.id for vm in vms if any(file.use is use for file in vm.local_files)]:
+            yield HealthFinding(
+                key,
+                WARNING if use is FileUse.CHECKPOINTS else INFO,
+                f"The {use.value} of {some_vms(cluster, held)} is on a local disk",
+                f"{consequence} {plural(len(held), 'it', 'them')}.",
+                of_vms(cluster, held),
+                HealthFix("Move the folder to a shared volume."),
+                Urgency.SOMEDAY,
+                len(held),
+                endangers_instead=None if use is FileUse.CHECKPOINTS else (),
+            )

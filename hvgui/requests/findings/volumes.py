@@ -1,0 +1,105 @@
+"""The finding on a volume that is nearly full, or soon will be."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind, Volume
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.use_trend import UseRise, UseTrend
+from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
+from hvgui.cluster.rules.volume_space import WARNING_DAYS, rating_of_share, rating_of_space
+from hvgui.cluster.values.calendar import span_text
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_volume, some_vms
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+
+
+def volume_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
+    """Yield the findings on the space of an effect's volumes."""
+    for volume in effect.volumes:
+        finding = full_volume(cluster, cluster.volumes[volume])
+        if finding is not None:
+            yield finding
+
+
+def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
+    """Return the finding on a volume's space, if it has too little."""
+    growth = past_use_of(cluster, volume).trend
+    free_bytes = max(0, room_bytes(cluster, volume))
+    days = growth.days_until_used(free_bytes) if growth else None
+    used_share = volume.used_bytes / max(1, volume.size_bytes)
+    if not rating_of_share(used_share).is_trouble and (days is None or days > WARNING_DAYS):
+        return None
+    vms = [cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id)]
+    growing = [vm.id for vm in vms if vm.state.holds_memory and _grows_on(vm, volume)]
+    paused = [vm.id for vm in vms if vm.lacks_room]
+    title = f"{volume.name} is {100 * used_share:.0f} % full"
+    if growth is not None and growth.rise is not None:
+        title += f", and {gain_text(growth.rise)}"
+    is_critical = bool(paused or growing) and rating_of_space(used_share, days) is Rating.BAD
+    return HealthFinding(
+        key_of("volume-full", volume.name),
+        CRITICAL if is_critical else WARNING,
+        title,
+        _consequence(cluster, paused, growing, free_bytes, days),
+        (of_volume(volume),),
+        more_space_fix(volume),
+        Urgency.NOW if paused else Urgency.SOON,
+        len(growing),
+        days,
+        tuple(_details(cluster, volume, growth, free_bytes, days)),
+    )
+
+
+def _consequence(
+    cluster: Cluster, paused: Sequence[VmId], growing: Sequence[VmId], free_bytes: int, days: float | None
+) -> str:
+    if paused:
+        return f"{some_vms(cluster, paused)} {plural(len(paused), 'is', 'are')} paused for lack of space."
+    if not growing:
+        return f"No disk of a running VM grows there, but new files have only {format_bytes(free_bytes)}."
+    if not free_bytes:
+        when = "as soon as a disk grows"
+    elif days is None:
+        when = f"when the last {format_bytes(free_bytes)} are used"
+    else:
+        when = f"in about {span_text(days)}"
+    return f"{some_vms(cluster, growing)} {plural(len(growing), 'pauses', 'pause')} {when}."
+
+
+def _details(
+    cluster: Cluster, volume: Volume, growth: UseTrend | None, free_bytes: int, days: float | None
+) -> Iterator[str]:
+    if is_limited_by_pool(cluster, volume):
+        yield f"The volume is thin, and its pool has room for {format_bytes(free_bytes)} more."
+    else:
+        yield f"{format_bytes(free_bytes)} of {format_bytes(volume.size_bytes)} are free."
+    if growth is None:
+        yield "Its growth isn't known. A second reading, a week or more later, shows it."
+    elif days is not None:
+        pace = f"{format_bytes(growth.per_day)} a day"
+        if growth.teeth is not None:
+            pace = f"{format_bytes(growth.teeth.per_day)} a day between cleanups"
+        yield f"It grows by {pace}, estimated from {growth.basis}."
+
+
+def more_space_fix(volume: Volume) -> HealthFix:
+    """Return the advice that holds for every volume. Health looks for VMs to move and checkpoints to merge."""
+    return HealthFix(f"Extend {volume.name}, or delete files that you no longer need.")
+
+
+def _grows_on(vm: VirtualMachine, volume: Volume) -> bool:
+    there = (disk for disk in vm.disks if disk.volume == volume.id and disk.file_bytes < disk.size_bytes)
+    return any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in there)
+
+
+def gain_text(rise: UseRise) -> str:
+    """Return a rise as it follows the name of a volume."""
+    return f"has grown by {format_bytes(rise.per_day * rise.days)} in {rise.days:,.0f} days"

@@ -1,0 +1,266 @@
+"""What each kind of request does, and a cluster for each check of Health that endangers something."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from itertools import permutations
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from collected_inventories import GIB, Json
+from dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, both, setting
+from fault_product import OBSTACLES, imported, spoiled
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.quorum import with_assigned_votes
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
+from hvgui.requests.nodes.membership import EvictNode, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.storage.pool import EnableStorageMaintenance
+from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, cloned
+from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.memory_and_processors import ResizeVm
+from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
+from migration_cases import CASES
+
+_START, _WRITE, _REWRITE = {RequestAction.START}, {RequestAction.WRITE}, {RequestAction.REWRITE}
+_MOVE = {RequestAction.MOVE_AWAY, RequestAction.MOVE_TO}
+_LIVE = _MOVE | {RequestAction.LIVE_MIGRATE, RequestAction.LIVE_MIGRATE_TO}
+_STOP_SERVICE = _LIVE | {RequestAction.DRAIN, RequestAction.TAKE_OUT}
+_RESTART = _STOP_SERVICE | {RequestAction.RESTART_NODE}
+ACTIONS: dict[type[Request], set[RequestAction]] = {
+    LiveMigrate: _LIVE,
+    QuickMigrate: _MOVE | _START | {RequestAction.SAVE},
+    MoveVm: _MOVE | _START,
+    MoveStorage: _REWRITE | _WRITE,
+    **dict.fromkeys((StartVm, ShutDownVm, TurnOffVm, ResetVm, RestartWithMemory, ResizeVm), _START),
+    SaveVm: _START | {RequestAction.SAVE},
+    TakeSnapshot: _WRITE | {RequestAction.CHECKPOINT},
+    **dict.fromkeys((ApplySnapshot, RevertVm), _REWRITE | _START),
+    **dict.fromkeys((DeleteSnapshot, MergeSnapshots, ExpandDisk), _REWRITE | _WRITE),
+    **dict.fromkeys((AddDisks, ImportVm, NewVm), _WRITE),
+    CloneVm: _WRITE | {RequestAction.COPY},
+    RecordExport: {RequestAction.COPY},
+    ResumeNode: _LIVE,
+    DrainNode: _LIVE | {RequestAction.DRAIN},
+    StopClusterService: _STOP_SERVICE,
+    **dict.fromkeys((ShutDownNode, PatchNodes, UpgradeNodes), _RESTART),
+    ShutDownCluster: _START | {RequestAction.RESTART_NODE},
+    **dict.fromkeys((EvictNode, EnableStorageMaintenance), frozenset({RequestAction.TAKE_OUT})),
+}
+"""What the requests of `requests_in` do."""
+_WITHOUT_EFFECTS = """
+accept-risk add-adapter add-affinity-rule add-controller add-csv add-drives add-file-share add-node add-node-memory
+add-readings add-switch assign-device bring-volume-online cancel-add-disks cancel-expand-disk cancel-import
+cancel-maintenance cancel-memory-change cancel-migration cancel-snapshot cancel-storage change-drive-letter
+change-tags clear-quarantine confirm-table correct-memory-writes correct-node-memory correct-node-processors
+correct-san-speed correct-vm-size correct-volume-size crash-cluster-service crash-node create-lun create-partition
+create-volume cut-link delete-disk-file delete-partition delete-saved-state delete-vm disable-storage-maintenance
+dismiss-tip enable-csv extend-lun extend-volume fail-drive fail-fault-domain fail-lun fail-path fail-san
+fail-witness-share force-quorum format-partition generalise hang-cluster-service heal-network implement-tip
+initialise-disk install-integration-services install-updates make-highly-available misconfigure-node
+move-coordinator move-lun new-server partition-network pause pause-node power-on-node present-lun release-devices
+remove-adapter remove-affinity-rule remove-controller remove-csv remove-disk remove-group-set remove-server
+remove-switch rename-snapshot rename-vm replace-drive replace-processors restore-drive restore-fault-domain
+restore-link restore-lun restore-path restore-san restore-witness-share resume set-adapter set-address
+set-affinity-rule set-anti-affinity set-auto-balancer set-automatic-actions set-checkpoint-type set-clients
+set-disk-online set-domain-controller set-dvd-drive set-failover-policy set-fault-domain set-file-system set-gpus
+set-group-set set-heartbeat set-heartbeat-loss set-integration-services set-link-latency set-link-speed set-load
+set-load-watch set-memory set-migration set-move-type set-network-role set-node-memory set-node-right set-node-vote
+set-notes set-odx set-owners set-path-speed set-preferred-site set-processors set-quorum set-repair-speed
+set-reservations set-resiliency set-san-fault-domain set-san-latency set-san-network set-start-order set-switch
+set-template set-vm-resiliency start-chaos start-cluster start-cluster-service stop-chaos take-volume-offline
+turn-off-maintenance turn-off-redirected-access turn-on-maintenance turn-on-redirected-access
+update-functional-level update-vm-version
+"""
+WITHOUT_EFFECTS = frozenset(_WITHOUT_EFFECTS.split())
+"""The requests that no finding endangers: settings, repairs, simulated failures, and those that ask another one."""
+_GUID = "00000000-0000-0000-0000-0000000000aa"
+
+
+def requests_in(cluster: Cluster) -> Iterator[tuple[Request, Cluster]]:
+    """Yield each of these kinds for all objects, with a cluster that is in the state that it needs."""
+    stopped = (vm for vm in cluster.vms.values() if not vm.is_running)
+    cluster = _with(cluster, *(replace(vm, state=VmState.RUNNING, assigned_bytes=GIB) for vm in stopped))
+    for vm in cluster.vms.values():
+        yield from _of_vm(cluster, vm)
+    for node in cluster.nodes:
+        for kind in (DrainNode, StopClusterService, ShutDownNode, EnableStorageMaintenance):
+            yield kind(node), cluster
+        for volume in cluster.volumes:
+            yield NewVm("New", _GUID, node, size_bytes=GIB, volume=volume), cluster
+        off = (_off(cluster.vms[vm]) for vm in cluster.vms_on(node))
+        yield EvictNode(node), _with(cluster, *off)
+    for node, other in permutations(cluster.nodes, 2):
+        drained = replace(cluster.nodes[node], state=NodeState.PAUSED, drained_vms=tuple(cluster.vms_on(other)))
+        yield ResumeNode(node, failback=True), _with(cluster, drained)
+    for request in (PatchNodes(), UpgradeNodes(), ShutDownCluster()):
+        yield request, cluster
+
+
+def _of_vm(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[Request, Cluster]]:
+    for to in cluster.nodes.keys() - {vm.owner}:
+        for move in (LiveMigrate, QuickMigrate, MoveVm):
+            yield move(vm.id, to), cluster
+    for kind in (ShutDownVm, TurnOffVm, ResetVm, SaveVm, TakeSnapshot):
+        yield kind(vm.id), cluster
+    yield StartVm(vm.id), _with(cluster, _off(vm))
+    yield RestartWithMemory(vm.id, MemorySettings(2 * GIB)), cluster
+    yield ResizeVm(vm.id, 2 * GIB), cluster
+    yield RecordExport(vm.id, "D:\\Exports"), cluster
+    for disk in vm.disks:
+        yield ExpandDisk(vm.id, disk.slot, disk.size_bytes + GIB), _with(cluster, _off(vm))
+    for volume in cluster.volumes:
+        copy = CloneVm(vm.id, "Copy", _GUID, volume=volume, generalised=True)
+        yield copy, cluster
+        yield ImportVm(cloned(cluster, copy)), cluster
+        yield MoveStorage(vm.id, volume), cluster
+        yield AddDisks(vm.id, (NewDisk(DiskKind.DYNAMIC, "new", GIB, volume),)), cluster
+    checkpoint = Snapshot(1, "Before", 0, vm.disks, vm.vcpus, vm.memory)
+    with_checkpoint = _with(cluster, replace(vm, snapshots=(checkpoint,), current_snapshot=1))
+    for request in (ApplySnapshot(vm.id, 1), DeleteSnapshot(vm.id, 1), RevertVm(vm.id)):
+        yield request, with_checkpoint
+    deleted = replace(checkpoint, is_deleted=True)
+    yield MergeSnapshots(vm.id), _with(cluster, replace(vm, snapshots=(deleted,), current_snapshot=1))
+
+
+def _off(vm: VirtualMachine) -> VirtualMachine:
+    return replace(vm, state=VmState.OFF, assigned_bytes=0)
+
+
+def _with(cluster: Cluster, *records: object) -> Cluster:
+    changed = cluster.fork()
+    for record in records:
+        changed.put(record)
+    return changed
+
+
+class Ailment(NamedTuple):
+    """A change that gives a sound cluster one finding."""
+
+    change: Change
+    has_pool: bool = False
+    is_simulated: bool = False
+    """Whether the lab has the condition, so that requests find it by their own checks."""
+    sound: Callable[[], Json] | None = None
+
+    def clusters(self) -> tuple[Cluster, Cluster]:
+        """Return the cluster without and with the change."""
+        inventory = self.sound() if self.sound else spoiled(has_pool=self.has_pool)
+        before = with_assigned_votes(imported(inventory))
+        self.change(inventory)
+        return before, with_assigned_votes(imported(inventory))
+
+
+def _simulated(change: Change, *, has_pool: bool = False) -> Ailment:
+    return Ailment(change, has_pool, is_simulated=True)
+
+
+def _of_migration(name: str) -> Ailment:
+    case = CASES[name]
+    return Ailment(both(*case.changes), is_simulated=True, sound=case._replace(changes=()).inventory)
+
+
+def _free_space(size_bytes: int) -> Change:
+    return setting(
+        "sharedVolumes.0.SharedVolumeInfo.0.Partition", FreeSpace=size_bytes, UsedSpace=2048 * GIB - size_bytes
+    )
+
+
+def _replicated(inventory: Json) -> None:
+    replication = {"CertificateThumbprint": "C" * 40}
+    inventory["vms"][0].update(ReplicationMode="Primary", ReplicationState="Replicating", Replication=replication)
+
+
+def _failed_broker(inventory: Json) -> None:
+    inventory["groups"].append({"Name": "Broker", "GroupType": "VMReplicaBroker", "State": "Failed"})
+
+
+def _unclustered(inventory: Json) -> None:
+    inventory["vms"][0]["IsClustered"] = False
+    del inventory["groups"][0]
+    del inventory["resources"][0]
+
+
+def _pass_through(inventory: Json) -> None:
+    disk = {"Path": "Disk 5 500.00 GB Bus 0 Lun 4 Target 0", "ControllerType": "SCSI", "DiskNumber": 5}
+    inventory["vms"][0]["HardDrives"].append(disk | {"ControllerNumber": 0, "ControllerLocation": 2})
+    inventory["disks"] = []
+
+
+def _old_release() -> Json:
+    inventory = spoiled()
+    setting("hosts.*.OperatingSystem", Version="6.1.7601", Caption="Microsoft Windows Server 2008 R2")(inventory)
+    inventory["cluster"].pop("ClusterFunctionalLevel", None)
+    return inventory
+
+
+_CERTIFICATES = [{"ComputerName": f"HV{node}", "Thumbprint": "C" * 40, "IsPresent": node != 2} for node in (1, 2, 3)]
+_ONE_VOTE_LESS = both(setting("nodes.2", NodeWeight=0), setting("", quorum={"QuorumType": "Majority"}))
+AILMENTS: dict[str, Ailment] = {
+    **{kind: Ailment(change) for kind, _, change in reversed((*CRITICAL, *WARNINGS, *NOTES))},
+    **{kind: Ailment(change, has_pool=True) for kind, _, change in OF_POOL},
+    "adapter-down": Ailment(NO_ADAPTER),
+    "witness-failed": Ailment(setting("quorum", State="Failed")),
+    "node-avoided": Ailment(setting("nodes.1", StatusInformation="AvoidPlacement")),
+    "drain-failed": Ailment(setting("nodes.1", DrainStatus="Failed")),
+    "role-state": Ailment(setting("groups.0", State="PartialOnline")),
+    "vm-without-storage": Ailment(setting("vms.0", State="OffCritical")),
+    "validate:system.system-drive": Ailment(OBSTACLES["another system drive"]),
+    "not-read:unmatched tpms": Ailment(
+        both(OBSTACLES["certificates on one node"], setting("hosts.*", TpmCertificates=["00"]))
+    ),
+    "not-read:live migration": Ailment(setting("hosts.1.VMHost", VirtualMachineMigrationEnabled=False)),
+    "share-on-node": Ailment(OBSTACLES["a disk on another node's share"]),
+    "local-checkpoint-folder": Ailment(setting("vms.0", SnapshotFileLocation="D:\\VMs")),
+    "missing-iso": Ailment(OBSTACLES["a missing ISO"]),
+    "pass-through": Ailment(_pass_through),
+    "volume-full": Ailment(_free_space(200 * GIB)),
+    "checkpoint-failed": Ailment(OBSTACLES["a failed checkpoint"]),
+    "chain-broken": Ailment(OBSTACLES["a missing parent"]),
+    "leftover-files": Ailment(OBSTACLES["a long chain"]),
+    "replica-broker": Ailment(both(_replicated, _failed_broker)),
+    "replica-certificate-missing": Ailment(both(_replicated, setting("", replicaCertificates=_CERTIFICATES))),
+    "virtual-disk-state": Ailment(setting("virtualDisks.0", HealthStatus="Unhealthy"), has_pool=True),
+    "pool-state": Ailment(setting("storagePool", HealthStatus="Unhealthy"), has_pool=True),
+    "drive-failing": Ailment(setting("physicalDisks.0", OperationalStatus="Predictive Failure"), has_pool=True),
+    "repair-failed": Ailment(setting("", storageJobs=[{"Name": "Repair", "JobState": "Exception"}]), has_pool=True),
+    "no-spare-vote": Ailment(_ONE_VOTE_LESS, is_simulated=True, sound=_old_release),
+    "witness-inside": Ailment(setting("quorum", SharePath="\\\\HV2\\witness")),
+    "node": _simulated(setting("nodes.1", State="Paused")),
+    "no-tpm-certificates": _simulated(OBSTACLES["certificates on one node"]),
+    "local-file": _simulated(OBSTACLES["a local configuration"]),
+    "local-disk": _simulated(OBSTACLES["a local disk"]),
+    "local-iso": _simulated(OBSTACLES["a local ISO"]),
+    "not-clustered": _simulated(_unclustered),
+    "one-owner": _simulated(OBSTACLES["one possible owner"]),
+    "bound-device": _simulated(OBSTACLES["an assigned device"]),
+    "no-virtual-san": _simulated(OBSTACLES["a virtual SAN on one node"]),
+    "not-read:numa": _of_migration("M20"),
+    "missing-switch": _of_migration("M5"),
+    "processors": _simulated(setting("hosts.0.Processors.*", Manufacturer="AuthenticAMD", Name="AMD EPYC 7302")),
+    "protected-inner-switch": _of_migration("M7"),
+    "no-migration-network": _of_migration("M16"),
+    "network": _simulated(setting("networkInterfaces.1", State="Failed")),
+    "saved-by-drains": _simulated(setting("resources.0", DefaultMoveType=1)),
+    "storage": _simulated(setting("sharedVolumes.0", State="Offline")),
+    "no-room-to-save": _simulated(both(_free_space(GIB), setting("vms.*", AutomaticStopAction="ShutDown"))),
+    "validate:system.features": _of_migration("M2"),
+}
+"""By the kind of the finding."""
