@@ -18,6 +18,7 @@ from operator import attrgetter
 from pathlib import Path
 
 import pytest
+from bootstrap import NEWEST_PYTHON
 
 import hvgui
 
@@ -254,6 +255,7 @@ def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:
     entry = TOP / ".ci" / "run"
     calls = re.findall(r"^timeout .* packaging/bootstrap.py test (.*) <", entry.read_text("utf-8"), re.MULTILINE)
     assert calls == ['"$@"', "-m thorough"]
+    assert "newest={}.{}\n".format(*NEWEST_PYTHON) in entry.read_text("utf-8")
     if os.name == "posix":
         assert entry.stat().st_mode & stat.S_IXUSR
 

@@ -12,6 +12,7 @@ from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.lab.file.first_state import readings_of_lab
@@ -52,7 +53,7 @@ def write_outputs(files: dict[Path, bytes]) -> None:
 def _check(path: Path, *, overwrite: bool) -> None:
     if path.is_dir():
         raise BadInputError(f"{path} is a folder. Enter the name of a file.")
-    if path.exists() and not overwrite:
+    if path_exists(path) and not overwrite:
         raise BadInputError(f"{path} already exists. Use --force to replace it.")
     if not path.parent.is_dir():
         raise BadInputError(f"Can't write {path} because the folder {path.parent} doesn't exist.")

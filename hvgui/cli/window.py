@@ -54,8 +54,10 @@ def check_windows_version() -> None:
 
 def check_opened(opened: str) -> None:
     """Check that the text is a file or the name of a sample. Raises BadInputError."""
+    from hvgui.exchange.files.file_status import path_exists
+
     try:
-        if Path(opened).is_file():
+        if path_exists(Path(opened)) and Path(opened).is_file():
             return
     except OSError as error:
         raise BadInputError(f"Can't open {opened}: {(error.strerror or str(error)).lower()}.") from None

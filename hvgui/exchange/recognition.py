@@ -13,6 +13,7 @@ import zlib
 from pathlib import Path
 
 from hvgui.exchange.files.csv_files import NotCsvError, read_csv
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.sqlite_files import RECORDING_MARK, RECORDING_SUFFIX
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 
@@ -123,7 +124,7 @@ def recognize_file(path: Path) -> FileKind:
     try:
         if path.is_dir():
             return _folder(path)
-        if not path.exists():
+        if not path_exists(path):
             raise _NothingToTellError(f"{path} doesn't exist. Check the name.")
         if not path.is_file():
             raise _NothingToTellError(f"{path} isn't a regular file. Select a file.")

@@ -421,7 +421,9 @@ def _buses(root: Element) -> Iterator[tuple[Controller, Element]]:
     boxes put all of them in one element, without IDs.
     """
     kinds = {IDE: Controller.IDE, SCSI: Controller.SCSI}
-    for entry in find_child(root, "manifest") or ():
+    manifest = find_child(root, "manifest")
+    entries = [] if manifest is None else list(manifest)
+    for entry in entries:
         kind = kinds.get((element_text(entry, "device") or "").lower())
         instance = (element_text(entry, "instance") or "").lower()
         if kind is not None and instance:

@@ -482,7 +482,9 @@ class OvfDisks:
         """Return a disk of the DiskSection."""
         told, files = self._envelope.disks[key], self._envelope.files
         reference = attribute_text(told, "fileRef")
-        return ReferencedDisk(key, told, files.get(reference) or files.get(reference.rsplit("/", 1)[-1]))
+        if reference not in files:
+            reference = reference.rsplit("/", 1)[-1]
+        return ReferencedDisk(key, told, files.get(reference))
 
     def disk(self, meant: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes) -> tuple[VirtualDisk, FoundDisk]:
         """Return the disk as it will be imported, and add warnings about its file."""

@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.export.plan import DISKS, MACHINES, SNAPSHOTS
 from hvgui.exchange.export.writing import is_draft
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, ScanResult, SourceFormat
 from hvgui.exchange.imports.hvgui_export import embedded_record, read_exported_vm
@@ -84,7 +85,7 @@ def scan_for_vms(path: Path, cluster: Cluster | None = None, told: Told = lambda
 
 
 def _file(path: Path) -> ScanResult:
-    if not path.exists():
+    if not path_exists(path):
         raise ImportRefusedError(f"{path} doesn't exist. {_CHOOSE}")
     folder = path.parent.parent if path.parent.name in (MACHINES, SNAPSHOTS) else path.parent
     return _described_by(path, folder, alone=True)

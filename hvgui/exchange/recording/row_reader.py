@@ -7,6 +7,7 @@ import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
 
+from hvgui.exchange.files.file_status import why_not_a_file
 from hvgui.exchange.files.sqlite_files import has_recording_header, is_busy
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.rows import (
@@ -113,8 +114,8 @@ class RecordedRows:
     def _open(self) -> None:
         path = self.path
         try:
-            if not path.is_file():
-                what = "is a folder" if path.is_dir() else "isn't a regular file" if path.exists() else "doesn't exist"
+            what = why_not_a_file(path)
+            if what:
                 raise RecordingError(f"{path} {what}. Select a file that hvgui has recorded.")
             if not path.stat().st_size:
                 raise RecordingError(f"{path.name} is empty. Nothing was recorded in it, or it wasn't copied fully.")

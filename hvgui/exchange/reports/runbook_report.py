@@ -8,6 +8,7 @@ from pathlib import Path
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
 from hvgui.exchange.runbook.script import MARK, runbook_script
@@ -32,7 +33,7 @@ def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
 def is_another_page(path: Path) -> bool:
     """Return whether there is a file that isn't known to be the list of a runbook's steps, such as a plan's report."""
     try:
-        if not path.is_file():
+        if not path_exists(path) or not path.is_file():
             return False
         with path.open("rb") as file:
             return b"<title>Runbook: " not in file.read(1024)

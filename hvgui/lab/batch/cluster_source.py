@@ -8,6 +8,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.building.sample_catalog import sample_named, sample_names
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.importing.inventory import import_inventory
@@ -35,6 +36,6 @@ def load_cluster(named: str) -> LoadedCluster:
     if kind_of(path) is FileKind.LAB:
         world = last_saved_world(path)
         return LoadedCluster(world.cluster, world.now_ns)
-    if not path.is_file():
+    if not path_exists(path) or not path.is_file():
         raise LabError(f"There is no file or sample named '{named}'. Available samples: {', '.join(sample_names())}.")
     return LoadedCluster(Cluster(import_inventory(path).record))

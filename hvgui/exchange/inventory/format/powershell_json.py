@@ -19,6 +19,7 @@ import msgspec
 
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.values.units import MIB, format_bytes, parse_bytes
+from hvgui.exchange.files.file_status import why_not_a_file
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.recognition import FileKind, wrong_file_message
@@ -108,8 +109,8 @@ def _whole_if_possible(text: str) -> int | float:
 
 def _content(path: Path) -> bytes:
     try:
-        if not path.is_file():
-            what = "is a folder" if path.is_dir() else "doesn't exist" if not path.exists() else "isn't a regular file"
+        what = why_not_a_file(path)
+        if what:
             raise InventoryError(f"{path} {what}. Select the JSON file that the collector wrote.")
         size = path.stat().st_size
         if size > MAX_BYTES:

@@ -9,6 +9,7 @@ from typing import Unpack
 
 from PySide6.QtWidgets import QLineEdit, QProgressBar, QWidget
 
+from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import set_tone
@@ -147,7 +148,7 @@ def _typed_path(text: str, *, is_file: bool) -> Path | None:
     """Reject half-typed paths: `/` isn't a file name, and `~an` isn't a user."""
     try:
         path = Path(text).expanduser()
-        path.exists()  # raises if the name is too long or a folder is inaccessible
+        path_exists(path)  # raises if the name is too long or a folder is inaccessible
     except (OSError, RuntimeError, ValueError):
         return None
     return None if not text or "\0" in text or (is_file and path.name in ("", "..")) else path
