@@ -87,9 +87,8 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(scope="session")
 def qapp(qapp):
-    """Off screen on Windows, Qt takes the first font that it finds, which may be a wide one of symbols."""
-    if sys.platform == "win32":
-        from PySide6.QtGui import QFont  # noqa: PLC0415  after the platform is set
+    """The application, with the same font on every machine."""
+    from fonts import use_own_font  # noqa: PLC0415  after the platform is set
 
-        qapp.setFont(QFont(["Segoe UI", "Tahoma"], 9))
+    use_own_font()
     return qapp

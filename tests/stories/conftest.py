@@ -9,10 +9,12 @@ from pathlib import Path
 import pyqtgraph  # noqa: F401  or the first story of a run would differ from the others by preloading it
 import pytest
 from PySide6.QtCore import QEvent
+from PySide6.QtGui import QFontDatabase
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from followed_window import FollowedWindow
+from fonts import OTHER_FAMILIES, OWN_FAMILY, use_font
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.error_handling import GarbageCollector
@@ -58,6 +60,17 @@ def styled_application(qapp: QApplication) -> QApplication:
     """The application with its style applied once, because that takes as long as the rest of the startup."""
     prepare(qapp)
     return qapp
+
+
+@pytest.fixture(params=[OWN_FAMILY, *(pytest.param(family, marks=pytest.mark.thorough) for family in OTHER_FAMILIES)])
+def each_font(request: pytest.FixtureRequest, styled_application: QApplication) -> Iterator[str]:
+    """Repeats a story in the default fonts of common desktops."""
+    family = request.param
+    if not QFontDatabase.hasFamily(family):
+        pytest.skip(f"the font {family} isn't installed (Debian: {OTHER_FAMILIES[family]})")
+    use_font(family)
+    yield family
+    use_font(OWN_FAMILY)
 
 
 @pytest.fixture

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 
 from PySide6.QtCore import QEvent, QRect, QSize, Qt
@@ -20,6 +21,9 @@ SIZE = QSize(960, 648)
 FORM_WIDTH = 340
 _FORM_MARGIN = 24
 _REDRAW_MS = 100
+_LINE_HEIGHT = 14
+"""The height of a line of text for which `SIZE` is enough."""
+_LINES_IN_A_FORM = 16
 
 
 class PictureArea(QScrollArea):
@@ -67,8 +71,15 @@ class GraphDialog(SecondaryWindow):
         buttons.setProperty("role", "bottom row")
         sides = hbox(self.form_area, (self._right_side, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), buttons, margins=0, spacing=0))
-        self.resize(SIZE * text_scale(self))
+        self.resize(self.opening_size)
         fit_on_screen(self)
+
+    @property
+    def opening_size(self) -> QSize:
+        """The size that suits the font. Segoe UI and Noto Sans have taller lines than other fonts of their size."""
+        scale = text_scale(self)
+        extra_per_line = max(0, self.fontMetrics().height() - math.ceil(_LINE_HEIGHT * scale))
+        return SIZE * scale + QSize(0, extra_per_line * _LINES_IN_A_FORM)
 
     @property
     def min_form_width(self) -> int:
@@ -89,7 +100,7 @@ class GraphDialog(SecondaryWindow):
         if event.type() is QEvent.Type.FontChange and self.isVisible():
             self.form_area.setFixedWidth(self.min_form_width)
             self.answer.keep_steady()
-            grow_on_screen(self, SIZE * text_scale(self))
+            grow_on_screen(self, self.opening_size)
 
     # Drawing
 

@@ -33,9 +33,8 @@ from hvgui.lab.running import engine_loop, session
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
 from hvgui.lab.workers.pacing import Pacer
+from patience import PATIENCE_SECONDS, Patience, what_was_seen
 
-PATIENCE_SECONDS = 150
-"""The one limit of all waiting. Only a story that fails gets there."""
 _STEP_SECONDS = 0.25
 """The real time that a step stands for. The clock moves by this times its speed, and shorter timers fire."""
 _FULL_SPEED = 1_000.0
@@ -239,10 +238,10 @@ class LockstepBot(QtBot):
     def waitUntil(self, callback: Callable[[], bool | None]) -> None:
         """Wait until the callback returns True, or None without a failed assertion."""
         __tracebackhide__ = True
-        end = time.monotonic() + PATIENCE_SECONDS
+        patience = Patience()
         rest_ms = 1
         while True:
-            self._catch_up(end)
+            self._catch_up(patience)
             failure = None
             try:
                 result = callback()
@@ -250,9 +249,14 @@ class LockstepBot(QtBot):
                     return
             except AssertionError as error:
                 failure = error
-            if time.monotonic() > end:
-                raise WaitedInVainError(f"waited in vain for {PATIENCE_SECONDS} s") from failure
-            if self._are_engines_settled() and not _awaits_answer() and _take_step():
+            is_at_work = not self._are_engines_settled() or _awaits_answer()
+            if is_at_work:
+                patience.note_work()
+            reason = patience.reason_to_give_up()
+            if reason is not None:
+                raise WaitedInVainError(f"Waited in vain: {reason}.\n{what_was_seen(callback)}") from failure
+            if not is_at_work and _take_step():
+                patience.note_step()
                 rest_ms = 1
                 QCoreApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete)
             else:
@@ -273,10 +277,10 @@ class LockstepBot(QtBot):
         # A followed session without a thread takes its readings here.
         return bridge.session._thread is not None or not bridge.session.work()
 
-    def _catch_up(self, end: float) -> None:
+    def _catch_up(self, patience: Patience) -> None:
         for _ in range(_MAX_EXCHANGES):
             while not self._are_engines_settled():
-                if time.monotonic() > end:
+                if patience.is_overdue:
                     raise WaitedInVainError(f"an engine is still busy after {PATIENCE_SECONDS} s")
                 # Without events, so that the window gets one frame however long it takes.
                 _came_to_rest.wait(_ENGINE_SECONDS)

@@ -40,7 +40,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import compare_window
 from hvgui.gui.shell.panes.tree_view import Tree
-from hvgui.gui.widgets.graph_dialog import SIZE
+from hvgui.gui.style.theme import Theme
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -50,6 +50,7 @@ from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
 from live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
 from migrate_dialog import has_both_forecasts, open_migrate_dialog
+from screens import LAPTOP, assert_on_screen
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, press, select_object, visible_widget
 
@@ -104,14 +105,20 @@ class Office:
 
 
 @pytest.fixture
-def office(qtbot: QtBot, tmp_path: Path) -> Iterator[Callable[[ClusterRecord], Office]]:
+def office(
+    qtbot: QtBot, styled_application: QApplication, tmp_path: Path
+) -> Iterator[Callable[[ClusterRecord], Office]]:
     made: list[Office] = []
+    # Without it, the sizes would depend on whether an earlier story has left its style sheet.
+    theme = Theme(styled_application)
+    theme.apply_remembered()
 
     def furnish(record: ClusterRecord) -> Office:
         made.append(Office(qtbot, record, tmp_path / f"{len(made)}.hvlab"))
         return made[-1]
 
     yield furnish
+    theme.deleteLater()
     for one in made:
         one.leave()
 
@@ -212,34 +219,42 @@ def test_migration_from_right_click_to_result(
     assert dialog.page.form.choices.target != cluster_of(app).vms[vm.id].owner != vm.owner
 
 
+@pytest.mark.usefixtures("each_font")
 def test_three_targets_the_video_and_high_passes_are_in_view_together(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
-    """The tightest case: three findings and more targets than fit, in less room than 1280x800 gives."""
+    """The tightest case: three findings and more targets than fit, in less room than 1366x768 gives."""
     (vm,) = writing_vm(1 * GIB, 4e9).vms
     record = small_record((vm,), nodes=5)
     slow = tuple(Link(link.node, link.network, bytes_per_second=12.5e6) for link in record.links)
     room = office(msgspec.structs.replace(record, links=slow))
     dialog = room.open()
-    dialog.resize(SIZE)
+    size = dialog.opening_size
+    dialog.resize(size)
+    assert_on_screen(dialog, LAPTOP)
     room.forecast(dialog)
     assert len(dialog.answer.brief.remarks) >= 3
     targets, picture = dialog.page.form.targets, dialog.page.clients.picture
 
-    def has_room() -> bool:
+    def assert_room() -> None:
         dialog.redraw()
-        return dialog.graphs.passes.plot_area.height() >= 150 and _is_in_view(picture) and dialog.size() == SIZE
+        assert dialog.size() == size
+        assert dialog.graphs.passes.plot_area.height() >= 150
+        assert _is_in_view(picture)
 
-    room.until(
-        lambda: has_room() and targets.visualItemRect(targets.topLevelItem(2)).bottom() < targets.viewport().height()
-    )
+    room.until(assert_room)
+    room.until(lambda: targets.visualItemRect(targets.topLevelItem(2)).bottom() < targets.viewport().height())
     room.session.set_speed(0.01)
     dialog.buttons.main.click()
     room.until(lambda: bool(room.bridge.cluster.tasks))
     room.session.skip_to(nanoseconds(30.0))
-    room.until(
-        lambda: any(bar.sent for bar in dialog.graphs.passes.bars) and has_room() and _is_in_view(dialog.page.steps)
-    )
+
+    def assert_running() -> None:
+        assert_room()
+        assert any(bar.sent for bar in dialog.graphs.passes.bars)
+        assert _is_in_view(dialog.page.steps)
+
+    room.until(assert_running)
     assert picture.state.caption.startswith("Playing, ")
 
 

@@ -47,6 +47,7 @@ def _medium(furnished: Furnish) -> Application:
     return app
 
 
+@pytest.mark.usefixtures("each_font")
 def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished: Furnish) -> None:
     app = _medium(furnished)
     panes, cluster = app.window.panes, cluster_of(app)

@@ -355,7 +355,7 @@ class ObjectHeader(QWidget):
     def _lay_out(self) -> None:
         line = hbox(self._state, (self._line, 1), spacing=4)
         words = vbox(self._name, line, spacing=0)
-        self._row = row = hbox(self._icon, (words, 1), self.commands, margins=(_MARGIN, 6, _MARGIN, 4), spacing=_APART)
+        self._row = row = hbox(self._icon, (words, 1), self.commands, margins=(_MARGIN, 4, _MARGIN, 2), spacing=_APART)
         self.setLayout(row)
         # A larger font makes it taller. The buttons must not keep the window wide.
         self.setMinimumHeight(_HEIGHT)
