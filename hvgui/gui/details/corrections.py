@@ -23,7 +23,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import Field, memory_size, number, quantity
 from hvgui.gui.widgets.forms.form_page import multiple_objects_note
-from hvgui.gui.widgets.forms.quantity_field import RATE, SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, RATE, SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
@@ -76,8 +76,8 @@ def _entered(*fields: Field[Any]) -> tuple[Any, ...]:
 def node_memory(nodes: tuple[NodeId, ...], context: CommandContext, first: Input = Input.HOST_RESERVE) -> RequestPage:
     """Return the page that corrects the memory of nodes, and what their hosts keep for themselves."""
     node = context.cluster.nodes[nodes[0]]
-    memory = quantity("node memory", tr("&Memory"), node.memory_bytes, SIZE)
-    reserve = quantity("host reserve", tr("&Reserved for the host"), node.root_reserve_bytes, SIZE)
+    memory = quantity("node memory", tr("&Memory"), node.memory_bytes, MEMORY)
+    reserve = quantity("host reserve", tr("&Reserved for the host"), node.root_reserve_bytes, MEMORY)
 
     def requests() -> tuple[CorrectNodeMemory, ...]:
         sizes = _entered(memory, reserve)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
 import hvgui
+from hvgui import gui
 from hvgui.cluster.values.units import GIB, MIB, TIB, parse_bytes
 from hvgui.gui.widgets.forms.quantity_field import (
     DURATION,
@@ -121,20 +123,19 @@ def test_no_form_parses_quantities_itself() -> None:
 @pytest.mark.parametrize(
     ("typed", "megabytes", "understood"),
     [
-        ("24 GB", 24_576, "= 24,576 MB"),
-        ("3gb", 3_072, "= 3,072 MB"),
+        ("12", 12_288, "= 12 GB"),
+        ("3gb", 3_072, "= 3 GB"),
         ("1.3 GB", 1_332, "= 1,332 MB"),
-        ("6,144", 6_144, "= 6 GB"),
+        ("0.5", 512, "= 512 MB"),
         ("6,144 MB", 6_144, "= 6 GB"),
-        ("24", 24, "= 24 MB"),
-        ("512 MB", 512, ""),
+        ("512 MB", 512, "= 0.5 GB"),
     ],
 )
-def test_memory_takes_any_unit_and_a_bare_number_is_megabytes(
+def test_memory_takes_any_unit_and_a_bare_number_is_gigabytes(
     qtbot: QtBot, typed: str, megabytes: int, understood: str
 ) -> None:
     field = _field(qtbot, MEMORY, 4 * GIB)
-    assert field.text() == "4,096 MB"
+    assert field.text() == "4 GB"
     _type(qtbot, field, "8 GB")
     qtbot.keyClick(field, Qt.Key.Key_Return)
     _type(qtbot, field, typed)
@@ -149,3 +150,12 @@ def test_size_is_refused_when_it_could_be_misread(qtbot: QtBot, measure: Measure
     _type(qtbot, field, typed)
     with pytest.raises(ValueError, match="isn't a size such as"):
         _ = field.amount
+
+
+def test_every_field_for_memory_has_the_same_measure() -> None:
+    """Otherwise a bare number could be MB in one and GB in the next."""
+    call = re.compile(r'quantity\(\s*"[a-z ]*(?:memory|reserve|demand)[a-z ]*",.*?\b([A-Z_]{4,})[,)]', re.DOTALL)
+    measures = set()
+    for file in Path(gui.__file__).parent.rglob("*.py"):
+        measures.update(call.findall(file.read_text(encoding="utf-8")))
+    assert measures == {"MEMORY"}

@@ -204,7 +204,7 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     form, before = dialog.form, named(app, "VM00").memory.settings
     for field, text, reason in (
         (form.maximum, "lots", "Maximum: 'lots' isn't a size"),
-        (form.maximum, "24", "can't be 24 MB"),
+        (form.maximum, "24 MB", "can't be 24 MB"),
         (form.maximum, "0", "The maximum memory of VM00 can't be"),
         (form.minimum, "3 GB", "The minimum memory of VM00 can't be 3 GB because its startup memory is 1 GB"),
         (form.startup, "4 GB", "NODE1"),
@@ -226,7 +226,7 @@ def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbo
     dialog = opened(qtbot, app, "WEB01", speed=60)
     enter(qtbot, dialog.form.startup.control, "1.5 GB")
     assert dialog.form.minimum.value == 1536 * MIB, "it follows the startup memory"
-    enter(qtbot, dialog.form.minimum.control, "512")
+    enter(qtbot, dialog.form.minimum.control, "512 MB")
     says(qtbot, dialog, "only through WMI")
     assert "WEB01 will restart" in dialog.answer.text
     job = dialog.job
@@ -398,7 +398,7 @@ def test_linux_vm_of_a_real_cluster_is_narrowed_and_its_runbook_does_the_same(qt
     listed = dialog.answer.details.lines.text()
     assert listed.startswith("Unknown:\n•  Whether the guest's applications")
     assert listed.count("Passed") == 1
-    enter(qtbot, dialog.form.startup.control, "6001")
+    enter(qtbot, dialog.form.startup.control, "6001 MB")
     for words in ("multiples of 2 MB", "multiple of 128 MB"):
         says(qtbot, dialog, words)
         click_remedy(qtbot, dialog, "Round up")

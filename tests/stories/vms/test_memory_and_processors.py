@@ -81,9 +81,9 @@ def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish
     vm, maximum = _bridge(app).cluster.vms[VmId(0)], page["maximum"].control
     assert isinstance(maximum, QLineEdit)
     before = vm.memory.settings
-    _type(qtbot, maximum, "6144")
+    _type(qtbot, maximum, "6")
     assert page.wanted(vm) == replace(before, maximum_bytes=6 * GIB)
-    _type(qtbot, maximum, "100")
+    _type(qtbot, maximum, "100 MB")
     qtbot.keyClick(maximum, Qt.Key.Key_Tab)
     assert page.wanted(vm) == replace(before, maximum_bytes=100 * MIB)
     assert "The maximum memory of VM00 can't be 100 MB because its startup memory is" in label_text(page, "problems")

@@ -18,7 +18,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.lab.capacity.report import CapacityError, check_like
 from hvgui.requests.capacity_options import (
@@ -67,7 +67,7 @@ def _size_fields(
 ) -> tuple[Sequence[QWidget], Callable[[], NewVmSize]]:
     """Return the fields for the size of a VM, and the function that reads them."""
     size = _USUAL_SIZE if report is None or report.room is None else report.room.size
-    memory = quantity("vm memory", tr("&Memory"), size.memory_bytes, SIZE, shown=shown)
+    memory = quantity("vm memory", tr("&Memory"), size.memory_bytes, MEMORY, shown=shown)
     most = cluster.profile.limits.vcpus_per_vm
     vcpus = number("vcpus", tr("&Virtual processors"), size.vcpus, (1, most), shown=shown)
     disks = quantity("disks", tr("&Disks"), size.disk_bytes, SIZE, empty=tr("None"), shown=shown)
@@ -113,7 +113,7 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
     processor = choice("processor", tr("&Processor"), newest, titles, shown=only("model"))
     sockets = number("sockets", tr("Soc&kets"), 2, (1, _MAX_SOCKETS), shown=only("model"))
     twice = 2 * GIB * max(1, round(largest.memory_bytes / GIB))
-    memory = quantity("node memory", tr("Memor&y per node"), twice, SIZE, shown=only("memory", "model"))
+    memory = quantity("node memory", tr("Memor&y per node"), twice, MEMORY, shown=only("memory", "model"))
     drives = number("drives", tr("D&rives per node"), 2, (1, _MAX_DRIVES), shown=only("drives"))
 
     def read() -> OptionWish:

@@ -38,7 +38,7 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.gui.widgets.wizard import Wizard
 from hvgui.requests.nodes.servers import MAX_SOCKETS
@@ -248,12 +248,12 @@ class TargetPage(FormPage):
         titles = {key: title for key, title in processor_titles().items() if PROCESSOR_MODELS[key].virtualises}
         self.processor = choice("processor", tr("&Processor"), new.processor, titles, shown=self._is_new)
         self.sockets = number("sockets", tr("&Sockets"), new.sockets, (1, MAX_SOCKETS), shown=self._is_new)
-        self.memory = quantity("node memory", tr("&Memory per node"), new.memory_bytes, SIZE, shown=self._is_new)
+        self.memory = quantity("node memory", tr("&Memory per node"), new.memory_bytes, MEMORY, shown=self._is_new)
         self.host_reserve = quantity(
             "host reserve",
             tr("Memory &for the host"),
             0,
-            SIZE,
+            MEMORY,
             empty=tr("by Microsoft's formula"),
             tip=tr(
                 "What each node keeps for itself. Without a value, {formula} is assumed.", formula=HOST_RESERVE_FORMULA

@@ -35,7 +35,7 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, quantity, sentence, text
 from hvgui.gui.widgets.forms.form_page import FormPage, fit_scrolled, in_columns, scrolled
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
-from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY
 from hvgui.gui.widgets.server_hardware import processor_titles, server_text, speed_titles, virtualization_field
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.running import ValidationPlan
@@ -66,7 +66,7 @@ class NewServerForm(FormPage):
         self.processor = choice("processor", tr("P&rocessor"), _AS_IT_IS, {_AS_IT_IS: ""}, sets="model")
         self.sockets = number("sockets", tr("&Sockets"), 1, (1, MAX_SOCKETS), sets="sockets")
         self._proposed = 0
-        self.memory = quantity("server memory", tr("Memor&y"), server.memory_bytes, SIZE, sets="memory_bytes")
+        self.memory = quantity("server memory", tr("Memor&y"), server.memory_bytes, MEMORY, sets="memory_bytes")
         in_domain = tr("Joined to the &domain {domain}", domain=escape_mnemonic(cluster.domain))
         links = {link.network: link.bytes_per_second for link in server.links or ()}
         paths = {path.san: path.bytes_per_second for path in server.paths or ()}

@@ -9,7 +9,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import check_box, quantity
-from hvgui.gui.widgets.forms.quantity_field import SIZE, larger_size
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, larger_size
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.nodes.servicing import AddNodeMemory, NodeMemoryRequest, SetNodeMemory
 
@@ -22,7 +22,7 @@ def node_memory(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestPa
 
     now = sorted({node.memory_bytes for node in records()})
     usual_bytes = min(larger_size(now[-1]), context.cluster.profile.limits.host_memory_bytes)
-    memory = quantity("node memory", tr("&Memory"), usual_bytes, SIZE)
+    memory = quantity("node memory", tr("&Memory"), usual_bytes, MEMORY)
     at_once = check_box(
         "at once",
         tr("&Leave out the shutdown"),

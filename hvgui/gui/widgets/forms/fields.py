@@ -254,7 +254,7 @@ def quantity(
     def read() -> float:
         if empty and not line.text().strip():
             return 0
-        return int(line.amount) if measure is SIZE else line.amount
+        return int(line.amount) if measure in (SIZE, MEMORY) else line.amount
 
     def show(amount: float) -> None:
         if amount or not empty:
@@ -266,7 +266,7 @@ def quantity(
 
 
 def memory_size(name: str, caption: str, value: int, **details: Unpack[FieldOptions]) -> Field[int]:
-    """Create a field for the memory of a VM, in bytes. It shows MB and takes any unit."""
+    """Create a field for the memory of a VM, in bytes. It shows GB and takes any unit."""
     line = QuantityField(MEMORY, None, value)
     line.setMinimumWidth(_MEMORY_LETTERS * line.fontMetrics().averageCharWidth() + 36)
     return Field(name, caption, line, (lambda: int(line.amount), line.show_amount), (line.textChanged,), **details)

@@ -72,6 +72,14 @@ def format_megabytes(size_bytes: float) -> str:
     return f"{round(size_bytes / MIB):,} MB"
 
 
+def _memory_text(size_bytes: float) -> str:
+    """Return a memory size in its usual unit, or in MB if that unit would round it."""
+    text = format_bytes(size_bytes)
+    if parse_bytes(_ungrouped(text)) == size_bytes:
+        return text
+    return format_megabytes(size_bytes)
+
+
 def larger_size(size_bytes: int) -> int:
     """Return a round size to propose for something that grows: 512 GB after 384 GB, and 768 GB after 512 GB."""
     sizes = (halves * GIB // 2 << doublings for doublings in count(1) for halves in (2, 3))
@@ -79,8 +87,8 @@ def larger_size(size_bytes: int) -> int:
 
 
 SIZE = Measure(parse_bytes, format_bytes, "100 GB")
-MEMORY = Measure(_memory_bytes, format_bytes, "1,024 MB")
-"""The memory of a VM, in whole MB."""
+MEMORY = Measure(_memory_bytes, _memory_text, "4 GB")
+"""The memory of a VM or a node. All such fields use it, so that a bare number means the same in each."""
 LINK_SPEED = Measure(parse_rate, format_link_speed, "1 Gbit/s", has_one_unit=False)
 RATE = Measure(parse_rate, format_rate, "100 MB/s")
 DURATION = Measure(parse_duration, _span, "4 min", has_one_unit=False)

@@ -35,7 +35,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow
-from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import TargetList, target_row
@@ -156,7 +156,7 @@ class NewVmPage(RequestPage):
         limits = cluster.profile.limits
         self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
         memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
-        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, SIZE, codes=("memory",))
+        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
         self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
         self.volumes = VolumeChooser(max_rows=2)
         self.volumes.offer(_storage_options(cluster, 0, self._target))

@@ -25,7 +25,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import choice, sentence
 from hvgui.gui.widgets.forms.form_page import form_of
-from hvgui.gui.widgets.forms.quantity_field import SIZE, QuantityField
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, QuantityField
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 _PAUSE_MS = 350
@@ -65,7 +65,7 @@ class SimulatedDemand(QWidget):
         spoken = tr("Memory demand of the guest")
         self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", spoken)
         self.slider.setPageStep(_NOTCHES // 12)
-        self.amount = with_name(QuantityField(SIZE, None), "demand", spoken)
+        self.amount = with_name(QuantityField(MEMORY, None), "demand", spoken)
         self.amount.setFixedWidth(26 * self.fontMetrics().averageCharWidth() + 28)
         patterns = {"": tr("None")} | {preset.id: tr(preset.title) for preset in PRESETS}
         self.pattern = choice("demand pattern", tr("Patt&ern"), "", patterns)
@@ -159,7 +159,7 @@ class SimulatedDemand(QWidget):
 
     def _show_amount(self, demand_bytes: float) -> None:
         """Round the demand as the graph's legend does, and keep a selection that the user is about to type over."""
-        rounded_bytes = SIZE.read(format_bytes(demand_bytes))
+        rounded_bytes = MEMORY.read(format_bytes(demand_bytes))
         if rounded_bytes == self._amount_bytes:
             return
         self._amount_bytes = rounded_bytes
