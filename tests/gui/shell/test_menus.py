@@ -107,16 +107,19 @@ def test_every_command_has_a_menu_location() -> None:
 @pytest.mark.thorough
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
-        "[Connect...] / [Live migrate...] [Quick migrate...] / [Add disk...] [Dynamic Memory...] "
+        "[Connect...] / [Live migrate...] [Quick migrate...] [Show progress or result] [Cancel task] / "
+        "[Add disk...] [Dynamic Memory...] "
         "[Checkpoint] [Import with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
-        "[Drain...] [What if it fails] / [New virtual machine...] [Import with new ID...] [Change memory...] / "
+        "[Drain...] [Resume and fail roles back] [What if it fails] / "
+        "[New virtual machine...] [Import with new ID...] [Change memory...] / "
         "[Simulate] [Cluster service] [Manage] / [Settings...]"
     )
     assert _outline(_menu(window, _CLUSTER)) == (
         "[New virtual machine...] [Import with new ID...] [Add node...] / [Check health] [What if] "
-        "[Plan maintenance...] [Balance...] [Validate] / [Simulate] [Reports] [Manage] / [Settings...]"
+        "[Plan maintenance...] [Cancel maintenance...] [Balance...] [Validate] / "
+        "[Simulate] [Reports] [Manage] / [Settings...]"
     )
     assert _outline(_menu(window, Ref(Kind.EVENTS))) == "[Incident report...] [Export list...]"
 
@@ -159,8 +162,35 @@ def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
     assert "Select a virtual machine first." in window.registry.actions["vm.settings"].toolTip()
 
 
-def test_other_reasons_are_written_below_their_entries(window: MainWindow) -> None:
+def test_other_reasons_are_written_in_the_menu(window: MainWindow) -> None:
     assert any("Can't evict" in reason for reason in _written_reasons(_menu(window, node_ref(0))))
+
+
+def _places(menu: QMenu) -> list[object]:
+    """Return where each entry is, in the menu and its submenus. Opposites count as the same entry."""
+    places: list[object] = []
+    for action in _entries(menu):
+        command = action.objectName().replace("node.pause", "node.drain")
+        places.append((OPPOSITES.get(command, command), menu.actionGeometry(action).top()))
+        if action.menu() is not None:
+            places.append(_places(action.menu()))
+    return places
+
+
+@pytest.mark.thorough
+def test_entries_keep_their_places_in_every_state(window: MainWindow) -> None:
+    cluster = window.context.cluster
+    running, node = cluster.vms[_vm(window).vm], cluster.nodes[NodeId(0)]
+    others = [Ref(kind, 0) for kind in (Kind.CLUSTER, Kind.NODES, Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.NETWORK)]
+    refs = (vm_ref(running.id), node_ref(node.id), *others)
+    usual = [_places(_menu(window, ref)) for ref in refs]
+    for record in (
+        *(replace(running, state=state) for state in VmState),
+        *(replace(node, state=state) for state in NodeState),
+    ):
+        cluster.put(record)
+        window.context.bridge.revision += 1
+        assert [_places(_menu(window, ref)) for ref in refs] == usual, record.state
 
 
 @pytest.mark.thorough

@@ -234,11 +234,20 @@ class EventPane(QWidget):
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.addAction(self.view.copy_action)
         current = self.model.row_at(self.view.currentIndex())
+        menu.setToolTipsVisible(True)
+        happened = menu.addAction(tr("What happened"))
         if (told := self.model.account_of(current)) is not None:
-            menu.addAction(tr("What happened")).triggered.connect(partial(self._show_account, told.account.key))
+            happened.triggered.connect(partial(self._show_account, told.account.key))
+        else:
+            happened.setEnabled(False)
+            happened.setToolTip(tr("This row isn't part of an incident."))
+        only = menu.addAction(tr("Show only events with this ID"))
         if isinstance(current, Event) and current.number:
-            only = menu.addAction(tr("Show only events {number}", number=number_of(current)))
+            only.setText(tr("Show only events {number}", number=number_of(current)))
             only.triggered.connect(self._only_this_number)
+        else:
+            only.setEnabled(False)
+            only.setToolTip(tr("This row has no event ID."))
         menu.addAction(tr("Export as CSV...")).triggered.connect(self.ask_export)
         menu.popup(place)
 

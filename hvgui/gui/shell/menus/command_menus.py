@@ -1,7 +1,7 @@
 """Builds menus for the current selection, with the reason for each disabled entry.
 
-A reason appears below its entry, or below adjacent entries that share it. A reason that disables entries throughout the
-menu, such as viewing the past, appears once at the top. An obvious reason is only a tooltip.
+An entry keeps its place whatever the state of its object, because the hand remembers it. So an unavailable entry is
+gray instead of missing, and reasons come after the last entry. An obvious reason is only a tooltip.
 
 Of a pair of opposite commands, only the relevant one is offered. If neither is available, the object's state determines
 which one is shown with its reason.
@@ -9,10 +9,8 @@ which one is shown with its reason.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable
 from functools import partial
-from itertools import groupby
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt
@@ -22,14 +20,14 @@ from PySide6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, Command, MenuEntry, missing_feature_reason
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.commands.command import ONLY_IN_A_LAB, PLACE, Command, MenuEntry, chosen, missing_feature_reason
+from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
 from hvgui.gui.shell.menus.obvious_reasons import is_reason_obvious
 from hvgui.gui.style.accessibility import CommandMenu
 from hvgui.gui.style.icons import icon, pixmap
-from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox
 
@@ -42,8 +40,6 @@ _MAX_REASONS = 6
 """With more reasons, a submenu would be taller than a small screen, so tooltips show them instead."""
 
 _WIDEST = 340
-_BELOW_TITLE = 30
-"""Indentation of the command titles, after their icons."""
 _SEVERAL = 3
 
 OPPOSITES: dict[str, str] = {
@@ -66,15 +62,7 @@ OPPOSITES: dict[str, str] = {
 """Commands that reverse another one."""
 _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
 
-ENDINGS = frozenset(
-    {
-        *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),
-        *("cluster.maintenance-cancel", "cluster.maintenance-result", "cluster.start", "network.heal", "csv.enable"),
-        *("node.fail-back", "node.force-quorum", "node.clear-quarantine", "node.remove"),
-        *("file.allow-changes", "file.steps"),
-    }
-)
-"""Commands that end a rare state or only apply to it. They are hidden at other times."""
+_ONLY_WHILE_FOLLOWING = frozenset({"file.allow-changes", "file.steps"})
 
 _TAKES_BACK: dict[str, Callable[[Cluster, Ref], bool]] = {
     "vm.start": lambda cluster, ref: not cluster.vms[ref.vm].state.holds_memory,
@@ -161,7 +149,7 @@ class LaidOutMenu(CommandMenu):
         self._registry.refresh()
         self._fill(self, self._layout)
         if self.isEmpty() and self._registry.context.is_following:
-            self.addAction(ReasonRow(tr(ONLY_IN_A_LAB), self, is_common=True))
+            self.addAction(ReasonRow(tr(ONLY_IN_A_LAB), self))
 
     def _fill(self, menu: QMenu, layout: Layout) -> None:
         reasons: dict[QAction, str] = {}
@@ -193,7 +181,10 @@ class LaidOutMenu(CommandMenu):
         if isinstance(entry, Submenu):
             return tuple(command for one in entry.entries for command in self._commands(one))
         if isinstance(entry, FirstOf):
-            return tuple(BY_ID[one] for one in entry.commands if checker.verdict(BY_ID[one]).enabled)[:1]
+            commands = [BY_ID[command_id] for command_id in entry.commands]
+            supported = [command for command in commands if not missing_feature_reason(command, self._registry.context)]
+            available = [command for command in supported if checker.verdict(command).enabled]
+            return tuple(available or supported)[:1]
         return () if entry == LINE else offered(entry, self._registry.context, checker)
 
     def _action(self, menu: QMenu, command: Command) -> tuple[QAction, str]:
@@ -217,53 +208,46 @@ class LaidOutMenu(CommandMenu):
 
 
 class ReasonRow(QWidgetAction):
-    """A non-interactive line of text between the commands."""
+    """A non-interactive line of text after the commands."""
 
-    def __init__(self, reason: str, menu: QMenu, *, is_common: bool = False) -> None:
+    def __init__(self, reason: str, menu: QMenu, subject: str = "") -> None:
+        """`subject`: the titles of the entries that it is about. Without one, it is about the whole menu."""
         super().__init__(menu)
         self.reason = reason
         self.setEnabled(False)
+        text = tr("{subject}: {reason}", subject=subject, reason=reason) if subject else reason
         row = QWidget(menu)
-        words = QLabel(reason, row)
-        words.setObjectName("common reason" if is_common else "reason")
+        words = QLabel(text, row)
+        words.setObjectName("reason" if subject else "common reason")
         words.setTextFormat(Qt.TextFormat.PlainText)
         words.setWordWrap(True)
         words.setProperty("role", "reason")
         words.ensurePolished()
         # A menu asks for a row's size only once and doesn't support wrapping.
-        width = min(_WIDEST, words.fontMetrics().horizontalAdvance(reason) + 4)
+        width = min(_WIDEST, words.fontMetrics().horizontalAdvance(text) + 4)
         words.setFixedSize(width, words.heightForWidth(width))
-        line = hbox(margins=(10 if is_common else _BELOW_TITLE, 6 if is_common else 0, 12, 6), spacing=10)
+        sign = QLabel(row)
+        sign.setPixmap(pixmap("info-circle", "muted" if subject else "accent", 16))
+        line = hbox((sign, 0, Qt.AlignmentFlag.AlignTop), words, margins=(10, 4, 12, 4), spacing=10)
+        line.addStretch(1)
         row.setLayout(line)
-        if is_common:
-            sign = QLabel(row)
-            sign.setPixmap(pixmap("info-circle", "accent", 16))
-            line.addWidget(sign, 0, Qt.AlignmentFlag.AlignTop)
+        if not subject:
             row.setProperty("role", "common reason")
             row.setAttribute(Qt.WidgetAttribute.WA_StyledBackground)
-        line.addWidget(words)
-        line.addStretch(1)
         self.setDefaultWidget(row)
 
 
 def add_reasons(menu: QMenu, reasons: dict[QAction, str]) -> None:
-    """Insert the reasons for unavailable entries into a menu."""
-    entries = menu.actions()
-    runs = [reason for reason, _ in groupby(reasons.get(entry, "") for entry in entries) if reason]
-    common, number = Counter(runs).most_common(1)[0] if runs else ("", 0)
-    if number < _SEVERAL:
-        common = ""
-    for place, entry in enumerate(entries):
-        reason = reasons.get(entry, "")
-        following = entries[place + 1] if place + 1 < len(entries) else None
-        if reason and reason != common and (following is None or reasons.get(following) != reason):
-            row = ReasonRow(reason, menu)
-            if following is None:
-                menu.addAction(row)
-            else:
-                menu.insertAction(following, row)
-    if common:
-        menu.insertAction(entries[0], ReasonRow(common, menu, is_common=True))
+    """End a menu with the reasons for its unavailable entries, each once."""
+    titles_by_reason: dict[str, list[str]] = {}
+    for action, reason in reasons.items():
+        titles_by_reason.setdefault(reason, []).append(without_mnemonic(action.text()).removesuffix("..."))
+    if titles_by_reason:
+        menu.addSeparator()
+    for reason, titles in titles_by_reason.items():
+        # A reason of many entries, such as viewing the past, is about the whole menu.
+        subject = ", ".join(titles) if len(titles) < _SEVERAL else ""
+        menu.addAction(ReasonRow(reason, menu, subject))
 
 
 def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:
@@ -281,19 +265,18 @@ def is_relevant(command: str, opposite: str, context: CommandContext, checker: A
 def offered(command_id: str, context: CommandContext, checker: AvailabilityChecker) -> tuple[Command, ...]:
     """Return what a menu shows in place of a command: itself, its opposite, or nothing.
 
-    Several objects, and the nodes of a site, may need both.
+    Several objects, and the nodes of a site, may need both, and always get both.
     """
     command = BY_ID[command_id]
-    is_available = checker.verdict(command).enabled
     if missing_feature_reason(command, context):
         return ()
-    if command_id in ENDINGS:
-        has_choice = is_available and (
-            command.choices is None or any(not one.reason for one in command.choices(context))
-        )
-        return (command,) if has_choice else ()
+    if command_id in _ONLY_WHILE_FOLLOWING and not context.is_following:
+        return ()
     back = _REVERSED_BY.get(command_id)
-    if back is None or not is_relevant(back, command_id, context, checker):
+    if back is None:
         return (command,)
-    are_several = len(context.refs) > 1 or Kind.PLACE in context.kinds
-    return (command, BY_ID[back]) if is_available and are_several else (BY_ID[back],)
+    if len(chosen(command, context)) > 1 or command.on == PLACE:
+        return (command, BY_ID[back])
+    if is_relevant(back, command_id, context, checker):
+        return (BY_ID[back],)
+    return (command,)

@@ -27,7 +27,7 @@ class Submenu(msgspec.Struct, frozen=True):
 
 
 class FirstOf(msgspec.Struct, frozen=True):
-    """One entry for several commands. It shows the first available one, and is hidden if there is none."""
+    """One entry for several commands. It shows the first available one, or else the first."""
 
     commands: tuple[str, ...]
 
@@ -95,7 +95,7 @@ _NODE: Layout = (
     *(LINE, "node.settings"),
 )
 _CLUSTER: Layout = (
-    *("cluster.start", LINE, *_NEW_VMS, "cluster.add-node", LINE),
+    *(*_NEW_VMS, "cluster.add-node", LINE),
     *("cluster.health", "cluster.what-if", "cluster.maintenance", "cluster.maintenance-cancel", "cluster.balance"),
     *("cluster.validate", LINE),
     _simulate(
@@ -109,7 +109,7 @@ _CLUSTER: Layout = (
     ),
     _manage(
         *("new-vm.from-template", *_NEW_STORAGE, "switch.new", LINE, *_RULES, LINE),
-        *("cluster.functional-level", "cluster.shut-down"),
+        *("cluster.functional-level", "cluster.start", "cluster.shut-down"),
     ),
     *(LINE, "cluster.settings"),
 )

@@ -21,6 +21,14 @@ _NEED_A_RUNNING_VM = frozenset(
     }
 )
 _NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.template", "vm.move", "vm.update-version"})
+_FOR_RARE_STATES = frozenset(
+    {
+        *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),
+        *("cluster.maintenance-cancel", "cluster.maintenance-result", "cluster.start", "network.heal", "csv.enable"),
+        *("node.fail-back", "node.force-quorum", "node.clear-quarantine", "node.remove", "node.pause"),
+    }
+)
+"""Commands that end a rare state or only apply to it. They are gray most of the time."""
 
 
 def is_reason_obvious(command: Command, context: CommandContext) -> bool:
@@ -29,7 +37,7 @@ def is_reason_obvious(command: Command, context: CommandContext) -> bool:
         return True
     if command.changes_lab and context.past_reason:
         return False
-    if command.menu in _MENUS_OF_THE_WINDOW:
+    if command.menu in _MENUS_OF_THE_WINDOW or command.id in _FOR_RARE_STATES:
         return True
     if not chosen(command, context):
         return not command.is_global

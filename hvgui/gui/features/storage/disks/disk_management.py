@@ -159,13 +159,12 @@ class DiskManagement(SecondaryWindow):
             return menu
         slot, vm = disk.disk.slot, self.vm
         pages = GuestPages(vm, disk, self._context)
-        if disk.contents.style is None:
-            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open(self))
-        if chosen.part == 0 and disk.contents.style is not None:
-            request = CreatePartition(vm, slot)
-            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open(self))
         if chosen.part is not None and chosen.part > 0:
             self._add_partition_actions(menu, pages, chosen.part)
+        else:
+            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open(self))
+            request = CreatePartition(vm, slot)
+            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open(self))
         menu.addSeparator()
         online = not disk.contents.online
         switch = SetDiskOnline(vm, slot, online=online)
