@@ -47,6 +47,7 @@ RUNS = {
     "wrong_yes.py --sample 5": ", 0 went wrong",
     "volume_speed.py": "a frame",
     "random_runbooks.py --sequences 1": "sequences ended wrong",
+    "random_walk.py --actions 20": "0 went wrong",
     "recording.py --days 0.05 --nodes 2 --vms 8": "any moment",
     "runbook_nights.py --first 1 --every 999": "runs ended wrong",
     "selection_speed.py article-lab pages choose menus dialogs forms later_steps migrate": "migrations begun",

@@ -59,7 +59,7 @@ class Window(Protocol):
         """Create the lab again as it began."""
 
     def show_tour(self) -> None:
-        """Show the tour of the article."""
+        """Show the tour of Hyper-V."""
 
     def create_lab(self) -> None:
         """Open the dialog that creates a lab."""

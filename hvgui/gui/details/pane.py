@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import msgspec
-from PySide6.QtCore import Signal
+from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
 from hvgui.cluster.records.balancing import WatchMode
@@ -56,7 +56,8 @@ from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, st
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import push_button, vbox
+from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -107,6 +108,8 @@ class DetailsPane(QWidget):
         self._context, self._cluster_view = context, cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self._kind: Kind | None = None
+        self._error_cover: ErrorCover | None = None
+        """Takes the place of the current tab while an error has stopped it."""
         self.tabs = QTabWidget(self)
         self.tabs.setObjectName("details tabs")
         self.tabs.setAccessibleName(tr("Details"))
@@ -168,6 +171,8 @@ class DetailsPane(QWidget):
 
     def show_ref(self, ref: Ref) -> None:
         """Show another object."""
+        if ref != self._ref:
+            self._remove_error_cover()
         self._ref = ref
         is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
         if is_other_kind:
@@ -499,7 +504,42 @@ class DetailsPane(QWidget):
         table.choose((ref,))
         table.setFocus()
 
+    def stop_tab_with(self, sources: Iterable[QObject]) -> None:
+        """Stop the current tab if one of the objects that have raised an error belongs to it.
+
+        It starts again when the user returns to it, or tries again.
+        """
+        tab = self.tabs.currentWidget()
+        if tab is None or self._error_cover is not None:
+            return
+        parts: list[QObject] = [tab]
+        parts += [self._models[kind] for kind, view in self.tables.items() if is_part_of(view, tab)]
+        if not any(is_part_of(source, part) for source in sources for part in parts):
+            return
+        # A tab only refreshes while it is visible.
+        tab.hide()
+        for model in self._models.values():
+            model.set_shown(False)
+        again = push_button(tr("Try again"), "try page again", self._try_again)
+        report = push_button(tr("Problem report..."), "problem report", self._context.window.show_report)
+        sentence = tr("This page has stopped because of an error in hvgui. The other pages still work.")
+        self._error_cover = ErrorCover(sentence, (again, report), self._home)
+
+    def _try_again(self) -> None:
+        self._remove_error_cover()
+        self.show_ref(self._ref)
+
+    def _remove_error_cover(self) -> None:
+        cover, self._error_cover = self._error_cover, None
+        if cover is None:
+            return
+        cover.hide()
+        cover.deleteLater()
+        if (tab := self.tabs.currentWidget()) is not None:
+            tab.show()
+
     def _tab_changed(self) -> None:
+        self._remove_error_cover()
         current = self.tabs.currentWidget()
         if current is not None:
             remember(f"details/tab/{self._ref.kind.name}", current.objectName())
@@ -508,6 +548,8 @@ class DetailsPane(QWidget):
 
     def refresh(self) -> None:
         """Update the visible tab."""
+        if self._error_cover is not None:
+            return
         current = self.tabs.currentWidget()
         # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
         is_imported = bool(self._cluster_view.cluster.readings.by_date)

@@ -7,6 +7,7 @@ receiver sees the cluster as it is after the changes. While nothing happens, the
 
 from __future__ import annotations
 
+import sys
 import weakref
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
@@ -343,7 +344,7 @@ class Bridge(QObject):
             slot = reference()
             owner = getattr(slot, "__self__", None)
             if slot is not None and isinstance(owner, QObject) and shiboken6.isValid(owner):
-                slot(future)
+                _call_alone(slot, future)
         if done:
             self.answered.emit()
 
@@ -358,6 +359,14 @@ class Bridge(QObject):
         if len(done) == _MAX_TOLD or (done and has_more):
             self._timer.wake()
         return done
+
+
+def _call_alone(slot: Callable[[Future[Any]], None], future: Future[Any]) -> None:
+    """Call a slot as Qt does: its error is reported, and doesn't cost the other slots their answers."""
+    try:
+        slot(future)
+    except Exception as error:  # noqa: BLE001  the hook reports it
+        sys.excepthook(type(error), error, error.__traceback__)
 
 
 def why_refused(future: Future[Receipt]) -> tuple[str, ...]:

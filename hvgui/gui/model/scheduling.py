@@ -135,6 +135,11 @@ class Slices(QObject):
                 if self._steps is steps:  # The last step may have started another job.
                     self._steps = None
                 return
+            except Exception:
+                # Otherwise it would stay busy, and whoever waits for that would never start another job.
+                if self._steps is steps:
+                    self._steps = None
+                raise
             if self._steps is not steps:
                 return
             if time.thread_time() > end:

@@ -22,7 +22,7 @@ from PySide6.QtWidgets import QApplication, QMessageBox
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing
-from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
+from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log, UncaughtError
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
     LAB_SUFFIX,
@@ -218,6 +218,7 @@ class Application(QObject):
         self._wanted = WhatToOpen()
         self._path_before_saving: Path | None = None
         self._opener = Opener(self)
+        self._opener_beside = Opener(self)
         self._collector = GarbageCollector(self)
         self._preloader = Preloader(self)
         self._closing = ClosingGuard(self)
@@ -227,12 +228,15 @@ class Application(QObject):
         self._opener.reads.connect(self.window.opening_page.show_part)
         self._opener.connects.connect(self.window.opening_page.show_step)
         self._opener.failed.connect(self._show_failure)
+        self._opener_beside.opened.connect(self._hand_to_new_window)
+        self._opener_beside.failed.connect(self._show_failure_beside)
         self.window.equipped.connect(self._follow_services)
         self.window.opening_page.cancelled.connect(self._cancel)
         self.window.opening_page.start_page_created.connect(self._follow_first_page)
         self.window.closed.connect(self._window_closed)
-        self.window.engine_crashed.connect(self._show_engine_crash)
+        self.window.engine_crashed.connect(self._note_engine_crash)
         self.faults.told.connect(self._show_error)
+        self.faults.raised.connect(self._stop_source)
         application.screenAdded.connect(forget_icons)
         application.aboutToQuit.connect(forget_icons)
         if isinstance(application, QtApplication):
@@ -286,8 +290,50 @@ class Application(QObject):
         QTimer.singleShot(0, self, self._open_argument)
 
     def open(self, wanted: WhatToOpen) -> None:
-        """Open something else. The current lab stays open until the new one is ready."""
-        if self._closing.asks_first(partial(self.open, wanted)):
+        """Open something else. The current lab stays open until the new one is ready.
+
+        Every way of opening comes here, so that none ends the following of a cluster unasked.
+        """
+        bridge = self.bridge
+        if bridge is None or bridge.following is None or bridge.following.is_replay:
+            self._open_here(wanted)
+            return
+        from hvgui.gui.shell.following.leaving import ask_where_to_open  # noqa: PLC0415  a lab doesn't need it
+
+        here = partial(self._open_here, wanted)
+        ask_where_to_open(self.window, bridge, wanted, here=here, beside=partial(self._open_beside, wanted))
+
+    def _open_beside(self, wanted: WhatToOpen) -> None:
+        """Open something in a window of its own. A lab that no command line can name is created here first."""
+        if wanted.sample:
+            self._start_window(wanted.sample)
+        elif wanted.path is not None and wanted.like is None:
+            if not os.path.isfile(wanted.path):  # noqa: PTH113  it never raises
+                # The other process would only say so on a terminal.
+                self.window.show_message(tr("Can't open {path} because it wasn't found.", path=wanted.path), "bad")
+                return
+            self._start_window(str(wanted.path.absolute()))
+        else:
+            self.window.show_message(tr("Creating {lab}...", lab=wanted.title))
+            self._opener_beside.open(wanted)
+
+    def _hand_to_new_window(self, opened: Opened) -> None:
+        opened.close()
+        self._start_window(str(opened.session.path))
+
+    def _start_window(self, argument: str) -> None:
+        from hvgui.gui.shell import other_window  # noqa: PLC0415  not before it is wanted
+
+        if other_window.start_window(argument, None):
+            self.window.show_message(tr("It opens in a new window."))
+        else:
+            self.window.show_message(tr("Can't start another window for {what}.", what=argument), "bad")
+
+    def _show_failure_beside(self, failure: OpeningFailure) -> None:
+        self.window.show_message(failure.sentence, "bad")
+
+    def _open_here(self, wanted: WhatToOpen) -> None:
+        if self._closing.asks_first(partial(self._open_here, wanted)):
             return
         if wanted.is_followed and self.bridge is not None and self.bridge.following is not None:
             self._leave()  # It may be the same cluster, and only one session can write its recording.
@@ -317,6 +363,7 @@ class Application(QObject):
     def close(self) -> None:
         """Stop everything that was started. A second call has no effect."""
         self._opener.close()
+        self._opener_beside.close()
         self._preloader.stop()
         self._leave()
         self._collector.stop()
@@ -332,6 +379,7 @@ class Application(QObject):
         from hvgui.gui.model.bridge import Bridge  # noqa: PLC0415
 
         self._leave()
+        self.faults.forget()
         session = self.session = opened.session
         if session.following is not None:
             from hvgui.gui.shell.following.controls import restore_folders  # noqa: PLC0415  a lab doesn't need it
@@ -429,7 +477,11 @@ class Application(QObject):
 
     def _show_error(self, sentence: str) -> None:
         self.window.show_message(sentence, "bad")
-        self.show_report()
+
+    def _stop_source(self, error: UncaughtError) -> None:
+        from hvgui.gui.shell.stopping import stop_source_of  # noqa: PLC0415  not before it is wanted
+
+        stop_source_of(error, self.window)
 
     def show_report(self) -> None:
         """Show what went wrong, the versions, and the last events. One dialog collects all problems."""
@@ -455,10 +507,9 @@ class Application(QObject):
         newest = panes.events.model.latest(_REPORTED_EVENTS) if panes is not None else ()
         return tuple(f"{format_clock(event.time_ns)} {event.code}: {event.message}" for event in newest)
 
-    def _show_engine_crash(self, sentence: str) -> None:
-        """Report a failure of the simulation thread. Its trace is in the file that the message names."""
+    def _note_engine_crash(self, sentence: str) -> None:
+        """Add a failure of the simulation thread to the problem report. The notice names the file with its trace."""
         self.faults.traces.append(sentence)
-        self.show_report()
 
     def _cancel(self) -> None:
         self._opener.cancel()

@@ -67,7 +67,7 @@ class LabControls(QObject):
 
     @property
     def tour(self) -> TourStrip:
-        """The tour of the article. It is created when it is first needed."""
+        """The tour of Hyper-V. It is created when it is first needed."""
         from hvgui.gui.shell.tour.strip import TourStrip  # noqa: PLC0415  only one sample has it
 
         if self._tour is None:

@@ -32,7 +32,7 @@ SPEED_VARIABLE = "HVGUI_REHEARSAL_SPEED"
 REPLAY_END_VARIABLE = "HVGUI_REPLAY_END_NS"
 """Tells the window that Replay in a lab starts when to pause."""
 TOUR_SAMPLE = "article-lab"
-"""The sample that has the tour of the article."""
+"""The sample that has the tour."""
 _POLL_MS = 40
 
 _MADE_AT = re.compile(r" \d{4}-\d\d-\d\d \d{6}( \d+)?$")

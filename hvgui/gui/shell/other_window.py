@@ -11,11 +11,15 @@ import hvgui
 from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
 
 
-def start_window(lab: Path, speed: float, replay_end_ns: int | None = None) -> bool:
-    """Start hvgui again with a lab that plays at this speed. Return whether that has worked."""
+def start_window(lab: Path | str, speed: float | None, replay_end_ns: int | None = None) -> bool:
+    """Start hvgui again with a file or the name of a sample. Return whether that has worked.
+
+    The lab plays at `speed`. Without one, it opens as it would from the command line.
+    """
     process = QProcess()
     variables = QProcessEnvironment.systemEnvironment()
-    variables.insert(SPEED_VARIABLE, str(speed))
+    if speed is not None:
+        variables.insert(SPEED_VARIABLE, str(speed))
     if replay_end_ns is not None:
         variables.insert(REPLAY_END_VARIABLE, str(replay_end_ns))
     process.setProgram(sys.executable)

@@ -59,7 +59,7 @@ SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
 _SAMPLES = {
     "todays-business": ("Medium business", "Start here: migrate a VM."),
-    "article-lab": ("Tour of the article", "Learn Hyper-V, topic by topic."),
+    "article-lab": ("Tour of Hyper-V", "Learn migration and failover."),
     "inherited-cluster": ("Inherited cluster", "Find what nobody has fixed."),
     "hyperconverged": ("Hyperconverged cluster", "Fail a drive, watch the repair."),
     "small-business": ("Small business", "Try to move a busy database."),

@@ -149,12 +149,36 @@ class WindowServices(QObject):
         )
 
     def show_tour(self) -> None:
-        """Show the tour of the article, in a new test lab unless one is open."""
-        self._window.controls.tour.is_wanted = True
+        """Show the tour in its test lab. Ask first if that takes the place of another lab."""
+        bridge = self._window.context.bridge
         if self.origin is not None and self.origin.has_tour:
+            self._window.controls.tour.is_wanted = True
             self._window.controls.tour.begin()
+        elif bridge is None:
+            self._open_tour()
         else:
-            self.open_sample(TOUR_SAMPLE)
+            self._ask_about_tour(is_lab_open=bridge.following is None, name=bridge.name)
+
+    def _ask_about_tour(self, *, is_lab_open: bool, name: str) -> None:
+        box = QMessageBox(QMessageBox.Icon.Question, tr("Tour of Hyper-V"), "", parent=self._window)
+        box.setObjectName("open tour")
+        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        box.setTextFormat(Qt.TextFormat.PlainText)
+        box.setText(tr("The tour opens another lab, with two nodes and Windows Server 2008 R2."))
+        about = tr("It teaches live migration, shared volumes, adding disks and failover, one topic at a time.")
+        if is_lab_open:
+            about += " " + tr("{lab} stays in its file, under File > Open recent.", lab=name)
+        box.setInformativeText(about)
+        begin = box.addButton(tr("Open the tour"), QMessageBox.ButtonRole.AcceptRole)
+        begin.setObjectName("confirm tour")
+        begin.clicked.connect(self._open_tour)
+        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
+        box.setDefaultButton(begin)
+        box.open()
+
+    def _open_tour(self) -> None:
+        self._window.controls.tour.is_wanted = True
+        self.open_sample(TOUR_SAMPLE)
 
     def create_lab(self) -> None:
         """Open the dialog that creates a lab. The current lab stays open until the new one is ready."""

@@ -104,7 +104,8 @@ class RecordTable(TableModel):
             return True
         if self._sorted_by is not None and self.columns[self._sorted_by].live:
             return refresh.metrics and self._refreshes % _REFRESHES_A_SORT == 0
-        if self._filter or len(self._rows) != len(self._cluster_view.cluster.vms):
+        # Only a sorted list of all VMs knows where each belongs.
+        if self._sorted_by is None or self._filter or len(self._rows) != len(self._cluster_view.cluster.vms):
             return bool(changed)
         return any(place != self._places[ref] for ref, place in zip(changed, self.places(changed), strict=True))
 

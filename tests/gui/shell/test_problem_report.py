@@ -86,7 +86,7 @@ def test_a_report_has_all_four_parts() -> None:
     assert "No problems were detected." in report_text((), (), ())
 
 
-def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, expect_log: Expectation) -> None:
+def test_faults_are_collected_in_a_report_that_only_the_user_opens(app: Application, expect_log: Expectation) -> None:
     with expect_log("Uncaught error"):
         for kind in (ZeroDivisionError, KeyError):
             try:
@@ -94,6 +94,8 @@ def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, exp
             except (ZeroDivisionError, KeyError) as error:
                 sys.excepthook(type(error), error, error.__traceback__)
         app.faults.report()
+    assert not app.window.findChildren(ProblemReportDialog)
+    app.window.registry.actions["help.report"].trigger()
     dialogs = app.window.findChildren(ProblemReportDialog)
     assert len(dialogs) == 1
     text = dialogs[0].findChild(QPlainTextEdit)
@@ -118,6 +120,8 @@ def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Appl
     happened = Event(1, 3_000_000_000, Level.WARNING, "node-lost", "NODE2 is lost")
     crash = Event(-1, 4_000_000_000, Level.ERROR, "engine-crash", "The engine has stopped. A report is in crash.txt.")
     bridge.events_arrived.emit((happened, crash))
+    assert app.window.findChild(ProblemReportDialog) is None
+    app.show_report()
     dialog = app.window.findChild(ProblemReportDialog)
     assert dialog is not None
     text = dialog.findChild(QPlainTextEdit)

@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QCheckBox, QDialog, QLabel, QMenu, QWidget
+from PySide6.QtWidgets import QCheckBox, QDialog, QLabel, QMenu, QMessageBox, QWidget
 
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.tasks import MigrationResult
@@ -442,3 +442,23 @@ def test_topics_offer_what_they_need_after_a_detour_and_start_over_if_nothing_el
     assert tour.isHidden()
     trigger(user.app.window.registry.actions["help.tour"])
     assert tour.isVisible()
+
+
+@pytest.mark.thorough
+def test_tour_says_that_it_opens_another_lab(newcomer: Newcomer) -> None:
+    window = newcomer.app.window
+    window.services.open_sample("small-business")
+    newcomer.until(lambda: window.panes is not None)
+    name = newcomer.app.bridge.name
+    trigger(window.registry.actions["help.tour"])
+    question = window.findChild(QMessageBox, "open tour")
+    assert "opens another lab" in question.text()
+    assert "live migration" in question.informativeText()
+    assert newcomer.app.bridge.name == name
+    question.defaultButton().click()
+    newcomer.until(window.controls.tour.isVisible)
+    assert newcomer.app.bridge.name == LAB
+
+
+def test_no_topic_mentions_the_article() -> None:
+    assert [topic.title for topic in TOPICS if "article" in f"{topic.title} {topic.sentence}".lower()] == []

@@ -444,11 +444,11 @@ HELP_COMMANDS = (
     ),
     Command(
         "help.tour",
-        "Tour of the article",
+        "Tour of Hyper-V...",
         HELP_MENU,
         icon="present",
         run=lambda context: context.window.show_tour(),
-        explanation="Shows what Windows Server 2008 R2 brought to Hyper-V, topic by topic, in the two-node test lab.",
+        explanation="Opens another lab that teaches live migration, shared volumes and failover, topic by topic.",
     ),
     Command(
         "help.shortcuts",

@@ -1,1 +1,1 @@
-"""The tour of the article in the two-node test lab: its topics, what they need, and the strip that shows them."""
+"""The tour of Hyper-V in the two-node test lab: its topics, what they need, and the strip that shows them."""

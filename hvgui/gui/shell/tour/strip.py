@@ -1,4 +1,4 @@
-"""The strip above the test lab: one topic of the article at a time, with its buttons, Back and Next."""
+"""The strip above the test lab: one topic of the tour at a time, with its buttons, Back and Next."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class TourStrip(QFrame):
         super().__init__(parent)
         self.setObjectName("tour")
         self.setProperty("role", "strip")
-        self.setAccessibleName(tr("Tour of the article"))
+        self.setAccessibleName(tr("Tour of Hyper-V"))
         self._context = context
         self.is_wanted = False
         """Whether the user has asked for the tour, which then shows even if suggestions are turned off."""

@@ -160,7 +160,7 @@ TOPICS = (
     ),
     TourTopic(
         "Logical processors",
-        "Logical processors are sockets × cores × threads. By the article, Hyper-V 2.0 uses 32 of them and Windows "
+        "Logical processors are sockets × cores × threads. In this lab, Hyper-V 2.0 uses 32 of them and Windows "
         "256, twice as many as before.",
         (
             TourStep("Show NODE1", _node("NODE1"), tab="summary"),
@@ -407,7 +407,7 @@ TOPICS = (
         notes.file_server,
     ),
     TourTopic(
-        "Beyond the article: snapshots",
+        "Snapshots",
         "A snapshot freezes a VM's disks, and later changes go to a differencing disk. Reverting discards them.",
         (
             TourStep(

@@ -26,7 +26,7 @@ from hvgui.gui.features.new_lab.create_lab.section import PlanSection
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity, text
-from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY
 from hvgui.gui.widgets.server_hardware import speed_titles
 
 # More can be typed than is allowed, so that the limit is named and no digit is silently dropped.
@@ -39,14 +39,14 @@ class BasicsSection(PlanSection):
     """Enough to describe most labs."""
 
     def __init__(self) -> None:
-        starts = {FIRST_PLAN: tr("A typical cluster"), ARTICLE: tr("The article's test lab")}
-        article = tr("The article's lab has two nodes, an iSCSI SAN, and a file server that streams video.")
+        starts = {FIRST_PLAN: tr("A typical cluster"), ARTICLE: tr("The two-node test lab")}
+        tip = tr("The test lab has two nodes, an iSCSI SAN, and a file server that streams video.")
         releases = {name: profile.title for name, profile in reversed(PROFILES.items())}
-        self.start = choice("start from", tr("Start &from"), FIRST_PLAN, starts, tip=article)
+        self.start = choice("start from", tr("Start &from"), FIRST_PLAN, starts, tip=tip)
         self.name = text("cluster name", tr("N&ame"), "", sets="cluster")
         self.release = choice("platform", tr("&Windows Server"), FIRST_PLAN.profile, releases, sets="profile")
         self.nodes = number("node count", tr("&Nodes"), 1, (0, _MAX_TYPED_NODES), sets="nodes")
-        self.memory = quantity("node memory", tr("&Memory each"), FIRST_PLAN.memory_bytes, SIZE, sets="memory_bytes")
+        self.memory = quantity("node memory", tr("&Memory each"), FIRST_PLAN.memory_bytes, MEMORY, sets="memory_bytes")
         self.cores: Field[tuple[str, int]] = choice("cores", tr("C&ores each"), USUAL_PROCESSORS[0], ())
         self.speed = choice("network speed", tr("N&etwork"), GIGABIT, speed_titles())
         self.storage = choice("storage kind", tr("&Storage"), "san", _storage_kinds(FIRST_PLAN), sets="storage")

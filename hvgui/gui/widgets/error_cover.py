@@ -1,0 +1,47 @@
+"""Takes the place of a page or a dialog that an error has stopped, so that nobody trusts what it last showed."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtWidgets import QLabel, QPushButton, QWidget
+
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
+
+_ICON_PIXELS = 32
+
+
+class ErrorCover(QWidget):
+    """A sentence and buttons that fill their parent."""
+
+    def __init__(self, sentence: str, buttons: tuple[QPushButton, ...], parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("error cover")
+        self.setAutoFillBackground(True)
+        sign = QLabel(self)
+        sign.setPixmap(pixmap("alert-triangle", "warning", _ICON_PIXELS))
+        self.words = WrappedLabel(sentence, self, name="error cover text")
+        for label in (sign, self.words):
+            label.setAlignment(Qt.AlignmentFlag.AlignHCenter)
+        row = hbox(spring(), *buttons, spring(), spacing=8)
+        self.setLayout(vbox(spring(), sign, self.words, row, spring(), margins=24, spacing=12))
+        self.setFocusProxy(buttons[0])
+        parent.installEventFilter(self)
+        self.setGeometry(parent.rect())
+        self.show()
+        self.raise_()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Keep the size of the parent."""
+        if event.type() is QEvent.Type.Resize and isinstance(watched, QWidget):
+            self.setGeometry(watched.rect())
+        return super().eventFilter(watched, event)
+
+
+def is_part_of(part: QObject, whole: QObject) -> bool:
+    """Return whether an object is another one or one of its descendants."""
+    ancestor: QObject | None = part
+    while ancestor is not None and ancestor is not whole:
+        # Item models have a `parent` of their own, which takes an index.
+        ancestor = QObject.parent(ancestor)
+    return ancestor is whole
