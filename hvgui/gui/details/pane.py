@@ -509,9 +509,9 @@ class DetailsPane(QWidget):
 
         It starts again when the user returns to it, or tries again.
         """
-        tab = self.tabs.currentWidget()
-        if tab is None or self._error_cover is not None:
+        if not self.tabs.count() or self._error_cover is not None:
             return
+        tab = self.tabs.currentWidget()
         parts: list[QObject] = [tab]
         parts += [self._models[kind] for kind, view in self.tables.items() if is_part_of(view, tab)]
         if not any(is_part_of(source, part) for source in sources for part in parts):

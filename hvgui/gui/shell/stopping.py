@@ -51,10 +51,10 @@ def _disconnect_from_updates(receiver: QObject, dialog: QDialog, window: MainWin
         senders += [view, view.bridge, view.health]
     for sender in senders:
         meta = sender.metaObject()
-        # QObject's own signals stay, because `destroyed` closes dialogs with their lab.
-        for number in range(QObject.staticMetaObject.methodCount(), meta.methodCount()):
+        for number in range(meta.methodCount()):
             method = meta.method(number)
-            if method.methodType() is QMetaMethod.MethodType.Signal:
+            # `destroyed` closes dialogs with their lab.
+            if method.methodType() is QMetaMethod.MethodType.Signal and method.name() != b"destroyed":
                 QObject.disconnect(sender, method, receiver, QMetaMethod())
 
 
