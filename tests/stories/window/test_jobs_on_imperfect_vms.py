@@ -192,3 +192,24 @@ def test_start_asks_first_if_it_would_damage_the_disk_of_another_vm(furnished, t
     select_object(app, vm_ref(grove.vm("SPARE").id))
     run_command(app, "vm.start")
     assert "damages the disks of WEB" in visible_widget(app, ConfirmDialog).answer.text
+
+
+@pytest.mark.thorough
+def test_shut_down_asks_first_only_if_health_says_that_the_vm_will_not_start_again(qtbot, furnished, tmp_path):
+    def lose_parent(content):
+        parent = r"C:\ClusterStorage\Volume1\gold.vhdx"
+        disk = vm_entry(content, "WEB")["HardDrives"][0]
+        disk.update(VhdType="Differencing", ParentPaths=[parent], MissingParent=parent)
+
+    grove = Grove(tmp_path, lose_parent)
+    app = furnished(grove.cluster.record())
+    select_object(app, vm_ref(grove.vm("WEB").id))
+    run_command(app, "vm.shut-down")
+    confirmation = visible_widget(app, ConfirmDialog)
+    assert "The VM won't start again" in confirmation.answer.text
+    confirmation.close()
+    sound = grove.vm("ERP").id
+    select_object(app, vm_ref(sound))
+    run_command(app, "vm.shut-down")
+    qtbot.waitUntil(lambda: not app.bridge.cluster.vms[sound].is_running)
+    assert app.bridge.cluster.vms[grove.vm("WEB").id].is_running

@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, Tip, TipState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.cluster_view import ClusterView
@@ -189,7 +190,7 @@ class CardContents:
     reason: str
     move: str
     costs: str
-    """The cost of the migration, or empty if there is no move."""
+    """The cost of the migration and the worst finding that endangers it, or empty if there is no move."""
     state: str
     evidence: Evidence
     changes: tuple[LoadChange, ...]
@@ -225,7 +226,7 @@ def card_contents(
         tone="bad" if share > tip.limit else "warning",
         reason=f"{tip.reason}.",
         move=move_text(cluster, tip),
-        costs=_costs(tip) if has_move else "",
+        costs=". ".join((_costs(tip), *_dangers(cluster, tip)[:1])) if has_move else "",
         state=_state(cluster_view, tip, task),
         evidence=_evidence(watch, tip, samples, share),
         changes=_changes(cluster, tip, share) if has_move else (),
@@ -298,6 +299,11 @@ def _shown(cluster: Cluster, tip: Tip) -> tuple[tuple[str, str], ...]:
     if vm is not None and tip.state is TipState.UNDER_WAY:
         found.append(("show-migration", tr("{name}: migration", name=vm.name)))
     return tuple(found)
+
+
+def _dangers(cluster: Cluster, tip: Tip) -> list[str]:
+    problems = ImplementTip(tip=tip.id).check(cluster)
+    return [str(problem) for problem in problems if problem.cause in CHECK_OF_KIND]
 
 
 def _why_not(cluster: Cluster, tip: Tip, request: ImplementTip | DismissTip) -> str:

@@ -8,6 +8,7 @@ from PySide6.QtCore import QObject, Qt
 from PySide6.QtGui import QAction, QKeySequence
 from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen
 from hvgui.gui.commands.context import CommandContext
@@ -254,7 +255,9 @@ class CommandRegistry(QObject):
 
     def _carry_out(self, command: Command, made: CommandPlan) -> None:
         requests = tuple(request for request, _ in made.going)
-        does_damage = any(problem.code == WRITES_TO_PARENT for problem in made.warnings)
+        does_damage = any(
+            problem.cause in CHECK_OF_KIND or problem.code == WRITES_TO_PARENT for problem in made.warnings
+        )
         if command.asks or made.staying or does_damage or stops_nodes(self.context.cluster, requests):
             # The forecast brings numpy along, which the first paint does without.
             kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 and not made.staying else CrashNode
