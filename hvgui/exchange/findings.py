@@ -24,6 +24,8 @@ MAX_FINDINGS = 5_000
 
 _NAMED = 5
 """How many objects a finding lists by name."""
+MEMORY_ASSUMED, PROCESSORS_ASSUMED = "memory-assumed", "processors-assumed"
+"""The codes of the findings on the VMs of a table that lack a size."""
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -32,6 +34,8 @@ class Finding(msgspec.Struct, frozen=True):
     severity: Level
     where: str
     sentence: str
+    code: str = ""
+    """Set if something decides on this kind of finding."""
 
     def __str__(self) -> str:
         return f"{self.where}: {self.sentence}" if self.where else self.sentence
@@ -50,7 +54,7 @@ class Findings:
 
     def __init__(self) -> None:
         self._found: list[Finding] = []
-        self._assumed: dict[str, tuple[Level, list[str]]] = {}
+        self._assumed: dict[str, tuple[Level, str, list[str]]] = {}
         self._beyond = 0
         self._origins: dict[tuple[Input, int], Origin] = {}
         self.uncertainties: list[Uncertainty] = []
@@ -96,10 +100,10 @@ class Findings:
         """Add an error: something was left out."""
         self._add(Level.ERROR, where, sentence)
 
-    def assumed(self, sentence: str, of: str, severity: Level = Level.INFORMATION) -> None:
+    def assumed(self, sentence: str, of: str, severity: Level = Level.INFORMATION, code: str = "") -> None:
         """Add an assumption that can apply to many objects. `of` is the object that it applies to this time."""
         if sentence in self._assumed or len(self._assumed) < MAX_FINDINGS:
-            self._assumed.setdefault(sentence, (severity, []))[1].append(of)
+            self._assumed.setdefault(sentence, (severity, code, []))[2].append(of)
         else:
             self._beyond += 1
 
@@ -125,7 +129,7 @@ class Findings:
             self._beyond += 1
 
 
-def _many(sentence: str, severity: Level, objects: list[str]) -> Finding:
+def _many(sentence: str, severity: Level, code: str, objects: list[str]) -> Finding:
     names = ", ".join(dict.fromkeys(objects[:_NAMED]))
     more = f" and {len(objects) - _NAMED:,} more" if len(objects) > _NAMED else ""
-    return Finding(severity, names + more, sentence)
+    return Finding(severity, names + more, sentence, code)

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.findings import MEMORY_ASSUMED, PROCESSORS_ASSUMED
 from hvgui.exchange.tables import table as limits
 from hvgui.exchange.tables.headings import (
     ColumnMeaning,
@@ -298,10 +299,12 @@ class _ListedRows:
     def _vm(self, row: VmRow) -> ListedVm:
         host, cluster, _, system, network, generation = (self._texts[meaning][row.number] for meaning in TEXT_COLUMNS)
         if not row.memory_bytes:
-            self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", row.name, Level.WARNING)
+            self._findings.assumed(
+                "The VM's memory isn't specified. 2 GB was assumed.", row.name, Level.WARNING, MEMORY_ASSUMED
+            )
         if not row.vcpus:
             text = "The VM's number of processors isn't specified. 1 was assumed."
-            self._findings.assumed(text, row.name, Level.WARNING)
+            self._findings.assumed(text, row.name, Level.WARNING, PROCESSORS_ASSUMED)
         is_on = self._reader.is_on(row.number)
         if is_on is None:
             text = (

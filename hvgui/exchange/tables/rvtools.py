@@ -15,7 +15,7 @@ import msgspec
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB, KIB, MIB, format_bytes
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, heading_key
-from hvgui.exchange.findings import Findings
+from hvgui.exchange.findings import MEMORY_ASSUMED, PROCESSORS_ASSUMED, Findings
 from hvgui.exchange.tables.table import (
     MAX_BYTES,
     MAX_VMS,
@@ -409,10 +409,15 @@ class _Export:
     def _listed(self, machine: _Machine) -> ListedVm:
         if not machine.vcpus:
             self._findings.assumed(
-                "The VM's number of processors isn't specified. 1 was assumed.", machine.name, Level.WARNING
+                "The VM's number of processors isn't specified. 1 was assumed.",
+                machine.name,
+                Level.WARNING,
+                PROCESSORS_ASSUMED,
             )
         if not machine.memory_mib:
-            self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", machine.name, Level.WARNING)
+            self._findings.assumed(
+                "The VM's memory isn't specified. 2 GB was assumed.", machine.name, Level.WARNING, MEMORY_ASSUMED
+            )
         disks = self._disks(machine)
         return ListedVm(
             name=machine.name,

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.files.csv_files import first_full_row
-from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.findings import MEMORY_ASSUMED, PROCESSORS_ASSUMED, Finding, Findings
 from hvgui.exchange.tables import table as limits
 from hvgui.exchange.tables.any_table import read_rows
 from hvgui.exchange.tables.cells import Cells
@@ -187,12 +187,13 @@ class SheetReader:
             self._findings.doubt(self._title, "The table contains no disk sizes. The VMs were read without disks.")
         vms, known = with_missing_values(self._vms, self._questions), self._known
         # What one list lacks, another one or an answer may have given.
-        given = ["memory isn't specified"] * all(vm.is_memory_known for vm in vms)
-        given += ["processors isn't specified"] * all(vm.are_vcpus_known for vm in vms)
+        settled = set()
+        if all(vm.is_memory_known for vm in vms):
+            settled.add(MEMORY_ASSUMED)
+        if all(vm.are_vcpus_known for vm in vms):
+            settled.add(PROCESSORS_ASSUMED)
         findings = (*known.findings, *self._of_lists, *self._findings.gathered())
-        findings = tuple(
-            one for one in findings if not any(words in one.sentence for words in given if "VM" in one.sentence)
-        )
+        findings = tuple(finding for finding in findings if finding.code not in settled)
         seen = {one.sheet for one in self._columns}
         return replace(
             known,

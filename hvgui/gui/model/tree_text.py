@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.volume_facts import is_use_known
-from hvgui.cluster.values.ids import LunId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, badge_text, is_overloaded, node_text, short_node_text
 from hvgui.gui.model.labels.failover import place_contents, place_state, place_tint, place_title
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import link_look, link_state, network_state, network_tint, switch_state, switch_tint
-from hvgui.gui.model.labels.nodes import as_shown, node_look
+from hvgui.gui.model.labels.nodes import as_shown, is_simply_up, node_look
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text, volumes_text
@@ -158,6 +159,10 @@ def volume_tone(cluster_view: ClusterView, volume: Volume) -> str:
     return access_tone
 
 
+def _is_plain_node(cluster: Cluster, node: NodeId) -> bool:
+    return is_simply_up(as_shown(cluster, cluster.nodes[node])) and not is_overloaded(cluster, node)
+
+
 def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | None:
     """Return the text and tint that a healthy row shows instead of its state, or None to show the state.
 
@@ -170,7 +175,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | 
         is_fine = vm.task is None and not is_pending(vm) and not shows_unmonitored(cluster_view.cluster, vm)
         is_fine = is_fine and not is_last_known(cluster, vm)
         return ("", "") if vm.state is VmState.RUNNING and is_fine else None
-    if ref.kind is Kind.NODE and short_node_text(cluster, ref.node) == tr("Up"):
+    if ref.kind is Kind.NODE and _is_plain_node(cluster, ref.node):
         return f"{len(cluster.vms_on(ref.node)):,}", "muted"
     if ref.kind is Kind.VOLUME and cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1] == "good":
         volume = cluster.volumes[VolumeId(ref.number)]

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import is_dynamic, memory_status, pressure
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.dynamic_memory import MemoryStatus, is_dynamic, memory_status, pressure
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node
@@ -25,6 +26,8 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.vm_facts import VM_FACTS, FactValue
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
+
+_RATING_OF_MEMORY_STATUS = {MemoryStatus.LOW: Rating.WARNING, MemoryStatus.WARNING: Rating.BAD}
 
 
 def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
@@ -50,15 +53,23 @@ def _demand(view: ClusterView, vm: VirtualMachine) -> float | None:
     return _sampled(view, vm, "vm_memory_demand_bytes")
 
 
-def _memory_status(view: ClusterView, vm: VirtualMachine) -> str | None:
+def _memory_status(view: ClusterView, vm: VirtualMachine) -> MemoryStatus | None:
     demand = _demand(view, vm)
     if demand is None or demand < 0 or not is_dynamic(view.cluster, vm) or not vm.guest.integration_components:
         return None
-    return tr(MEMORY_STATES[memory_status(demand, vm.assigned_bytes, vm.memory.settings.buffer_percent)])
+    return memory_status(demand, vm.assigned_bytes, vm.memory.settings.buffer_percent)
+
+
+def _memory_status_text(view: ClusterView, vm: VirtualMachine) -> str | None:
+    status = _memory_status(view, vm)
+    return None if status is None else tr(MEMORY_STATES[status])
 
 
 def _memory_tint(view: ClusterView, vm: VirtualMachine) -> str:
-    return {tr("Warning"): "bad", tr("Low"): "warning"}.get(_memory_status(view, vm) or "", "")
+    status = _memory_status(view, vm)
+    if status is None or status is MemoryStatus.OK:
+        return ""
+    return _RATING_OF_MEMORY_STATUS[status].value
 
 
 def _pressure(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -153,7 +164,7 @@ VM_TABLE = TableKind(
         Column(
             "memory-status",
             "Memory status",
-            _memory_status,
+            _memory_status_text,
             14,
             live=True,
             tint=_memory_tint,

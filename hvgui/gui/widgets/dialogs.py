@@ -16,7 +16,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.commands.command import Command, CommandPlan, Planning, RequestOf, chosen
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.labels.quorum import consequences, counts_votes
+from hvgui.gui.model.labels.quorum import rated_consequences
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
@@ -327,9 +327,8 @@ def _show_remarks(answer: AnswerView, known: Sequence[Remark]) -> None:
 
 def _remarks(cluster: Cluster, plan: CommandPlan) -> list[Remark]:
     """Return what is lost, the objects that are left out, and the warnings."""
-    lost = consequences(cluster, [request for request, _ in plan.going])
     return [
-        *(Remark(Rating.WARNING if counts_votes(sentence) else Rating.BAD, sentence) for sentence in lost),
+        *rated_consequences(cluster, [request for request, _ in plan.going]),
         *_summed_up(str(problem) for _, problem in plan.staying),
         *_summed_up(str(problem) for problem in plan.warnings),
     ]

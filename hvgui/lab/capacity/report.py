@@ -54,6 +54,8 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 
 MAX_GROWTH_PERCENT, MAX_MONTHS = 1_000, 120
+TOO_LITTLE_HISTORY = "too-little-history"
+"""The code of the remark that ends with `MORE_HISTORY`."""
 MORE_HISTORY = "Add a reading from at least a week earlier or later, or enter a growth."
 OVERSIZED = "Oversized and idle VMs"
 _MAX_LISTED = 200
@@ -348,7 +350,11 @@ def _answer(
     if undated := [name_in_sentence(resource) for resource in together if not resource.has_growth]:
         use = "the use" if len(undated) == len(together) else f"the use of {list_names(undated)}"
         remarks.append(
-            Remark(Rating.UNKNOWN, f"There is too little history to tell how fast {use} grows. {MORE_HISTORY}")
+            Remark(
+                Rating.UNKNOWN,
+                f"There is too little history to tell how fast {use} grows. {MORE_HISTORY}",
+                TOO_LITTLE_HISTORY,
+            )
         )
     doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
     remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]

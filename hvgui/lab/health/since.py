@@ -91,15 +91,11 @@ def _is_of_updates(change: InventoryChange) -> bool:
 
 
 def _single_line(change: InventoryChange) -> SinceLine:
-    text = str(change).removesuffix(".")
-    if change.what in ("VM", "node", "volume"):
-        text = text.replace(change.subject, change.name, 1)
-    if change.fact == "memory":
-        sizes = (size.removesuffix(" of memory") for size in (change.before, change.now))
-        return SinceLine("memory", f"{change.name}: {' to '.join(sizes)}")
     topic: _Topic = "other"
-    if change.what in ("volume", "drive", "pool", "disk"):
-        topic, text = "storage", text.partition(", with ")[0]
+    if change.fact == "memory":
+        topic = "memory"
+    elif change.what in ("volume", "drive", "pool", "disk"):
+        topic = "storage"
     elif _is_of_updates(change):
         topic = "updates"
-    return SinceLine(topic, text)
+    return SinceLine(topic, change.summary)

@@ -39,6 +39,8 @@ class ChangeWords(NamedTuple):
     now: str
     predicate: str = ""
     """Empty: the usual one for its kind of change."""
+    summary: str = ""
+    """A few words with `{name}` for the object. Empty: the predicate is short enough."""
 
 
 def change_words(fact: str, old: _Facts, new: _Facts) -> ChangeWords:
@@ -106,7 +108,6 @@ _HAS: dict[str, Callable[[Any], str]] = {
     "witness": _witness,
     "heartbeats": lambda value: f"a limit of {value[0]} missed heartbeats of {value[1]} ms",
     "balancer": lambda mode: f"load balancing {label(BalancerMode(mode))}",
-    "memory": lambda size: f"{format_bytes(size)} of memory",
     "logical processors": lambda count: f"{count} logical processors",
     "processor model": str,
     "windows": str,
@@ -206,7 +207,13 @@ def _used(old: _Facts, new: _Facts) -> ChangeWords:
         f"{format_bytes(old['used'])} used",
         f"{used} used ({amount} {'more' if more > 0 else 'less'})",
         f"is {amount} {'fuller' if more > 0 else 'emptier'}, with {used} of {format_bytes(new['size'])} used",
+        f"{{name}} is {amount} {'fuller' if more > 0 else 'emptier'}",
     )
+
+
+def _memory(old: _Facts, new: _Facts) -> ChangeWords:
+    before, now = format_bytes(old["memory"]), format_bytes(new["memory"])
+    return ChangeWords(f"{before} of memory", f"{now} of memory", summary=f"{{name}}: {before} to {now}")
 
 
 def _drive_state(old: _Facts, new: _Facts) -> ChangeWords:
@@ -246,6 +253,7 @@ def _items(fact: str, what: str) -> Callable[[_Facts, _Facts], ChangeWords]:
 
 _SPECIAL: dict[str, Callable[[_Facts, _Facts], ChangeWords]] = {
     "used": _used,
+    "memory": _memory,
     "drive state": _drive_state,
     "warning": _warning,
     "serial": _serial,

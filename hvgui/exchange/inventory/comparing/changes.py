@@ -25,6 +25,8 @@ from hvgui.exchange.inventory.comparing.record_fields import FieldComparer, Fiel
 _TELLING_BYTES = 100 * GIB
 _TELLING_SHARE, _TELLING_SHARE_OF_FREE = 0.01, 0.1
 """The use of a volume always changes a little. It's told from any of these amounts on, but not below 1 GB."""
+_KNOWN_BY_NAME = ("VM", "node", "volume")
+"""The kinds of objects whose names say what they are."""
 _SUPERSEDED_BY = {"warning": "drive state", "switches": "adapters"}
 """Facts that only repeat another one if that has changed too."""
 _FIELDS_OF_FACTS = {
@@ -116,6 +118,8 @@ class InventoryChange(msgspec.Struct, frozen=True):
     sentence: str = ""
     fact: str = ""
     """What has changed, such as `memory`. Empty: the object was added or removed."""
+    summary: str = ""
+    """A few words without a full stop, for a list of many."""
 
     @property
     def subject(self) -> str:
@@ -241,9 +245,18 @@ def _is_same_by_name(old: ObjectFacts, new: ObjectFacts) -> bool:
     return new.what == "drive" or (new.what == "VM" and not ("name" in old.facts and "name" in new.facts))
 
 
-def _told(kind: ChangeKind, facts: ObjectFacts, before: str = "", now: str = "", words: str = "") -> InventoryChange:
+def _told(
+    kind: ChangeKind, facts: ObjectFacts, before: str = "", now: str = "", words: str = "", summary: str = ""
+) -> InventoryChange:
     change = InventoryChange(kind, facts.what, facts.name, before, now)
-    return replace(change, sentence=f"{change.subject} {words or _usual_words(change)}.")
+    predicate = words or _usual_words(change)
+    if summary:
+        summary = summary.format(name=facts.name)
+    elif facts.what in _KNOWN_BY_NAME:
+        summary = f"{facts.name} {predicate}"
+    else:
+        summary = f"{change.subject} {predicate}"
+    return replace(change, sentence=f"{change.subject} {predicate}.", summary=summary)
 
 
 def _changed(old: ObjectFacts, new: ObjectFacts) -> Iterator[InventoryChange]:

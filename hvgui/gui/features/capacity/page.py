@@ -31,7 +31,7 @@ from hvgui.gui.widgets.controls import hbox, link_button, vbox, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.finding_list import AT_FIRST
-from hvgui.lab.capacity.report import MORE_HISTORY
+from hvgui.lab.capacity.report import MORE_HISTORY, TOO_LITTLE_HISTORY
 from hvgui.lab.messages.errors import REHEARSAL_CANCELED
 
 if TYPE_CHECKING:
@@ -138,7 +138,7 @@ class CapacityPage(QWidget):
         self.answer.show_brief(replace(brief, sentence=f"{brief.sentence} {self._caveat}".strip()))
         self._fit_height()
         self.room.show_room(report, self._bridge.cluster)
-        lacks_history = any(MORE_HISTORY in remark.text for remark in report.answer.remarks)
+        lacks_history = any(remark.code == TOO_LITTLE_HISTORY for remark in report.answer.remarks)
         self.add_readings.setVisible(lacks_history and self._bridge.cluster.readings.own is not None and is_simulated())
         first = min(report.cards, key=lambda card: card.resource.runway.days if card.resource else math.inf).key
         for button, card in zip(self.cards, report.cards, strict=True):

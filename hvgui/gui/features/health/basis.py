@@ -14,11 +14,12 @@ from hvgui.gui.model.labels.sources import SourceMark
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.health.report import HealthReport
 
+_CONFIGURATION = (
+    *(Input.VM_MEMORY, Input.VM_PROCESSORS, Input.DISK_SIZES, Input.NODE_MEMORY, Input.NODE_PROCESSORS),
+    *(Input.VOLUME_SIZE, Input.LINK_SPEED, Input.RELEASE),
+)
 _TOPICS = {
-    "Configuration": (
-        *(Input.VM_MEMORY, Input.VM_PROCESSORS, Input.DISK_SIZES, Input.NODE_MEMORY, Input.NODE_PROCESSORS),
-        *(Input.VOLUME_SIZE, Input.LINK_SPEED, Input.RELEASE),
-    ),
+    "Configuration": _CONFIGURATION,
     "VM loads": (Input.CPU_LOAD, Input.MEMORY_DEMAND),
     "Host reserve": (Input.HOST_RESERVE,),
     "Migration speed": (Input.MIGRATION_SPEED,),
@@ -54,6 +55,7 @@ def input_lines(
     `gaps`: a clause for each part of the configuration that wasn't read. `last_known`: a sentence for each old one.
     """
     for title, inputs in _TOPICS.items():
+        is_configuration = inputs is _CONFIGURATION
         found = [mark for mark in marks if mark.what in inputs]
         if not found:
             continue
@@ -64,13 +66,13 @@ def input_lines(
             what: ", ".join(mark.text for mark in found if mark.what is what) for what in inputs
         }
         explanation = "\n".join(f"{tr(what.title)}: {text}" for what, text in counts.items() if text)
-        opens = worst.opens and (len(found) == 1 or worst.source.is_guess) and title != "Configuration"
+        opens = worst.opens and (len(found) == 1 or worst.source.is_guess) and not is_configuration
         tone = "warning" if worst.source.is_guess else "good"
-        if title == "Configuration" and last_known:
+        if is_configuration and last_known:
             explanation = "\n".join((*last_known, explanation))
             if tone == "good":
                 source, tone = tr("Partly old"), "warning"
-        if title == "Configuration" and gaps:
+        if is_configuration and gaps:
             source, tone = tr("Partly assumed") if tone == "good" else source, "warning"
             explanation = "\n".join((*(f"{capitalized(clause)}." for clause in gaps), explanation))
         yield BasisLine(tr(title), source, tone, explanation, "correct" if opens else "inputs", worst)

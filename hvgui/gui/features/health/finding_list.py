@@ -223,7 +223,7 @@ class FixFirstPanel(Panel):
     def is_trying(self) -> bool:
         """Whether the selected finding still waits for its before and after."""
         row = self.rows.get(self.selected)
-        return row is not None and row.state is not None and row.state.waiting == tr(_TRYING)
+        return row is not None and row.state is not None and row.state.is_being_tried
 
     def select(self, key: str) -> None:
         """Select a finding, unfold its group if that is needed, and give it the focus."""
@@ -291,7 +291,7 @@ class FixFirstPanel(Panel):
             return state
         answer = None if self._monitor.is_outdated else self._fixes.trial(finding)
         if answer is None or not answer.done():
-            return state._replace(waiting=tr(_TRYING))
+            return state._replace(waiting=tr(_TRYING), is_being_tried=True)
         trial = trial_of(answer)
         if trial is not None and self._fixes.running:
             trial = replace(trial, seconds=0.0)  # The copy has also waited for the other fixes.

@@ -38,6 +38,7 @@ class RowState(NamedTuple):
     can_skip: bool = False
     why_not: str = ""
     """Why the lab can't be changed now."""
+    is_being_tried: bool = False
 
 
 class HealthRow(QWidget):

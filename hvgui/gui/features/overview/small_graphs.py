@@ -82,16 +82,20 @@ class SmallGraph(GraphCard):
         self.show_line(total, "", [])
 
     def show_line(self, total: Total, figure: str, points: list[tuple[float, float]], covered: str = "") -> None:
-        """Show other values. `covered`: of how many nodes they are, if not of all."""
+        """Show other values. `covered`: of how many nodes they are, such as `3 of 4`, if not of all."""
         self.total = total
         self.setToolTip(tr("{meaning} Click to enlarge.", meaning=tr(STYLES[total].meaning)))
-        self.show_graph(", ".join(filter(None, (tr(STYLES[total].title), covered))), figure, points)
+        title = self._short_title = tr(STYLES[total].title)
+        if covered:
+            self._short_title = f"{title}, {covered}"
+            title = tr("{title}, {covered} nodes", title=title, covered=covered)
+        self.show_graph(title, figure, points)
 
     def line_color(self, inks: CardStyle) -> QColor:
         return {Total.MIGRATION: inks.migration, Total.CLIENTS: inks.tone("bad")}.get(self.total, inks.accent)
 
     def short_title(self) -> str:
-        return self.title.removesuffix(tr(" nodes"))
+        return self._short_title
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Offer to enlarge the graph. The large one can be copied and saved."""
@@ -139,7 +143,7 @@ class SmallGraphs(QWidget):
         third = Total.CLIENTS if cut_off or (was_cut_off and not self._view.progress) else Total.MIGRATION
         up = [node for node in self._view.cluster.nodes.values() if node.is_up]
         answering = [node for node in up if node.unanswered_since_ns is None]
-        covered = tr("{count} of {all} nodes", count=len(answering), all=len(up)) if len(answering) < len(up) else ""
+        covered = tr("{count} of {all}", count=len(answering), all=len(up)) if len(answering) < len(up) else ""
         memory_bytes = sum(node.memory_bytes for node in answering)
         for graph, total in zip(self.graphs, (Total.CPU, Total.MEMORY, third, Total.STORAGE), strict=True):
             times, values = self.totals.series(total, end - span)

@@ -117,6 +117,11 @@ _SHORT = {
 """Shorter texts for the tree."""
 
 
+def is_simply_up(node: Node) -> bool:
+    """Return whether a node is up, with nothing else to say about it."""
+    return node.state is NodeState.UP and _condition(node) is None
+
+
 def short_node_state(node: Node) -> str:
     """Return a node's state in one to three words."""
     condition = _condition(node)

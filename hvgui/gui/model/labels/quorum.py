@@ -11,6 +11,8 @@ from hvgui.cluster.records.changes import Record
 from hvgui.cluster.records.failover import isolation_seconds
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import Tally
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.quorum import QuorumStatus, assigned_votes, quorum_status
 from hvgui.cluster.rules.storage_access import keeps_storage
@@ -28,22 +30,25 @@ from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailSan
 
-_LAST_VOTE = "The cluster will keep running with {tally}."
-
 
 def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ...]:
     """Return sentences about what would be lost, or nothing."""
+    return tuple(remark.text for remark in rated_consequences(cluster, requests))
+
+
+def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
+    """Return what would be lost, and a warning if no vote would be left to spare."""
     requests = _single(cluster, requests)
     changed = _changed(cluster, requests)
     if changed is None:
-        return ()
+        return []
     before, after = quorum_status(cluster), quorum_status(changed)
-    return tuple(_of_quorum(cluster, changed, before, after))
-
-
-def counts_votes(sentence: str) -> bool:
-    """Return whether one of the consequences is the one on the votes that remain."""
-    return sentence.startswith(tr(_LAST_VOTE, tally="\n").partition("\n")[0])
+    remarks = [Remark(Rating.BAD, sentence) for sentence in _of_quorum(cluster, changed, before, after)]
+    if before.active and after.active:
+        tally = _counted_again(changed, after)
+        if tally.spare == 0 and before.tally.spare > 0:
+            remarks.append(Remark(Rating.WARNING, tr("The cluster will keep running with {tally}.", tally=tally)))
+    return remarks
 
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
@@ -145,9 +150,6 @@ def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: 
                 "{count} VM will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
                 "{count} VMs will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
             )
-    tally = _counted_again(changed, after)
-    if tally.spare == 0 and before.tally.spare > 0:
-        yield tr(_LAST_VOTE, tally=tally)
 
 
 def _counted_again(changed: Cluster, after: QuorumStatus) -> Tally:

@@ -23,7 +23,7 @@ CHECKPOINT_TYPES = {
 
 def is_of_2008(profile: Profile) -> bool:
     """Return whether a release is Windows Server 2008 or 2008 R2."""
-    return profile.title.startswith("2008")
+    return not capabilities(profile).functional_level
 
 
 def version_text(cluster: Cluster, vm: VirtualMachine) -> str:

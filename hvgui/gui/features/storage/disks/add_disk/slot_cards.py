@@ -201,9 +201,10 @@ class SlotCards(SpotPicture):
     def _paint_heading(self, painter: QPainter, controller: str, line: QRectF) -> None:
         inks = self.inks
         write(painter, line, controller, inks.bold, inks.text, LEFT)
-        if controller == label(Controller.IDE):
+        cards = [card for card in self.cards if card.controller == controller]
+        if cards[0].slot[0] is Controller.IDE:
             return
-        drives = [card for card in self.cards if card.controller == controller and card.kind is not CardKind.EMPTY]
+        drives = [card for card in cards if card.kind is not CardKind.EMPTY]
         free = tr("{count} free", count=self._slots_per_controller - len(drives))
         if self._has_unread_disks:
             free = tr("not read")
