@@ -13,6 +13,7 @@ import hvgui.requests.failover.high_availability
 import hvgui.requests.failover.quorum
 import hvgui.requests.failover.resiliency
 import hvgui.requests.health.risks
+import hvgui.requests.migration.corrections
 import hvgui.requests.migration.live_migration
 import hvgui.requests.migration.quick_migration
 import hvgui.requests.migration.settings

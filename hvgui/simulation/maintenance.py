@@ -388,7 +388,7 @@ class LabMaintenancePlan:
 
     @property
     def fits_window(self) -> bool:
-        """Whether maintenance completes within the window with every seed."""
+        """Whether maintenance completes within the window with every seed, also at the slow end of guessed speeds."""
         return self.forecast.fits_window
 
     @property
@@ -406,6 +406,14 @@ class LabMaintenancePlan:
         """The shortest and the longest duration of all seeds. None: fewer than two runs complete."""
         ends, start_ns = self.forecast.end_range_ns, self.forecast.start_ns
         return None if ends is None else (in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns))
+
+    @property
+    def speed_range_seconds(self) -> tuple[float, float] | None:
+        """The same, widened where a real cluster's speed is a guess. None: no speed is."""
+        ends, start_ns = self.forecast.outer_range_ns, self.forecast.start_ns
+        if ends is None or self.forecast.night.move_range is None:
+            return None
+        return in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns)
 
     @property
     def options(self) -> MaintenanceOptions:

@@ -53,6 +53,7 @@ JSON keys:
   duration_seconds (null if maintenance doesn't complete), fits_window (with every seed), can_work, answer (yes, no or
     unknown), verdict, stopped, cluster, title, start, end, window_seconds, install_seconds, restart_seconds, options
   range: runs, runs_that_fit, min_seconds, max_seconds
+  speed_range_seconds: the fast and the slow end, if a real cluster's speed is a guess; fits_window holds for both
   nodes: list of name, result, seconds, steps (step, start_seconds, seconds), vms_moved, vms_interrupted,
     longest_blackout_seconds, if_it_stays_down, if_another_fails
   findings: list of kind, rating, text, nodes, vms, ways_out (label, effect, options, arguments), fixes (as findings
@@ -383,6 +384,7 @@ def _json_value(plan: LabMaintenancePlan) -> dict[str, object]:
             "min_seconds": shortest,
             "max_seconds": longest,
         },
+        "speed_range_seconds": plan.speed_range_seconds,
         "nodes": [
             msgspec.structs.asdict(named)
             | {

@@ -27,6 +27,7 @@ from hvgui.cluster.labels import result_label
 from hvgui.cluster.records.balancing import saved_kilowatt_hours, saved_node_seconds
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.releases.profiles import Profile, profile_named
+from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_clock, format_seconds, in_seconds, nanoseconds
 from hvgui.lab.batch.rehearsal import Rehearsal
@@ -78,7 +79,8 @@ def add_rehearse_arguments(parser: argparse.ArgumentParser) -> None:
                 about one),
                 vms: location of VMs afterwards (list of vm, node, state, reason: why it couldn't be moved),
                 network: the one that a live migration used (duration_seconds is without the time in a queue,
-                and vm is also the one that a request creates)
+                and vm is also the one that a request creates),
+                range_seconds: the fast and the slow end of the duration, if a real cluster's speed is a guess
               incidents: list of at_seconds, level, code, message
               interruptions: count (VMs that didn't run for more than a second), longest_seconds, still_down (names)
               scenario, seed, ended_at_seconds, saved_kilowatt_hours (an estimate), wall_seconds
@@ -261,12 +263,18 @@ def _power_savings(rehearsal: Rehearsal) -> tuple[float, float]:
     return seconds, saved_kilowatt_hours(cluster.load_watch.power, cluster.power, nodes, now_ns)
 
 
+def _duration_cell(outcome: RequestOutcome) -> str:
+    if outcome.range_seconds is not None:
+        return format_time_range(*outcome.range_seconds)
+    return _format_optional(outcome.duration_seconds, format_seconds)
+
+
 def _row(outcome: RequestOutcome) -> tuple[str, ...]:
     return (
         format_clock(nanoseconds(outcome.at_seconds)),
         _request_title(outcome),
         result_label(outcome.result) + ("" if outcome.converged is not False else ", didn't converge"),
-        _format_optional(outcome.duration_seconds, format_seconds),
+        _duration_cell(outcome),
         _format_optional(outcome.passes, str),
         _format_optional(outcome.blackout_seconds, format_seconds),
         _format_optional(outcome.sent_bytes, format_bytes),

@@ -7,8 +7,6 @@ import textwrap
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-import msgspec
-
 from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import (
     EXIT_CODES,
@@ -37,6 +35,8 @@ from hvgui.exchange.runbook.transcript import (
 from hvgui.lab.batch.runbook import NoStepsError, runbook_of
 from hvgui.lab.messages.errors import LabError
 
+_FORECAST_KEYS = ("seconds", "interruption_seconds", "connections_lost", "clients", "moves", "range_seconds")
+
 
 def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui runbook`."""
@@ -54,7 +54,8 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui runbook --compare runbook-2026-12-24-2200.txt
 
             JSON keys:
-              title, cluster, platform, lab, rehearsed, inventory, seconds, left_out
+              title, cluster, platform, lab, rehearsed, inventory, seconds, left_out,
+                range_seconds (the fast and the slow end, if a real cluster's speed is a guess; also in steps)
               steps: list of number, title, run, before, after, seconds, interruption_seconds, connections_lost, moves,
                 remarks; with --compare: number, title, forecast_seconds, seconds, result, message
               night (with --compare; null unless nodes were maintained): cluster, began, is_complete, is_upgrade,
@@ -165,7 +166,7 @@ def night_lines(night: RealNight) -> Iterator[str]:
 
 
 def _step_lines(found: Runbook) -> Iterator[str]:
-    yield f"{found.title}: {found.length} on {found.cluster}, {format_seconds(found.seconds)} in total"
+    yield f"{found.title}: {found.length} on {found.cluster}, {found.duration} in total"
     yield ""
     yield from format_table(
         ("Step", "Action", "Duration", "Interruption", "Connections lost"), [_row(one) for one in found.steps]
@@ -180,7 +181,7 @@ def _row(step: RunbookStep) -> tuple[str, ...]:
         str(step.number),
         step.title,
         step.duration,
-        format_seconds(forecast.interruption_seconds) if forecast.interruption_seconds else "",
+        forecast.interruption,
         str(forecast.connections_lost or ""),
     )
 
@@ -211,11 +212,18 @@ def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: Re
     names = ("title", "cluster", "platform", "lab", "rehearsed", "inventory")
     if found is None:
         known = {"cluster": night.cluster if night else "", "seconds": sum(row.forecast_seconds for row in rows)}
-        return {**dict.fromkeys(names, ""), **known, "left_out": (), "steps": rows, "night": night}
-    summary: dict[str, object] = {key: getattr(found, key) for key in (*names, "seconds", "left_out")}
+        return {
+            **dict.fromkeys(names, ""),
+            **known,
+            "range_seconds": None,
+            "left_out": (),
+            "steps": rows,
+            "night": night,
+        }
+    summary: dict[str, object] = {key: getattr(found, key) for key in (*names, "seconds", "range_seconds", "left_out")}
     steps = [
         {key: getattr(step, key) for key in ("number", "title", "run", "before", "after", "remarks")}
-        | msgspec.structs.asdict(step.forecast)
+        | {key: getattr(step.forecast, key) for key in _FORECAST_KEYS}
         for step in found.steps
     ]
     return {**summary, "steps": rows, "night": night} if rows else {**summary, "steps": steps}

@@ -159,6 +159,8 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     None: nobody has said so. A made-up SAN then lacks it, and for a real one it's unknown.
     """
+    copy_speeds: tuple[float, ...] = ()
+    """The bytes per second of earlier copies on the real storage, which were measured or entered."""
 
     @property
     def place(self) -> str:

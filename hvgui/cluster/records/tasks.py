@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
 
 KEPT = 100
 """How many finished operations are kept."""
@@ -158,6 +158,30 @@ class ImportOrigin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether the new guest gets an identity of its own."""
 
 
+class Guess(enum.Enum):
+    """What isn't known about a real cluster, although a duration depends on it."""
+
+    STORAGE_SPEED = "storage speed"
+    EARLIER_COPIES = "earlier copies"
+    """The speed is known from them, as far as they agree."""
+    ODX = "odx"
+    FILE_SYSTEM = "file system"
+    MIGRATION_SPEED = "migration speed"
+    LINK_SPEED = "link speed"
+
+
+class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """Data that a task writes or reads, and how long that may take on the real cluster."""
+
+    size_bytes: int
+    low_seconds: float
+    high_seconds: float
+    guess: Guess
+    san: SanId | None = None
+    """None: a node's own disk."""
+    volume: VolumeId | None = None
+
+
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One task. `message` describes its progress, or why it finished as it did."""
 
@@ -182,6 +206,8 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     new_memory: MemorySettings | None = None
     """The settings that a restart applies, unless that was canceled."""
     origin: ImportOrigin | None = None
+    storage_work: tuple[StorageWork, ...] = ()
+    """Only that whose speed is a guess. In a made-up lab there is none."""
 
     @property
     def is_start(self) -> bool:

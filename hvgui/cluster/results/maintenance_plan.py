@@ -17,10 +17,11 @@ from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import Answer
 from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 
 RUNS = 20
 """How many seeds give the range of the end."""
@@ -222,6 +223,18 @@ class Night(msgspec.Struct, frozen=True):
     """From the start. The last one holds until the window ends."""
     offline_volumes: tuple[str, ...] = ()
     """The names of the volumes that go offline at some time."""
+    move_range: TimeRange | None = None
+    """How long VMs are moved in all, where a real cluster's speed is a guess."""
+
+    @property
+    def sooner_ns(self) -> int:
+        """Return how much earlier it ends at the fast end of the guessed speeds."""
+        return 0 if self.move_range is None else nanoseconds(self.move_range.seconds - self.move_range.low_seconds)
+
+    @property
+    def later_ns(self) -> int:
+        """Return how much later it ends at their slow end."""
+        return 0 if self.move_range is None else nanoseconds(self.move_range.high_seconds - self.move_range.seconds)
 
     @property
     def is_completed(self) -> bool:
@@ -444,6 +457,20 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         return (min(ends), max(ends)) if len(ends) > 1 else None
 
     @property
+    def outer_range_ns(self) -> tuple[int, int] | None:
+        """Return `end_range_ns`, widened by the speeds that are guesses."""
+        night = self.night
+        if night.move_range is None or night.stopped:
+            return self.end_range_ns
+        first_ns, last_ns = self.end_range_ns or (night.end_ns, night.end_ns)
+        return first_ns - night.sooner_ns, last_ns + night.later_ns
+
+    @property
+    def depends_on_speed(self) -> bool:
+        """Return whether guessed speeds move the end by as much as a clock shows."""
+        return self.night.sooner_ns + self.night.later_ns >= MINUTE_NS
+
+    @property
     def runs_that_fit(self) -> int:
         """Return how many runs complete within the window."""
         every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
@@ -451,8 +478,9 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def fits_window(self) -> bool:
-        """Return whether every run so far completes within the window."""
-        return self.runs_that_fit == self.runs
+        """Return whether every run so far completes within the window, also at the slow end of guessed speeds."""
+        _, last_ns = self.outer_range_ns or (0, 0)
+        return self.runs_that_fit == self.runs and last_ns <= self.end_ns
 
     @property
     def can_work(self) -> bool:
@@ -462,8 +490,10 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def answer(self) -> Answer:
         """Return whether the plan works and fits with every seed."""
-        if not (self.can_work and self.fits_window):
+        if not self.can_work or self.runs_that_fit < self.runs:
             return "no"
+        if not self.fits_window:
+            return "unknown"  # A guess refuses nothing.
         is_in_doubt = any(one.kind is FindingKind.ASSUMED or one.subject == WEAK_DRIVES for one in self.findings)
         return "yes" if Stage.RANGE in self.stages and not is_in_doubt else "unknown"
 
@@ -489,7 +519,10 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         side = "before" if night.end_ns <= self.end_ns else "after"
         margin = f"{format_minutes(60 * abs(spare))} {side}" if spare else f"just {side}"
         text = f"at {self.clock(night.end_ns)}, {margin} the window ends"
-        if self.end_range_ns is not None:
+        if self.depends_on_speed and self.outer_range_ns is not None:
+            first, last = map(self.clock, self.outer_range_ns)
+            text += f" ({first} to {last}, depending on the speed)"
+        elif self.end_range_ns is not None:
             first, last = map(self.clock, self.end_range_ns)
             if first != last:
                 text += f" ({first} to {last} over {self.runs} runs)"
@@ -500,7 +533,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
             lead = "With the simulated failure, this" if self.choices.has_failure else "This"
             return f"{lead} plan can't work. {self.headline} It would be done {text}."
         lead = "With the simulated failure: done" if self.choices.has_failure else "Done"
-        if night.end_ns <= self.end_ns and any(one.end_ns > self.end_ns for one in self.other_runs):
+        ends_ns = [night.end_ns, *(run.end_ns for run in self.other_runs)]
+        if night.end_ns <= self.end_ns < max(ends_ns) + night.later_ns:
             lead = f"It may not fit. {lead}"
         return f"{lead} {text}. {self.headline}".rstrip()
 

@@ -18,11 +18,11 @@ _FAST_REFS_FROM = 9
 """The functional level from which ReFS skips zeros and remaps blocks: 2016 (Microsoft, ReFS overview)."""
 _START_SECONDS = 1.0
 """Opening and closing the files, however small they are. An estimate."""
-_REFS_ALLOCATED_BYTES_PER_SECOND = float(TIB)
+REFS_ALLOCATED_BYTES_PER_SECOND = float(TIB)
 """Fitted to P5: a fixed disk of 1 TB in 2 s."""
-_REFS_REMAPPED_BYTES_PER_SECOND = 8.0 * GIB
+REFS_REMAPPED_BYTES_PER_SECOND = 8.0 * GIB
 """Fitted to G1: a merge of 30 GB in 4 to 5 s."""
-_ODX_ZEROED_BYTES_PER_SECOND = 100e9
+ODX_ZEROED_BYTES_PER_SECOND = 100e9
 """Fitted to P4: a fixed disk of 1 TB in about 12 s."""
 ODX_COPY_GAIN = 5.0
 """How many times as fast a copy is with ODX. Fitted to C1 and C2. M1 and M2 show 8, on the same make of array."""
@@ -39,6 +39,11 @@ class Offload(NamedTuple):
     """The maximum traffic."""
     is_inside_array: bool = False
     """Whether the traffic stays off the node's path and network."""
+
+    @property
+    def is_metadata_only(self) -> bool:
+        """Return whether the job's time doesn't depend on the speed of the storage."""
+        return self.max_bytes_per_second < inf
 
 
 NO_OFFLOAD = Offload()
@@ -80,16 +85,16 @@ def why_no_odx(profile: Profile) -> str:
 def zeroing_offload(cluster: Cluster, file: VirtualDisk) -> Offload:
     """Return how the space of a fixed disk is filled with zeros, when it's created or expanded."""
     if _is_on_fast_refs(cluster, file):
-        return _metadata_only(file.file_bytes, _REFS_ALLOCATED_BYTES_PER_SECOND)
+        return _metadata_only(file.file_bytes, REFS_ALLOCATED_BYTES_PER_SECOND)
     if _odx_san(cluster, file) is not None:
-        return _metadata_only(file.file_bytes, _ODX_ZEROED_BYTES_PER_SECOND)
+        return _metadata_only(file.file_bytes, ODX_ZEROED_BYTES_PER_SECOND)
     return NO_OFFLOAD
 
 
 def merging_offload(cluster: Cluster, file: VirtualDisk, size_bytes: int) -> Offload:
     """Return how the data of a checkpoint gets into its parent, which is beside it."""
     if _is_on_fast_refs(cluster, file):
-        return _metadata_only(size_bytes, _REFS_REMAPPED_BYTES_PER_SECOND)
+        return _metadata_only(size_bytes, REFS_REMAPPED_BYTES_PER_SECOND)
     return copying_offload(cluster, file, file)
 
 
@@ -101,13 +106,23 @@ def copying_offload(cluster: Cluster, original: VirtualDisk, copy: VirtualDisk) 
     return Offload(ODX_COPY_GAIN, is_inside_array=True)
 
 
+def metadata_seconds(size_bytes: int, bytes_per_second: float) -> float:
+    """Return how long a job takes that sends none of a file's data."""
+    return _START_SECONDS + size_bytes / bytes_per_second
+
+
+def has_fast_refs(profile: Profile) -> bool:
+    """Return whether a release's ReFS skips zeros and remaps blocks."""
+    return capabilities(profile).functional_level >= _FAST_REFS_FROM
+
+
 def _metadata_only(size_bytes: int, bytes_per_second: float) -> Offload:
-    seconds = _START_SECONDS + size_bytes / bytes_per_second
+    seconds = metadata_seconds(size_bytes, bytes_per_second)
     return Offload(max(1, size_bytes) / (seconds * _METADATA_BYTES_PER_SECOND), _METADATA_BYTES_PER_SECOND)
 
 
 def _is_on_fast_refs(cluster: Cluster, file: VirtualDisk) -> bool:
-    if file.volume is None or capabilities(cluster.profile).functional_level < _FAST_REFS_FROM:
+    if file.volume is None or not has_fast_refs(cluster.profile):
         return False
     return file_system_of(cluster, cluster.volumes[file.volume]) is FileSystem.REFS
 

@@ -9,6 +9,7 @@ import hvgui.engine.procedures.failover.high_availability
 import hvgui.engine.procedures.failover.quorum
 import hvgui.engine.procedures.failover.resiliency
 import hvgui.engine.procedures.health.risks
+import hvgui.engine.procedures.migration.corrections
 import hvgui.engine.procedures.migration.live_migration
 import hvgui.engine.procedures.migration.quick_migration
 import hvgui.engine.procedures.migration.settings

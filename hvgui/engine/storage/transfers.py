@@ -10,8 +10,10 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.copy_speeds import job_bytes_per_second, san_of
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload
 from hvgui.cluster.rules.storage_access import Access, disk_access, max_bytes_per_second, volume_access
+from hvgui.cluster.rules.time_ranges import WorkKind, storage_work
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
 from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.physics.migration_time import QuickPlan, plan_quick, saved_memory_bytes
@@ -42,6 +44,8 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
     writes_elsewhere: ClassVar[bool] = True
     local_bytes_per_second: ClassVar[float] = LOCAL_DISK_BYTES_PER_SECOND
     """The speed on a node's own disk."""
+    work_kind: ClassVar[WorkKind | None] = WorkKind.COPY
+    """None: its time doesn't depend on the speed of the storage."""
 
     @property
     def now(self) -> VirtualDisk | None:
@@ -101,8 +105,15 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
 
     def cap(self, world: World, disk: VirtualDisk) -> float:
         """Return the maximum speed, taking storage latency into account."""
-        with_latency = max_bytes_per_second(world.cluster, self.touched(world, disk))
-        return min(self.most_rate(world, disk), with_latency, self.offload(world, disk).max_bytes_per_second)
+        touched = self.touched(world, disk)
+        with_latency = max_bytes_per_second(world.cluster, touched)
+        # The speed of earlier copies counts each byte of a file once, also if it's both read and written.
+        as_earlier = job_bytes_per_second(world.cluster, touched) * max(
+            1.0, self.bytes_of(disk) / max(1, disk.file_bytes)
+        )
+        return min(
+            self.most_rate(world, disk), with_latency, as_earlier, self.offload(world, disk).max_bytes_per_second
+        )
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
         """Called when a file has been written."""
@@ -180,11 +191,29 @@ def write(world: World, procedure: FileWriting) -> None:
         return
     task = world.cluster.tasks[procedure.task]
     world.cluster.put(replace(task, pass_number=procedure.written + 1, message=procedure.saying(disk)))
+    if procedure.work_kind is not None:
+        offload = procedure.offload(world, disk)
+        _note_work(world, procedure.task, procedure.work_kind, disk, disk.file_bytes, offload)
+    elif task.storage_work:
+        # It belongs to both ends of the range that the earlier part of the task has.
+        seconds = procedure.bytes_of(disk) / procedure.local_bytes_per_second
+        fixed = replace(task.storage_work[-1], size_bytes=0, low_seconds=seconds, high_seconds=seconds)
+        world.cluster.put(replace(world.cluster.tasks[task.id], storage_work=(*task.storage_work, fixed)))
     links = procedure.flow_links(world, disk)
     if links is None:
         keep_until(world, procedure, procedure.bytes_of(disk) / procedure.local_bytes_per_second)
     else:
         _carry(world, procedure, disk, links, procedure.bytes_of(disk))
+
+
+def _note_work(
+    world: World, task_id: TaskId, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload
+) -> None:
+    """Note in the task how long this may take on a real cluster."""
+    work = storage_work(world.cluster, kind, file, size_bytes, offload)
+    task = world.cluster.tasks.get(task_id)
+    if work is not None and task is not None:
+        world.cluster.put(replace(task, storage_work=(*task.storage_work, work)))
 
 
 def _carry(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowLinks, left_bytes: float) -> None:
@@ -197,9 +226,8 @@ def _carry(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowL
 
 def _array_link(world: World, disk: VirtualDisk) -> FlowLinks | None:
     """Return the link that stands for the storage system of a file."""
-    cluster = world.cluster
-    lun = disk.lun if disk.volume is None else cluster.volumes[disk.volume].lun
-    return None if lun is None else (world.rows.san(cluster.luns[lun].san),)
+    san = san_of(world.cluster, disk)
+    return None if san is None else (world.rows.san(san.id),)
 
 
 def links_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] | None:
@@ -231,12 +259,15 @@ def is_state_inaccessible(cluster: Cluster, vm: VirtualMachine) -> bool:
 def open_state_flow(
     world: World, task: TaskId, vm: VirtualMachine, size_bytes: float | None = None, offload: Offload = NO_OFFLOAD
 ) -> int | None:
-    """Begin to write or read a VM's saved state, or other data beside its disks. None: they aren't on a SAN."""
+    """Begin to write or read a VM's saved state, or to merge `size_bytes`. None: its disks aren't on a SAN."""
+    size = float(saved_state_plan(world.cluster, vm).state_bytes) if size_bytes is None else size_bytes
+    if vm.disks:
+        kind = WorkKind.SAVED_STATE if size_bytes is None else WorkKind.MERGE
+        _note_work(world, task, kind, vm.disks[0], round(size), offload)
     links = _state_links(world, vm, offload)
     if links is None:
         return None
     flow = world.flows.open(task, links, _state_cap(world, vm, offload))
-    size = float(saved_state_plan(world.cluster, vm).state_bytes) if size_bytes is None else size_bytes
     world.flows.carry(flow, size / offload.gain, world.now_ns)
     world.pending.transfer_began()
     return flow
@@ -263,7 +294,8 @@ def reroute_state_flow(
 
 
 def _state_cap(world: World, vm: VirtualMachine, offload: Offload) -> float:
-    return min(max_bytes_per_second(world.cluster, vm.disks), offload.max_bytes_per_second)
+    as_earlier = job_bytes_per_second(world.cluster, vm.disks)
+    return min(max_bytes_per_second(world.cluster, vm.disks), as_earlier, offload.max_bytes_per_second)
 
 
 def _state_links(world: World, vm: VirtualMachine, offload: Offload) -> FlowLinks | None:

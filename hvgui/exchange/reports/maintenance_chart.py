@@ -214,7 +214,7 @@ class _ChartBuilder(ChartDrawing):
         """Fit the axis between the names and the labels of the rows, and make room for enlarged steps if needed."""
         forecast, rows, start_ns = self._forecast, self._night.nodes, self._forecast.start_ns
         begun = [row for row in (*rows, *self._actual.values()) if row.steps]
-        last_ns = max(self._night.end_ns, *(forecast.end_range_ns or (0,)), *map(_end_of, begun))
+        last_ns = max(self._night.end_ns, *(forecast.outer_range_ns or (0,)), *map(_end_of, begun))
         if self._is_unfinished:  # Leave room for the other nodes, so that the bars stay nearly where they are.
             last_ns = start_ns + (last_ns - start_ns) * len(rows) // max(1, self._done)
         end_ns = max(last_ns, forecast.end_ns)
@@ -280,7 +280,7 @@ class _ChartBuilder(ChartDrawing):
         """Shade the time after the window: in red up to the end of this run, in amber up to the latest of all."""
         x = self._scale.x(self._forecast.end_ns)
         for end_ns, fill in (
-            ((self._forecast.end_range_ns or (0, 0))[1], "amber_band"),
+            ((self._forecast.outer_range_ns or (0, 0))[1], "amber_band"),
             (self._night.end_ns, "red_band"),
         ):
             if end_ns > self._forecast.end_ns:
@@ -408,7 +408,7 @@ class _ChartBuilder(ChartDrawing):
         """Draw the end of this run on the range of all runs."""
         forecast, night, x = self._forecast, self._night, self._scale.x(self._night.end_ns)
         y = self._begin_row("End", round(1.7 * self._line), forecast.verdict)
-        first, last = (x, x) if forecast.end_range_ns is None else map(self._scale.x, forecast.end_range_ns)
+        first, last = (x, x) if forecast.outer_range_ns is None else map(self._scale.x, forecast.outer_range_ns)
         if last > first:
             ends = [[(at, y - 5), (at, y + 5)] for at in (first, last)]
             self._marks.append(ChartPath([[(first, y), (last, y)], *ends], "text", width=1.5))
@@ -429,13 +429,15 @@ class _ChartBuilder(ChartDrawing):
             minutes = night.end_ns // MINUTE_NS - forecast.end_ns // MINUTE_NS
             head += f", {format_minutes(60 * minutes)} late" if minutes else ", just too late"
         stops = sum(bool(one.stopped) for one in forecast.other_runs)
-        if forecast.end_range_ns is None and not stops:
+        if forecast.outer_range_ns is None and not stops:
             return (head, end) if Stage.RANGE in forecast.stages else (f"{head} (range not known yet)", head, end)
-        first, last = map(self._clock, forecast.end_range_ns or (night.end_ns, night.end_ns))
+        first, last = map(self._clock, forecast.outer_range_ns or (night.end_ns, night.end_ns))
         spread = "the same" if first == last else f"{first} to {last}"
         if stops:
             stopping = f"{stops} of {forecast.runs} runs {'stops' if stops == 1 else 'stop'}"
             return *([f"{head} ({spread}; {stopping})"] if first != last else []), f"{head} ({stopping})", stopping, end
+        if forecast.depends_on_speed:
+            return f"{head} ({spread}, depending on the speed)", f"{head} ({spread})", head, end
         return f"{head} ({spread} in {forecast.runs} runs)", f"{head} ({spread})", head, end
 
     def _add_can_lose(self) -> None:

@@ -26,6 +26,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     move_type_threshold,
@@ -33,6 +34,7 @@ from hvgui.cluster.rules.live_migration import (
     transport_of,
 )
 from hvgui.cluster.rules.versions import platform_title
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import MINUTE_NS, format_date
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -226,7 +228,9 @@ def _interrupted(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Ce
             else "Keeps running, but its clients notice"
         )
         downtime = "Doesn't end" if total == float("inf") else format_seconds(total) if vm.downtimes else ""
-        blackout = format_seconds(vm.longest_blackout_seconds) if vm.longest_blackout_seconds else ""
+        blackout = ""
+        if vm.longest_blackout_seconds:
+            blackout = blackout_text(vm.longest_blackout_seconds, is_real=is_imported(cluster))
         yield vm.name, node_name(cluster, vm.first_node), what, downtime, blackout
     in_other_runs = [set(run.interrupted) for run in forecast.other_runs]
     for vm in vms:

@@ -6,11 +6,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.reports.rendering import render
-from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
+from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast
 from hvgui.exchange.runbook.script import MARK, runbook_script
 
 _MAX_VMS = 12
@@ -60,17 +59,17 @@ def _state(node: FinalNode) -> str:
 def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
     lost = sum(step.forecast.connections_lost for step in runbook.steps)
     clients = sum(step.forecast.clients for step in runbook.steps)
-    longest = max((step.forecast.interruption_seconds for step in runbook.steps), default=0.0)
+    forecasts = [step.forecast for step in runbook.steps]
+    longest = max(forecasts, key=lambda forecast: forecast.interruption_seconds, default=StepForecast())
+    wait = longest.interruption or "0 s"
     by_hand = sum(step.is_by_hand for step in runbook.steps)
     steps = f"{runbook.length}" + (f", {by_hand} of them manual" if by_hand else "")
-    affected = (
-        f"Blackouts make {clients:,} connections wait, for up to {format_seconds(longest)}; {lost:,} of them are lost"
-    )
+    affected = f"Blackouts make {clients:,} connections wait, for up to {wait}; {lost:,} of them are lost"
     return (
         ("Cluster", f"{runbook.cluster}, Windows Server {runbook.platform}"),
         (runbook.origin, f"{runbook.rehearsed}, {runbook.lab}"),
         ("Inventory", runbook.inventory or "None (the lab didn't start from an inventory)"),
-        ("Duration", f"{format_seconds(runbook.seconds)}, {steps}, and a final check"),
+        ("Duration", f"{runbook.duration}, {steps}, and a final check"),
         ("Clients", affected if clients or lost else "Clients aren't interrupted"),
     )
 
@@ -95,7 +94,7 @@ def _plan_row(step: RunbookStep) -> tuple[str, ...]:
         f"{step.title} (begin by {step.begin_by})" if step.begin_by else step.title,
         step.duration,
         _names(forecast.moves),
-        format_seconds(forecast.interruption_seconds) if forecast.interruption_seconds else "",
+        forecast.interruption,
         f"{forecast.connections_lost:,}" if forecast.connections_lost else "",
     )
 

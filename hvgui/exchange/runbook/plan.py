@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
@@ -9,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.results.maintenance_plan import NightStep
+from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.powershell import commands_of
@@ -71,10 +73,37 @@ class StepForecast(msgspec.Struct, frozen=True):
     """TCP connections into VMs that were interrupted, however briefly."""
     moves: tuple[str, ...] = ()
     """VMs that changed their node, each as `SQL01 to HV02`, with the interruption if it lasted a second or more."""
+    range_seconds: tuple[float, float] | None = None
+    """The fast and the slow end of the duration, where a real cluster's speed is a guess."""
+    doubt: str = ""
+    """The sentence on that guess."""
+    is_real: bool = False
+    """Whether it's of a real cluster, whose blackouts aren't known to the millisecond."""
+
+    @property
+    def interruption(self) -> str:
+        """The longest interruption in words, as an upper limit. Empty: there is none."""
+        if not self.interruption_seconds:
+            return ""
+        if self.is_real:
+            return format_seconds(math.ceil(self.interruption_seconds)).replace(".0 s", " s")
+        return format_seconds(self.interruption_seconds)
+
+    @property
+    def fast_seconds(self) -> float:
+        """The fast end of the duration."""
+        return self.seconds if self.range_seconds is None else self.range_seconds[0]
+
+    @property
+    def slow_seconds(self) -> float:
+        """The slow end of the duration, from which deadlines are calculated."""
+        return self.seconds if self.range_seconds is None else max(self.seconds, self.range_seconds[1])
 
     @property
     def duration(self) -> str:
         """How long it took, in words."""
+        if self.range_seconds is not None:
+            return format_time_range(self.fast_seconds, self.slow_seconds)
         return format_seconds(self.seconds) if self.seconds >= 1.0 else "under 1 s"
 
 
@@ -207,6 +236,8 @@ class Runbook(msgspec.Struct, frozen=True):
                 f"Before a drain, the script asks you if the rest no longer fits into {self.window_minutes} minutes "
                 "from its start. If you start late, give the minutes that are left as -WindowMinutes."
             )
+        if doubts := dict.fromkeys(step.forecast.doubt for step in self.steps if step.forecast.doubt):
+            found.append(f"{' '.join(doubts)} So some times are ranges. Plan for their slow end.")
         if self.protected:
             found.append(f"{list_names(self.protected, _MAX_PROTECTED)} must not be interrupted.")
         if any(step.forecast.moves for step in self.steps if step.phase in (NightStep.INSTALL, NightStep.REPAIR)):
@@ -221,8 +252,8 @@ class Runbook(msgspec.Struct, frozen=True):
         return "1 step" if len(self.steps) == 1 else f"{len(self.steps)} steps"
 
     def seconds_from(self, number: int) -> float:
-        """Return the duration of a step and all later ones."""
-        return sum(step.forecast.seconds for step in self.steps if step.number >= number)
+        """Return the slow end of the duration of a step and all later ones."""
+        return sum(step.forecast.slow_seconds for step in self.steps if step.number >= number)
 
     def only(self, numbers: Collection[int]) -> Runbook:
         """Return the runbook with only these steps, which may be none."""
@@ -237,6 +268,22 @@ class Runbook(msgspec.Struct, frozen=True):
     def seconds(self) -> float:
         """Return the total duration of its steps."""
         return sum(step.forecast.seconds for step in self.steps)
+
+    @property
+    def range_seconds(self) -> tuple[float, float] | None:
+        """Return the fast and the slow end of the total duration. None: no step has a range."""
+        forecasts = [step.forecast for step in self.steps]
+        if all(forecast.range_seconds is None for forecast in forecasts):
+            return None
+        fast_seconds = sum(forecast.fast_seconds for forecast in forecasts)
+        return fast_seconds, sum(forecast.slow_seconds for forecast in forecasts)
+
+    @property
+    def duration(self) -> str:
+        """Return the total duration in words."""
+        if self.range_seconds is None:
+            return format_seconds(self.seconds)
+        return format_time_range(*self.range_seconds)
 
 
 def _in_code(command: str, change: Callable[[str, list[str]], str]) -> str:

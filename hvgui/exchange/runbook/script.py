@@ -6,7 +6,7 @@ import math
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from hvgui.cluster.values.units import format_seconds, one_line
+from hvgui.cluster.values.units import one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import quoted, quoted_list
@@ -99,7 +99,7 @@ def step_forecast_text(forecast: StepForecast) -> str:
     if len(forecast.moves) > 1:
         words.append(f"{len(forecast.moves)} VMs move")
     if forecast.interruption_seconds:
-        words.append(f"blackouts of up to {format_seconds(forecast.interruption_seconds)}")
+        words.append(f"blackouts of up to {forecast.interruption}")
     if forecast.connections_lost:
         words.append(f"{forecast.connections_lost} connections lost")
     return ", ".join(words)
@@ -117,7 +117,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield f"Cluster    {_said(runbook.cluster)}, Windows Server {_said(runbook.platform)}"
     yield f"{runbook.origin:<11}{_said(runbook.rehearsed)}, {_said(runbook.lab)}"
     yield f"Inventory  {_said(runbook.inventory) or 'none (the lab started without an inventory)'}"
-    yield f"Forecast   {format_seconds(runbook.seconds)} in total"
+    yield f"Forecast   {runbook.duration} in total"
     yield ""
     yield from (*map(_said, runbook.notes), "") if runbook.notes else ()
     width = max((len(step.title) for step in runbook.steps), default=0)

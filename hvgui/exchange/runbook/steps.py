@@ -57,6 +57,7 @@ from hvgui.requests.failover.fault_domains import FailPlace, RestorePlace, SetSa
 from hvgui.requests.failover.quorum import FailWitnessShare, ForceQuorum, RestoreWitnessShare
 from hvgui.requests.failover.resiliency import ClearQuarantine
 from hvgui.requests.health.risks import AcceptRisk
+from hvgui.requests.migration.corrections import EnterMigrationTime
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -94,7 +95,7 @@ from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
@@ -142,7 +143,7 @@ ONLY_SIMULATED: tuple[type[Request], ...] = (
 _CORRECTIONS = (
     ConfirmTable,
     *(CorrectNodeMemory, CorrectNodeProcessors, CorrectVmSize, CorrectMemoryWrites, CorrectSanSpeed, CorrectVolumeSize),
-    *(SetFileSystem, SetOdx),
+    *(SetFileSystem, SetOdx, EnterCopyTime, EnterMigrationTime),
 )
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (
     *(CancelMaintenance, CancelRequest, DismissTip, MergeSnapshots, AddReadings, AcceptRisk, *_CORRECTIONS),
@@ -283,7 +284,9 @@ def with_result_checks(
 def with_forecast(step: RunbookStep, forecast: StepForecast) -> RunbookStep:
     """Return the step with its forecast. VMs move back while it waits, so it waits three times as long as that."""
     forecast = replace(forecast, seconds=max(forecast.seconds, step.forecast.seconds))
-    minutes = math.ceil(3.0 * forecast.seconds / 60.0) if step.phase is NightStep.MOVE_BACK else 0
+    minutes = (
+        math.ceil(max(3.0 * forecast.seconds, forecast.slow_seconds) / 60.0) if step.phase is NightStep.MOVE_BACK else 0
+    )
     return replace(step, forecast=forecast, patience_minutes=max(step.patience_minutes, minutes))
 
 

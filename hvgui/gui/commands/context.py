@@ -11,6 +11,7 @@ from PySide6.QtCore import QPoint
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.requests.core.request import Request
@@ -144,6 +145,9 @@ class Window(Protocol):
 
     def run_command(self, command_id: str, page: str = "") -> None:
         """Run the command of another feature, and open its dialog at a page."""
+
+    def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
+        """Open the dialog in which the user enters what a range doesn't know."""
 
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""

@@ -12,6 +12,7 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, open_in_steps
+from hvgui.gui.details.narrowing import ONLY_THE_LAB, san_speed
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
 from hvgui.gui.features.network.link_dialogs import link_speed
 from hvgui.gui.features.vms.load_dialog import vm_load
@@ -23,13 +24,11 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import Field, memory_size, number, quantity
 from hvgui.gui.widgets.forms.form_page import multiple_objects_note
-from hvgui.gui.widgets.forms.quantity_field import MEMORY, RATE, SIZE
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
+from hvgui.requests.storage.corrections import CorrectVolumeSize
 from hvgui.requests.vms.corrections import CorrectVmSize
-
-_ONLY_THE_LAB = "This corrects the lab, and isn't a step for the real cluster."
 
 
 def open_correction(context: CommandContext, mark: SourceMark) -> None:
@@ -99,7 +98,7 @@ def node_memory(nodes: tuple[NodeId, ...], context: CommandContext, first: Input
         requests,
         name="node memory page",
         verb=tr("Save"),
-        about=tr(_ONLY_THE_LAB),
+        about=tr(ONLY_THE_LAB),
     )
     page.begins_at = reserve if first is Input.HOST_RESERVE else memory
     return page
@@ -122,7 +121,7 @@ def vm_size(vms: tuple[VmId, ...], context: CommandContext, first: Input = Input
         requests,
         name="vm size",
         verb=tr("Save"),
-        about=f"{tr(_ONLY_THE_LAB)} {tr('To rehearse a change, use Settings.')}",
+        about=f"{tr(ONLY_THE_LAB)} {tr('To rehearse a change, use Settings.')}",
         vms=vms,
     )
     page.begins_at = memory if first is Input.VM_MEMORY else vcpus
@@ -140,21 +139,5 @@ def volume_size(volume: VolumeId, context: CommandContext) -> RequestPage:
         lambda: (CorrectVolumeSize(volume, *_entered(size)),),
         name="volume size",
         verb=tr("Save"),
-        about=tr(_ONLY_THE_LAB),
-    )
-
-
-def san_speed(san: SanId, context: CommandContext) -> RequestPage:
-    """Return the page that corrects the speed of a storage system."""
-    record = context.cluster.sans[san]
-    rate = quantity("bandwidth", tr("&Bandwidth"), record.bytes_per_second, RATE)
-    iops = number("iops", tr("Maximum &IOPS"), round(record.iops), (10, 1_000_000_000), step=1_000)
-    return RequestPage(
-        context,
-        tr("Correct the speed of {name}", name=record.name),
-        (rate, iops),
-        lambda: (CorrectSanSpeed(san, rate.value, float(_entered(rate, iops)[1])),),
-        name="san speed",
-        verb=tr("Save"),
-        about=tr(_ONLY_THE_LAB),
+        about=tr(ONLY_THE_LAB),
     )

@@ -11,6 +11,7 @@ from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QBrush, QColor, QPen, QTransform
 from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGraphicsSimpleTextItem, QWidget
 
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now, ticks_since
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color, tint_color
@@ -37,6 +38,7 @@ _YOUNG_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
 """A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
 _ROOM_AHEAD = 0.06
 _LABEL_GROUND = 0.8
+_BAND_ALPHA = 48
 _SAMPLE_SECONDS = 1.0
 _JUMP_SHARE, _JUMP_SECONDS = 0.5, 0.001
 
@@ -62,6 +64,18 @@ class Curve:
     """A stacked area in a tint of its own color, below a line in that color."""
     keeps_forecast: bool = False
     """Whether the forecast stays where it has become the past, to be compared with the measurement."""
+    edges: tuple[Line, ...] = ()
+    """The forecast at the fast and at the slow end of a range. The area between them is drawn as a band."""
+
+    def with_range(self, start_seconds: float, time_range: TimeRange) -> Curve:
+        """Return the curve with a band: its forecast, which begins at that moment, run faster and slower."""
+        times, values = self.forecast
+        if not len(times):
+            return self
+        during = times <= start_seconds + time_range.seconds + _SAMPLE_SECONDS
+        ahead = (times[during] - start_seconds) / time_range.seconds
+        edges = tuple((start_seconds + ahead * end, values[during]) for end in time_range.ends_seconds)
+        return replace(self, edges=edges)
 
 
 @dataclass(frozen=True)
@@ -190,6 +204,7 @@ class LiveChart(Chart):
             edges = [tops_of_hatch[0], measured[0]] if tops_of_hatch else []
             edges = [decimate(*line, start, end, plot.columns) for line in edges]
             plot.show_hatch([as_steps(line) if self.curves[0].stepped else line for line in edges])
+            plot.show_band(next((curve for curve in self.curves if curve.edges), None))
             plot.show_marks(self.now_seconds, self._limits)
 
 
@@ -277,9 +292,10 @@ class _LivePlot(Plot):
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
         self._now, self._hatch = QGraphicsLineItem(), QGraphicsPathItem()
+        self._band = QGraphicsPathItem()
         self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
         super().__init__(lines, parent, shows_time=shows_time)
-        for item, height in ((self._now, 30), (self._hatch, -5)):
+        for item, height in ((self._now, 30), (self._hatch, -5), (self._band, -20)):
             item.setZValue(height)
             self._box.addItem(item, ignoreBounds=True)
 
@@ -307,6 +323,18 @@ class _LivePlot(Plot):
             self._hatch.setPath(
                 pyqtgraph().arrayToQPath(np.append(upper[0], lower[0][::-1]), np.append(upper[1], lower[1][::-1]))
             )
+
+    def show_band(self, curve: Curve | None) -> None:
+        """Tint the area between the edges of a curve's forecast, or nothing."""
+        self._band.setVisible(curve is not None)
+        if curve is None:
+            return
+        fast, slow = curve.edges
+        outline = np.append(fast[0], slow[0][::-1]), np.append(fast[1], slow[1][::-1])
+        color = line_color(curve.role)
+        self._band.setPath(pyqtgraph().arrayToQPath(*outline))
+        self._band.setPen(QPen(Qt.PenStyle.NoPen))
+        self._band.setBrush(QBrush(QColor(color.red(), color.green(), color.blue(), _BAND_ALPHA)))
 
     def show_marks(self, now_seconds: float, limits: Sequence[LimitLine]) -> None:
         """Position the "now" line and the limits."""

@@ -22,6 +22,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
+from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request, vm_name
 
@@ -44,6 +45,8 @@ class JobDialog(GraphDialog, Generic[J]):
         self._what_was_checked = Detail("", ())
         self._fixes: dict[str, Fix | None] = {}
         """The remedies for the shown draft, by the code of their problem."""
+        self.guess = GuessLine(context, self.answer)
+        self.answer.add_below_outcome(self.guess)
         self.buttons = JobButtons(self)
         self.buttons.reserve_width(tr(text) for text in (job.send_text, job.again_text, TRY_AGAIN))
         self.buttons.main.clicked.connect(self.accept)
@@ -149,6 +152,7 @@ class JobDialog(GraphDialog, Generic[J]):
                 brief = replace(brief, details=(self._what_was_checked, *brief.details))
         if brief != self.answer.brief:
             self.answer.show_brief(brief)
+        self.guess.show_range(self.job.time_range or self.job.drawn_range)
         if fix is None:
             self.verdict.withdraw_remedy()
         else:

@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.draft import Draft
@@ -330,6 +331,22 @@ class Job(QObject, Generic[D]):
         if len(self.parts) == 1 and self.parts[0].refusal:
             return Brief(self.parts[0].refusal, Rating.BAD)
         return self.venue.status()
+
+    @property
+    def time_range(self) -> TimeRange | None:
+        """The range of the draft's duration, where a real cluster's speed is a guess."""
+        preview = self.forecast.preview
+        if self.phase is not JobPhase.DRAFTING or preview is None or not self.forecast.is_current:
+            return None
+        return preview.time_range
+
+    @property
+    def drawn_range(self) -> TimeRange | None:
+        """The same for a graph, which keeps the last one while a new forecast is calculated."""
+        preview = self.forecast.preview
+        if self.phase is not JobPhase.DRAFTING or preview is None:
+            return None
+        return preview.time_range
 
     def expected_end_ns(self) -> int | None:
         """Return when the running job should end, if a forecast says so."""

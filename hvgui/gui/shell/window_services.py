@@ -11,6 +11,7 @@ from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
@@ -447,6 +448,10 @@ class WindowServices(QObject):
         from hvgui.gui.details.corrections import open_correction  # noqa: PLC0415  not before it is wanted
 
         open_correction(self._window.context, mark)
+
+    def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
+        """Open the dialog in which the user enters what a range doesn't know."""
+        import_named("details.narrowing:open_narrowing")(self._window.context, over, time_range)
 
     def open_client_settings(self, vms: tuple[VmId, ...]) -> None:
         """Open the settings of VMs at the page of their clients."""

@@ -131,6 +131,10 @@ class AnswerView(QWidget):
         )
         self.setLayout(self.column)
 
+    def add_below_outcome(self, line: QWidget) -> None:
+        """Put a line between the gray one and the picture."""
+        self.column.insertWidget(self.column.indexOf(self.outcome) + 1, line)
+
     def keep_steady(self) -> None:
         """Reserve room for the sentence and the gray line, so that nothing jumps when the answer changes."""
         self._is_steady = True

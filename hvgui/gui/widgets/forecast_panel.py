@@ -17,8 +17,10 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.sources import with_guesses
+from hvgui.gui.model.standing_question import user_changes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast
 
@@ -46,10 +48,15 @@ class ForecastPanel(AnswerView):
         self._asked: Asked | None = None
         self._known: tuple[Remark, ...] = ()
         self._advice: tuple[str, ...] = ()
+        self.guess = GuessLine(context, self)
+        self.add_below_outcome(self.guess)
+        self._user_changes: object = None
         self._asker = ForecastAsker(context.bridge, self) if context.bridge is not None else None
         if self._asker is not None:
             self._asker.answered.connect(self._answered)
             self._asker.failed.connect(self._failed)
+        if context.bridge is not None:
+            context.bridge.timeline_changed.connect(self._ask_again_if_narrowed)
         self.show_sentence("")
 
     def ask(self, request: Asked, known: Sequence[Remark] = (), advice: Sequence[str] = ()) -> None:
@@ -67,7 +74,17 @@ class ForecastPanel(AnswerView):
         self._asked = None
         if self._asker is not None:
             self._asker.drop()
+        self.guess.show_range(None)
         self.show_sentence("")
+
+    def _ask_again_if_narrowed(self) -> None:
+        """The link below a range changes the lab while this panel stays open."""
+        bridge = self._context.bridge
+        if bridge is None or self._asker is None or self._asked is None or self.guess.time_range is None:
+            return
+        if user_changes(bridge) != self._user_changes and self.isVisible():
+            self._user_changes = user_changes(bridge)
+            self._asker.put(self._asked)
 
     def _answered(self, _request: Asked, forecast: Forecast) -> None:
         # Only a refusal comes without a brief.
@@ -81,6 +98,9 @@ class ForecastPanel(AnswerView):
         known = self._known if forecast.result == "unfinished" else ()
         details = (Detail("Warnings and advice", self._advice), *brief.details)
         self.show_brief(extended(replace(brief, details=details), known))
+        self.guess.show_range(forecast.time_range)
+        if self._context.bridge is not None:
+            self._user_changes = user_changes(self._context.bridge)
         self.answered.emit(forecast)
 
     def _failed(self, sentence: str) -> None:

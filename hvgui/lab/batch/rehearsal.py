@@ -283,7 +283,7 @@ class _Rehearsing:
         return Rehearsal(
             title=self._scenario.title,
             seed=self._scenario.seed,
-            requests=tuple(outcome_of(asked, self._world.cluster) for asked in self._asked),
+            requests=tuple(outcome_of(asked, self._world.cluster, self._sink.ended.values()) for asked in self._asked),
             incidents=tuple(self._sink.events),
             ended_at_seconds=in_seconds(self._world.now_ns),
             world=self._world,

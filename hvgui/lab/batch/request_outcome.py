@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 import msgspec
 
@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
@@ -65,6 +66,8 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     """For a request on nodes or volumes: where the VMs were when it finished."""
     network: str | None = None
     """The network that a live migration used."""
+    range_seconds: tuple[float, float] | None = None
+    """The fast and the slow end of the duration, where a real cluster's speed is a guess."""
 
 
 class SubmittedRequest(msgspec.Struct):
@@ -155,8 +158,8 @@ def problems_text(problems: tuple[Problem, ...]) -> str:
     return " ".join(dict.fromkeys(str(problem) for problem in problems))
 
 
-def outcome_of(asked: SubmittedRequest, cluster: Cluster) -> RequestOutcome:
-    """Return the result of the request at the end of the rehearsal."""
+def outcome_of(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task] = ()) -> RequestOutcome:
+    """Return the result of the request at the end of the rehearsal, in which these tasks have `ended`."""
     task = asked.task
     result = None if task is None else task.result
     live = task is not None and task.kind is TaskKind.LIVE_MIGRATION
@@ -183,7 +186,22 @@ def outcome_of(asked: SubmittedRequest, cluster: Cluster) -> RequestOutcome:
         ended_at_seconds=None if ended_ns is None else in_seconds(ended_ns),
         vms=asked.vms,
         network=_network(cluster, task),
+        range_seconds=_range_seconds(asked, cluster, ended),
     )
+
+
+def _range_seconds(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task]) -> tuple[float, float] | None:
+    seconds = _duration(asked)
+    if seconds is None or not cluster.sources.origins:
+        return None
+    if asked.task is not None:
+        tasks = [asked.task] if asked.task.state is TaskState.SUCCEEDED else []
+    else:
+        meanwhile = (task for task in ended if asked.timed.at_ns <= task.asked_ns <= (asked.ended_ns or 0))
+        concerned = set(asked.concerned)
+        tasks = [task for task in meanwhile if task.vm in concerned]
+    time_range = time_range_of(cluster, tasks, seconds)
+    return None if time_range is None else time_range.ends_seconds
 
 
 def _network(cluster: Cluster, task: Task | None) -> str | None:

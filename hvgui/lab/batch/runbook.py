@@ -92,7 +92,7 @@ def runbook_of_plan(
     if end_ns is None:
         return found
     protected = {vm for one in real if isinstance(one, PatchNodes) for vm in one.protected}
-    latest_ns = end_ns - nanoseconds(found.seconds)
+    latest_ns = end_ns - nanoseconds(found.seconds_from(0))
     return replace(
         found,
         start_by=before.calendar.night_time(latest_ns, start_ns) if latest_ns >= start_ns else "",

@@ -4,7 +4,7 @@ The first run has the same random values as the world itself will have. The othe
 loads and different positions of the cyclic writers. Near the limit of convergence, the result depends on those
 positions, so a forecast is a range. A handful of runs doesn't reach the ends of that range, and the model itself agrees
 with measured migrations to within 5 % (blackouts 15 % or 50 ms), so the range is widened by that much. It is valid as
-long as no other request is made in the meantime.
+long as no other request is made in the meantime. Where the speed of a real cluster is a guess, it's wider still.
 
 The world is passed as a saved state, reduced to what the request can affect: out of 8,000 VMs, only those on the
 nodes involved. Every random value is a function of the object's ID, so leaving out other objects doesn't change the
@@ -28,9 +28,11 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.verdict import (
     Failure,
 )
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
@@ -43,6 +45,7 @@ from hvgui.lab.forecasts.aftermath import aftermath_of, failure_brief
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
 from hvgui.lab.forecasts.forecast_text import describe_forecast, forecast_brief
 from hvgui.lab.forecasts.growth import growth_forecast_text, outgrows_pool
+from hvgui.lab.forecasts.guessed_times import doubt_of, real_blackout, with_time_range
 from hvgui.lab.forecasts.nodes import (
     FAILURES,
     ClusterForecast,
@@ -356,7 +359,7 @@ def _summary(
     first = found[0]
     tasks = [one.task for one in found if one.task is not None]
     if first.course is not None:
-        draft = _followed(first, first.course)
+        draft = with_time_range(_followed(first, first.course), first.course.time_range)
     elif not tasks:
         result = "refused" if not first.accepted else "unfinished" if first.begun else "succeeded"
         draft = Forecast(result, first.message, first.problems, tasks=first.ended, converges=result != "unfinished")
@@ -373,7 +376,7 @@ def _summary(
         brief = replace(brief, rating=Rating.WARNING)
     return replace(
         draft,
-        message=f"{text} {unsaid.warning}".rstrip(),
+        message=" ".join(filter(None, (text, doubt_of(draft.time_range), unsaid.warning))),
         seconds_of_work=seconds_of_work,
         consequences=first.consequences,
         brief=brief,
@@ -401,15 +404,18 @@ def _of_tasks(cluster: Cluster, tasks: Sequence[Task], first: ForecastRun) -> Fo
     outcome = "succeeded" if task.state is TaskState.SUCCEEDED else "failed"
     duration = _widened(_span([_duration_seconds(one) for one in tasks]), MODEL_SHARE)
     draft = Forecast(outcome, task.message, first.problems, duration_seconds=duration, tasks=first.ended)
+    time_range = time_range_of(cluster, (task,), duration.middle) if outcome == "succeeded" else None
+    draft = with_time_range(draft, time_range)
     if not results or task.result is None:
         return draft
+    blackout = _downtime(task.kind, _span([result.blackout_seconds for result in results]), duration)
     vm = cluster.vms.get(task.vm)
     connections = vm.clients.connections if vm is not None else 0
     lost = max(result.connections_lost for result in results)
     return msgspec.structs.replace(
         draft,
         passes=_span([result.passes for result in results]),
-        blackout_seconds=_downtime(task.kind, _span([result.blackout_seconds for result in results]), duration),
+        blackout_seconds=real_blackout(cluster, task, blackout, time_range),
         sent_bytes=_widened(_span([result.sent_bytes for result in results]), MODEL_SHARE),
         converges=task.kind is not TaskKind.LIVE_MIGRATION or task.result.converged,
         streams_stalled=max(result.streams_stalled for result in results),
@@ -500,14 +506,17 @@ def forecast_together(
 
     if told.left:
         run.advance_to(fork, fork.now_ns + nanoseconds(horizon_seconds), told, should_stop)
-    draft = _combined_forecast(told, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns)
+    draft = _combined_forecast(world.cluster, told, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns)
     worse = consequences(world.cluster, fork, told.ended, failures=is_whole)
     draft = replace(draft, brief=forecast_brief(draft.message, draft, worse))
-    draft = replace(draft, message=f"{draft.message} {worse.warning}".rstrip(), consequences=worse)
+    message = " ".join(filter(None, (draft.message, doubt_of(draft.time_range), worse.warning)))
+    draft = replace(draft, message=message, consequences=worse)
     return replace(draft, problems=tuple(dict.fromkeys(problems)), seconds_of_work=clock() - began)
 
 
-def _combined_forecast(told: _Awaited, count: int, followed_seconds: float, since_ns: int) -> Forecast:
+def _combined_forecast(
+    cluster: Cluster, told: _Awaited, count: int, followed_seconds: float, since_ns: int
+) -> Forecast:
     ended = told.ended
     subject = f"All {count}"
     if count == _PAIR:
@@ -520,8 +529,10 @@ def _combined_forecast(told: _Awaited, count: int, followed_seconds: float, sinc
         return Forecast("succeeded", "They will take effect immediately.")
     seconds = in_seconds(max(task.ended_ns or since_ns for task in ended) - since_ns)
     failed = [task for task in ended if task.state is not TaskState.SUCCEEDED]
-    text = f"{subject} together will take about {format_seconds(seconds)}."
+    time_range = None if failed else time_range_of(cluster, ended, seconds)
+    text = f"{subject} together will take {duration_text(seconds, time_range)}."
     if failed:
         text = f"{len(failed)} of {count} will fail: {failed[0].message.rstrip('.')}."
     took = Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE))
-    return Forecast("failed" if failed else "succeeded", text, duration_seconds=took, tasks=ended)
+    draft = Forecast("failed" if failed else "succeeded", text, duration_seconds=took, tasks=ended)
+    return with_time_range(draft, time_range)

@@ -9,7 +9,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.forecasts.nodes import RATINGS, affects_whole_cluster
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
@@ -68,34 +71,42 @@ def will_fail(message: str) -> str:
 
 def _good(cluster: Cluster, request: Request, forecast: Forecast) -> str:
     if forecast.snapshots is not None:
-        course = "Will take effect immediately." if forecast.duration_seconds is None else _course(forecast)
+        course = "Will take effect immediately." if forecast.duration_seconds is None else _course(cluster, forecast)
         return f"{course} {snapshot_forecast_text(forecast.snapshots)}".rstrip()
     if affects_whole_cluster(request) or isinstance(request, DrainNode | StopClusterService):
         return forecast.message
     if forecast.duration_seconds is None:
         return "Will take effect immediately."
-    return _course(forecast)
+    return f"{_course(cluster, forecast)} {unmeasured_speed_text(cluster, forecast.tasks)}".rstrip()
 
 
-def _course(forecast: Forecast) -> str:
+def _course(cluster: Cluster, forecast: Forecast) -> str:
     duration, blackout = forecast.duration_seconds, forecast.blackout_seconds
     if duration is None:
         return forecast.message
     if duration.high < _AT_ONCE_SECONDS:
         return "Will take effect immediately."
+    takes = f"about {_seconds(duration)}" if forecast.time_range is None else forecast.time_range.text
     if blackout is None or forecast.passes is None:
-        return f"Will take about {_seconds(duration)}."
+        return f"Will take {takes}."
+    pause = _blackout_text(cluster, forecast, blackout)
     if not forecast.converges:
         return (
-            f"Won't converge: {_passes(forecast.passes)}, then a blackout of about {_seconds(blackout)}. Will take "
-            f"about {_seconds(duration)}.{_clients(forecast)}"
+            f"Won't converge: {_passes(forecast.passes)}, then a blackout of {pause}. Will take "
+            f"{takes}.{_clients(forecast)}"
         )
-    parts = [f"blackout of about {_seconds(blackout)}"]
+    parts = [f"blackout of {pause}"]
     if forecast.passes.high > 0:
         parts.insert(0, _passes(forecast.passes))
     if forecast.sent_bytes is not None and forecast.sent_bytes.high > 0:
         parts.append(f"{_range(forecast.sent_bytes, format_bytes)} sent")
-    return f"Will take about {_seconds(duration)}: {', '.join(parts)}.{_clients(forecast)}"
+    return f"Will take {takes}: {', '.join(parts)}.{_clients(forecast)}"
+
+
+def _blackout_text(cluster: Cluster, forecast: Forecast, blackout: Span) -> str:
+    if not is_imported(cluster):
+        return f"about {_seconds(blackout)}"
+    return blackout_text(blackout.middle, forecast.time_range, is_real=True)
 
 
 def _clients(forecast: Forecast) -> str:

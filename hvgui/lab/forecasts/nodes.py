@@ -18,8 +18,10 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange, duration_text
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import sans_of
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, nanoseconds
@@ -30,6 +32,7 @@ from hvgui.lab.failures.rest import is_reacting
 from hvgui.lab.failures.trial import FailureTrial
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.guessed_times import doubt_of, with_time_range
 from hvgui.lab.messages.frames import Forecast, Milestones, RestartSummary, Span
 from hvgui.requests.checks.drain_checks import stay_lines, still_there
 from hvgui.requests.core.problems import vm_names
@@ -104,16 +107,17 @@ def forecast_drain(
     result = next((one for one in results if one != "succeeded"), "succeeded")
     worse = consequences(world.cluster, fork, ended)
     left = [text for drain in drains for text in _left_behind(fork, drain, told.events)]
-    text = _result_text(result, seconds, ended)
+    time_range = None if result == "unfinished" else time_range_of(world.cluster, ended, seconds)
+    text = _result_text(result, seconds, ended, time_range)
     stays = [Remark(Rating.WARNING, sentence) for sentence in left]
     drives = _drives_text(world.cluster, fork.cluster)
     notes = [Remark(Rating.IN_PROGRESS, drives)] if drives else []
     gaps = doubts(world.cluster, Question.DRAIN)
     unread = [f"This forecast isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
     notes += (Remark(Rating.UNKNOWN, sentence) for sentence in unread)
-    return Forecast(
+    draft = Forecast(
         result,
-        " ".join(filter(None, (text, *unread, *left, worse.warning, drives))),
+        " ".join(filter(None, (text, doubt_of(time_range), *unread, *left, worse.warning, drives))),
         tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
         duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
         tasks=ended,
@@ -128,6 +132,7 @@ def forecast_drain(
         ),
         aftermath=aftermath_of(world.cluster, fork),
     )
+    return with_time_range(draft, time_range)
 
 
 def _drives_text(before: Cluster, after: Cluster) -> str:
@@ -154,7 +159,7 @@ def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[s
     return stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
 
 
-def _result_text(result: str, seconds: float, ended: Sequence[Task]) -> str:
+def _result_text(result: str, seconds: float, ended: Sequence[Task], time_range: TimeRange | None) -> str:
     moved = len({task.vm for task in ended if task.state is TaskState.SUCCEEDED})
     vms = "1 virtual machine will move" if moved == 1 else f"{moved:,} virtual machines will move"
     match result:
@@ -165,7 +170,7 @@ def _result_text(result: str, seconds: float, ended: Sequence[Task]) -> str:
         case "succeeded" if not ended:
             return f"Will take about {format_seconds(seconds)}."
         case _:
-            return f"Will take about {format_seconds(seconds)}. {vms}."
+            return f"Will take {duration_text(seconds, time_range)}. {vms}."
 
 
 class ClusterForecast(msgspec.Struct, frozen=True):
@@ -178,6 +183,7 @@ class ClusterForecast(msgspec.Struct, frozen=True):
     stay_offline: int = 0
     """VMs that don't run again."""
     restarts: RestartSummary | None = None
+    time_range: TimeRange | None = None
     """Only set for a failure."""
 
 
@@ -203,7 +209,7 @@ def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: 
     if isinstance(request, PatchNodes):
         # A VM may move with each of its nodes.
         moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
-        return _plan(world, seconds, len(moved))
+        return _plan(world, seconds, len(moved), time_range_of(world.cluster, ended, seconds))
     if isinstance(request, _SHUTDOWNS):
         return _shutdown(world, seconds, ended)
     # Only programs ask this for a failure. Without the cluster before it, all VMs that wait are counted.
@@ -233,14 +239,13 @@ def _failure_forecast(
     return ClusterForecast("succeeded", text, seconds, len(offline), restarts)
 
 
-def _plan(world: World, seconds: float, moved: int) -> ClusterForecast:
+def _plan(world: World, seconds: float, moved: int, time_range: TimeRange | None) -> ClusterForecast:
     plan = world.cluster.maintenance
     if plan.state is not PlanState.COMPLETED:
         return ClusterForecast("failed", plan.message, seconds)
     nodes = "1 node" if len(plan.done) == 1 else f"{len(plan.done)} nodes"
-    return ClusterForecast(
-        "succeeded", f"{nodes} will take about {format_seconds(seconds)}. {_vms(moved)} will be moved.", seconds
-    )
+    text = f"{nodes} will take {duration_text(seconds, time_range)}. {_vms(moved)} will be moved."
+    return ClusterForecast("succeeded", text, seconds, time_range=time_range)
 
 
 def _shutdown(world: World, seconds: float, ended: Sequence[Task]) -> ClusterForecast:

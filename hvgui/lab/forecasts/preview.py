@@ -10,10 +10,12 @@ import numpy as np
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.storage import Slot
-from hvgui.cluster.records.tasks import Phase, Task, TaskKind
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
@@ -89,6 +91,8 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """The phases that its task entered, with their times in nanoseconds."""
     consequences: Assessment = Assessment()
     """What is worse once the requests are complete, if the question `assesses`."""
+    time_range: TimeRange | None = None
+    """That of `duration_seconds`, where a real cluster's speed is a guess."""
 
 
 class _Recording(Recorder):
@@ -198,18 +202,23 @@ class _Trial:
     def result(self, duration_seconds: float | None, worse: Assessment) -> Preview:
         """Return what was recorded."""
         question, recording, vms = self._question, self._recording, self._fork.cluster.vms.values()
+        tasks = tuple(task for task in recording.tasks if task.id in self._begun)
+        time_range = None
+        if duration_seconds is not None and all(task.state is TaskState.SUCCEEDED for task in tasks):
+            time_range = time_range_of(self._fork.cluster, tasks, duration_seconds)
         return Preview(
             self.asked_ns,
             (),
             (np.array(recording.times_ns) - self.asked_ns) / 1e9,
             dict(zip(question.metrics, np.array(recording.rows).T, strict=True)),
             duration_seconds,
-            tuple(task for task in recording.tasks if task.id in self._begun),
+            tasks,
             tuple(recording.events),
             tuple(vm for vm in vms if vm.id in question.vms or vm.id not in self._old_vms),
             progress=tuple(recording.progress),
             phases=tuple(recording.phases),
             consequences=worse,
+            time_range=time_range,
         )
 
     def _make(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:

@@ -30,13 +30,12 @@ from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
     max_cores_to_compress,
     migration_timings,
-    smb_limit,
     transport_of,
     uncompressed,
 )
 from hvgui.cluster.rules.sources import sources_with
 from hvgui.engine.physics.migration_time import Column, GuestMemoryColumns, Predicted, guests_of, predicted
-from hvgui.requests.checks.migration_checks import added_networks, migration_network
+from hvgui.requests.checks.migration_checks import migration_bytes_per_second
 
 _FOLDS = 5
 _SETUP_SECONDS = (0.5, 1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 10.0, 12.0, 15.0, 20.0, 30.0)
@@ -202,11 +201,8 @@ def _link_rate(cluster: Cluster, past: PastMigration) -> float:
     others = [node for node in cluster.nodes if node != source]
     targets = others if past.target is None else [past.target, *others]
     for first, second in (*((source, target) for target in targets), *pairwise(others)):
-        network = migration_network(cluster, replace(vm, owner=first), second)
-        if network is not None:
-            rate = min(cluster.links[node, network.id].goodput_bytes_per_second for node in (first, second))
-            rate *= 1 + len(added_networks(cluster, vm, first, second, network.id))
-            return min(rate, smb_limit(cluster, first)) / max(1.0, past.at_once)
+        if rate := migration_bytes_per_second(cluster, replace(vm, owner=first), second):
+            return rate / max(1.0, past.at_once)
     return 0.0
 
 

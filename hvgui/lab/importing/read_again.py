@@ -9,7 +9,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.comparing.carried_over import LabSettings, SettingCarrier, with_manual_entries
-from hvgui.exchange.inventory.comparing.entered_values import with_entered_storage, with_entered_values
+from hvgui.exchange.inventory.comparing.entered_values import (
+    with_earlier_jobs,
+    with_entered_storage,
+    with_entered_values,
+)
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.only_in_lab import NOT_READ, gone_or_milder
@@ -24,7 +28,7 @@ def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord
     settings = LabSettings(lab, newer)
     newer = settings.with_descriptions(newer, record_as_read(lab.readings.as_read))
     newer = with_entered_values(with_manual_entries(newer, lab), lab)
-    newer = with_entered_storage(newer, lab)
+    newer = with_earlier_jobs(with_entered_storage(newer, lab), lab)
     newer = _without_fixes(newer, list(settings.carriers()))
     if lab.readings.is_of(newer.name, newer.domain):
         newer = replace(newer, readings=newer.readings.plus(lab.readings), accepted_risks=lab.accepted_risks)

@@ -31,6 +31,7 @@ from hvgui.exchange.recording.performance_history import recorded_series
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past
+from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.importing.present_state import with_reading
 
@@ -105,8 +106,8 @@ def _read(full: FullReading, recording: Recording | None, until_ms: int) -> Impo
     content, history = recording.with_past(full).inventory, recorded_series(recording, until_ms)
     imported = read_inventory(recording.path, content=content, recorded=history)
     happenings = recording.happenings(0, until_ms, newest=_MAX_HAPPENINGS)
-    jobs = (each for each in happenings if isinstance(each, JobOutcome))
-    record = with_measured_migrations(imported.record, jobs, recording.clock_history())
+    jobs = [each for each in happenings if isinstance(each, JobOutcome)]
+    record = with_measured_copies(with_measured_migrations(imported.record, jobs, recording.clock_history()), jobs)
     measured = set(record.past_migrations.migrations).difference(imported.record.past_migrations.migrations)
     return replace(imported, record=record, recorded_migrations=len(measured))
 

@@ -21,8 +21,10 @@ from hvgui.cluster.results.maintenance_plan import (
     worst_first,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -34,6 +36,7 @@ from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 _QUARTER_HOUR_NS = 15 * MINUTE_NS
 REPAIR_ESTIMATE = "repair estimate"
 PAUSES = "pauses"
+SLOW_END = "slow end"
 _REPAIR_MARGIN = 3.0
 """Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""
 _FITTED_REPAIR_MARGIN = 1.5
@@ -52,12 +55,13 @@ def with_runs(
     kept = [
         finding
         for finding in findings
-        if finding.kind not in replaced and finding.subject not in (REPAIR_ESTIMATE, PAUSES)
+        if finding.kind not in replaced and finding.subject not in (REPAIR_ESTIMATE, PAUSES, SLOW_END)
     ]
     if night.is_completed:
         kept += (*_too_long(cluster.calendar, choices, night, others), *_in_other_runs(cluster, choices, night, others))
-        kept += (*_repair_estimate(cluster, choices, night, others), *_uninterrupted(night, others))
+        kept += (*_repair_estimate(cluster, choices, night, others), *_uninterrupted(cluster, night, others))
         kept += _pauses(cluster, choices, night, others)
+        kept += _slow_end(cluster.calendar, choices, night, others)
     return worst_first(tuple(kept))
 
 
@@ -127,6 +131,22 @@ def _repair_estimate(
     yield NightFinding(kind, rating, text, ways, subject=REPAIR_ESTIMATE)
 
 
+def _slow_end(
+    calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+) -> Iterator[NightFinding]:
+    """Tell if the night only fits because a speed that isn't known is assumed to be good."""
+    if night.move_range is None:
+        return
+    start_ns, end_ns = window_of(choices)
+    last_ns = max([night.end_ns, *(run.end_ns for run in others)])
+    slow_ns = last_ns + night.later_ns
+    if last_ns <= end_ns < slow_ns:
+        text = f"{night.move_range.doubt} Moving the VMs takes {night.move_range.text} in all,"
+        text += f" and at the slow end, maintenance lasts until {calendar.night_time(slow_ns, start_ns)}."
+        ways = _longer_window(calendar, choices, slow_ns)
+        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, ways, subject=SLOW_END)
+
+
 def _pauses(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
@@ -169,7 +189,7 @@ def _in_other_runs(
             yield replace(finding, subject=rating.name.lower(), advice=advice)
 
 
-def _uninterrupted(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
+def _uninterrupted(cluster: Cluster, night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
     """Yield the findings on the VMs that keep their connections in every run."""
     if night.offline_volumes:
         return
@@ -181,7 +201,7 @@ def _uninterrupted(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFi
     if noticed:
         yield _long_blackouts(noticed)
     if unnoticed:
-        yield _unnoticed(unnoticed, has_others=bool(interrupted or noticed))
+        yield _unnoticed(unnoticed, has_others=bool(interrupted or noticed), is_real=is_imported(cluster))
 
 
 def _long_blackouts(noticed: Sequence[VmNight]) -> NightFinding:
@@ -197,9 +217,9 @@ def _long_blackouts(noticed: Sequence[VmNight]) -> NightFinding:
     )
 
 
-def _unnoticed(good: Sequence[VmNight], *, has_others: bool) -> NightFinding:
+def _unnoticed(good: Sequence[VmNight], *, has_others: bool, is_real: bool) -> NightFinding:
     which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
-    blackout = format_seconds(max(vm_night.longest_blackout_seconds for vm_night in good))
+    blackout = blackout_text(max(vm_night.longest_blackout_seconds for vm_night in good), is_real=is_real)
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))
 

@@ -17,7 +17,7 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
-from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE
+from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END
 from hvgui.requests.core.problems import vm_names
 
 
@@ -60,6 +60,7 @@ def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
 
 _DOUBTS = {
     REPAIR_ESTIMATE: "A slow storage repair wouldn't fit.",
+    SLOW_END: "With slow migrations, it wouldn't fit.",
     PAUSES: "It has no room for pauses between steps.",
 }
 _SHORT = {

@@ -8,15 +8,19 @@ from typing import Any, TypeVar
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
     Night,
     NightFinding,
+    NightStep,
     NodeNight,
     NodeResult,
     OtherRun,
 )
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.time_ranges import busy_seconds, time_range_of
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
@@ -132,7 +136,19 @@ def run_night(
         tuple(one for one in watch.fullest if one.time_ns <= ended.now_ns),
         tuple(sorted(watch.offline)),
     )
+    night = replace(night, move_range=_move_range(ended.cluster, night, watch))
     return NightRun(night, findings_of(choices, night, watch, ended.cluster), ended)
+
+
+def _move_range(cluster: Cluster, night: Night, watch: NightWatch) -> TimeRange | None:
+    """Return the range of the time in which the night waits for VMs to move. Nodes of one batch share theirs."""
+    if not cluster.sources.origins:
+        return None
+    steps = [step for node in night.nodes for step in node.steps if step.step in (NightStep.DRAIN, NightStep.MOVE_BACK)]
+    awaited = [
+        task for task in watch.ended_moves if any(step.start_ns <= task.asked_ns < step.end_ns for step in steps)
+    ]
+    return time_range_of(cluster, awaited, busy_seconds(awaited))
 
 
 def typical_night(start: World, choices: MaintenanceChoices, pause: Pause) -> Night:

@@ -111,6 +111,8 @@ class NightWatch(Silent):
         self.noticed: dict[VmId, Task] = {}
         """The live migration with the longest blackout of those that clients notice."""
         self.migrations: list[Task] = []
+        self.ended_moves: list[Task] = []
+        """All migrations that have ended, also the quick ones."""
         self.cut_off: dict[VmId, str] = {}
         """VMs that run on a node that lacks one of their networks, with the cause."""
         self.downtimes: dict[VmId, list[Downtime]] = {}
@@ -155,6 +157,7 @@ class NightWatch(Silent):
         """Count a migration, and note whether clients have noticed it."""
         if not task.kind.is_migration or task.vm not in self._running:
             return
+        self.ended_moves.append(task)
         self.moves[task.vm] += task.state is TaskState.SUCCEEDED
         result = task.result
         if task.kind is not TaskKind.LIVE_MIGRATION or result is None:

@@ -15,6 +15,7 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.messages.local_time import LocalTime
@@ -436,3 +437,5 @@ class Forecast(msgspec.Struct, frozen=True):
     """`message` as one sentence with findings. A refusal may have none."""
     aftermath: Aftermath | None = None
     """For a failure, a drain or a shutdown."""
+    time_range: TimeRange | None = None
+    """Where a real cluster's speed is a guess. The ends of `duration_seconds` include it."""

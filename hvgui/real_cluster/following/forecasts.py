@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.engine import run
@@ -257,4 +258,6 @@ def _of_duration(record: ClusterRecord, seconds: float) -> FixedForecast:
     past = record.past_migrations
     error_seconds, seconds = max(MODEL_SHARE, past.within_share or 0.0) * seconds, round(seconds, 3)
     low, high = round(max(0.0, seconds - error_seconds), 3), round(seconds + error_seconds, 3)
-    return FixedForecast(seconds, low, high, calibrated_on=0 if past.within_share is None else len(past.migrations))
+    if past.within_share is None:
+        return FixedForecast(seconds, round(seconds / MIGRATION_FACTOR, 3), round(seconds * MIGRATION_FACTOR, 3))
+    return FixedForecast(seconds, low, high, calibrated_on=len(past.migrations))

@@ -1,4 +1,4 @@
-"""Calibrates a followed cluster on the live migrations that were measured on it, as they end."""
+"""Calibrates a followed cluster on the live migrations and the copies that were measured on it, as they end."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.lab.importing.calibration import calibrated
+from hvgui.lab.importing.measured_copies import has_copied, with_measured_copies
 from hvgui.lab.importing.recorded import MAX_MEASURED_MIGRATIONS, has_migrated, with_measured_migrations
 from hvgui.real_cluster.following.follower import Follower
 
@@ -39,9 +40,8 @@ class Learning:
     def after_light_reading(self) -> None:
         """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
         last = self._follower.last
-        ended = [
-            each for each in (last.happenings if last else ()) if isinstance(each, JobOutcome) and has_migrated(each)
-        ]
+        jobs = [each for each in (last.happenings if last else ()) if isinstance(each, JobOutcome)]
+        ended = [job for job in jobs if has_migrated(job) or has_copied(job)]
         self._measured.extend(ended)
         self._has_news |= bool(ended)
         self._take_result()
@@ -60,4 +60,6 @@ class Learning:
 
 def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
     record = with_measured_migrations(imported, measured, clocks)
-    return imported if record is imported else calibrated(record)
+    if record is not imported:
+        record = calibrated(record)
+    return with_measured_copies(record, measured)

@@ -18,6 +18,7 @@ from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.live_migration import (
     has_multichannel,
     live_migration_default,
+    smb_limit,
     storage_migration_limit,
 )
 from hvgui.cluster.rules.sources import origin_of
@@ -368,6 +369,16 @@ def added_networks(
         if [cluster.links[node, network.id].bytes_per_second for node in nodes] == speeds:
             added.append(network.id)
     return tuple(added)
+
+
+def migration_bytes_per_second(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> float:
+    """Return what the networks let a single live migration send. 0: none connects the nodes."""
+    network = migration_network(cluster, vm, to)
+    if network is None:
+        return 0.0
+    rate = min(cluster.links[node, network.id].goodput_bytes_per_second for node in (vm.owner, to))
+    rate *= 1 + len(added_networks(cluster, vm, vm.owner, to, network.id))
+    return min(rate, smb_limit(cluster, vm.owner))
 
 
 def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import FileSystem, San, Volume
 from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
-from hvgui.cluster.values.units import GIB, TIB, format_bytes
+from hvgui.cluster.values.ids import SanId
+from hvgui.cluster.values.units import GIB, TIB, format_bytes, format_rate
 from hvgui.requests.core.problems import Problem, san_name, warning
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.sans import SanRequest
@@ -100,3 +101,32 @@ class SetFileSystem(VolumeRequest, frozen=True, tag="set-file-system"):
             return ()
         text = f"On a SAN, ReFS keeps {volume.name} in redirected access, which the lab doesn't simulate."
         return (warning("refs-on-san", text, "Microsoft recommends NTFS there."),)
+
+
+class EnterCopyTime(Request, frozen=True, tag="enter-copy-time"):
+    """Enter how long an earlier copy took on a storage system or a pool, which narrows the times of its jobs."""
+
+    title_text = "Enter the time of a copy on {san}"
+    cmdlet = "# This only corrects what the lab knows about {san}."
+
+    san: SanId
+    size_bytes: int
+    took_seconds: float
+
+    @property
+    def bytes_per_second(self) -> float:
+        """Return the speed of that copy."""
+        return self.size_bytes / self.took_seconds
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.san not in cluster.sans:
+            return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
+        if not GIB <= self.size_bytes <= _MAX_VOLUME_BYTES:
+            text = f"The size of the copy must be between 1 GB and {format_bytes(_MAX_VOLUME_BYTES)}."
+            return (Problem("size", text, "A smaller one mostly measures a cache."),)
+        if not self.took_seconds >= 1.0:
+            return (Problem("time", "The time of the copy must be at least 1 s."),)
+        if not 1e6 <= self.bytes_per_second <= 1e11:
+            text = f"That is {format_rate(self.bytes_per_second)}, and a copy runs at 1 MB/s to 100 GB/s."
+            return (Problem("time", text, "Check the size and the time."),)
+        return ()

@@ -42,6 +42,7 @@ from hvgui.requests.failover.fault_domains import (
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
 from hvgui.requests.health.risks import AcceptRisk
+from hvgui.requests.migration.corrections import EnterMigrationTime
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -64,7 +65,7 @@ from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates, SetNodeMemory
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx
 from hvgui.requests.storage.expand_disk import CancelExpandDisk, ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.storage.pool import (
@@ -190,6 +191,8 @@ ONE_OF_EACH: tuple[Request, ...] = (
     CorrectMemoryWrites(vm=VM, write_bytes_per_second=5e6),
     SetOdx(san=SanId(0), supported=True),
     SetFileSystem(volume=VolumeId(0), file_system=FileSystem.REFS),
+    EnterCopyTime(san=SanId(0), size_bytes=100 * 2**30, took_seconds=600.0),
+    EnterMigrationTime(vm=VmId(0), took_seconds=30.0),
     CorrectSanSpeed(san=SanId(0), bytes_per_second=8e8, iops=50_000),
     CorrectVolumeSize(volume=VolumeId(0), size_bytes=4096 * GIB),
     SetClients(vm=VM, clients=Clients(video=VideoStream())),

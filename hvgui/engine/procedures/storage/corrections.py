@@ -7,13 +7,15 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.rules.copy_speeds import with_copy_speeds
 from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
-from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_san, about_volumes
 from hvgui.engine.storage import io as storage_io
-from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, SetFileSystem, SetOdx
+from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -21,9 +23,29 @@ if TYPE_CHECKING:
 
 @handles(CorrectSanSpeed)
 def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
+    before = world.cluster.sans[request.san]
+    # The user's word replaces what earlier copies have shown.
+    san = replace(before, bytes_per_second=request.bytes_per_second, iops=request.iops or before.iops, copy_speeds=())
+    _put_with_speed(world, san)
+    speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
+    world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
+    _update_transfers(world)
+
+
+@handles(EnterCopyTime)
+def _enter_copy_time(world: World, request: EnterCopyTime) -> None:
+    record = with_copy_speeds(world.cluster.record(), request.san, (request.bytes_per_second,))
+    san = next(san for san in record.sans if san.id == request.san)
+    _put_with_speed(world, san)
+    world.cluster.put(record.sources)
+    took = f"{format_bytes(request.size_bytes)} took {format_seconds(request.took_seconds)}"
+    world.log_event("input-corrected", f"An earlier copy on {san.name} was entered: {took}", details=about_san(san.id))
+    _update_transfers(world)
+
+
+def _put_with_speed(world: World, san: San) -> None:
     cluster, sharing = world.cluster, world.flows.sharing
-    before = cluster.sans[request.san]
-    san = replace(before, bytes_per_second=request.bytes_per_second, iops=request.iops or before.iops)
+    before = cluster.sans[san.id]
     cluster.put(san)
     sharing.set_capacity(world.rows.san(san.id), san.bytes_per_second if san.up else 0.0)
     for node in cluster.nodes:
@@ -32,9 +54,6 @@ def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
         if path is not None and path.bytes_per_second == before.bytes_per_second:
             cluster.put(replace(path, bytes_per_second=san.bytes_per_second))
         sharing.set_capacity(world.rows.path(node, san.id), path_bytes_per_second(cluster, node, san.id))
-    speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
-    world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
-    _update_transfers(world)
 
 
 def _update_transfers(world: World) -> None:

@@ -34,6 +34,7 @@ from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.file_users import protection_without, real_path
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, zeroing_offload
 from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.time_ranges import WorkKind
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, list_names, plural
 from hvgui.cluster.values.units import MIB
@@ -66,6 +67,8 @@ class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks")
     holds_space: bool = False
     """Whether the volumes count its files, although no VM has them yet."""
 
+    work_kind: ClassVar[WorkKind | None] = WorkKind.ZEROS
+
     def offload(self, world: World, disk: VirtualDisk) -> Offload:
         return zeroing_offload(world.cluster, disk)
 
@@ -93,6 +96,7 @@ class FormatDisksProcedure(AddDisksProcedure, frozen=True, kw_only=True, tag="fo
     """The second part of the same task: the guest formats the blank disks, which are attached already."""
 
     local_bytes_per_second: ClassVar[float] = FORMAT_BYTES_PER_SECOND
+    work_kind: ClassVar[WorkKind | None] = None
 
     def bytes_of(self, disk: VirtualDisk) -> float:
         return float(metadata_bytes(disk.size_bytes))

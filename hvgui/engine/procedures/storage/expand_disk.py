@@ -6,7 +6,7 @@ keeps its size. Other disks are larger at once, because their files only grow as
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
 
 from msgspec.structs import replace
 
@@ -14,6 +14,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.offloading import Offload, zeroing_offload
+from hvgui.cluster.rules.time_ranges import WorkKind
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
@@ -33,6 +34,8 @@ class ExpandDiskProcedure(FileWriting, frozen=True, kw_only=True, tag="expand-di
     """The writing of the new part of a fixed disk. Its only file has the new size, and the bytes of that part."""
 
     extend_volume: bool = False
+
+    work_kind: ClassVar[WorkKind | None] = WorkKind.ZEROS
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being expanded"

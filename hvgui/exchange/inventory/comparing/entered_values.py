@@ -15,6 +15,7 @@ from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import San, Volume
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.copy_speeds import with_copy_speeds
 from hvgui.cluster.rules.corrections import memory_writes, with_memory_writes, with_node_memory, with_vm_size
 from hvgui.cluster.rules.sources import (
     ENTERED,
@@ -62,6 +63,20 @@ def with_entered_storage(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRec
         for volume in newer.volumes
     ]
     return replace(newer, sans=tuple(sans), volumes=tuple(volumes))
+
+
+def with_earlier_jobs(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    """Return the newer cluster with the times of jobs that the lab knows, where it has measured none itself."""
+    speeds_by_name = {san.name.casefold(): san.copy_speeds for san in lab.sans}
+    for san in newer.sans:
+        speeds = speeds_by_name.get(san.name.casefold())
+        if speeds and not san.copy_speeds:
+            newer = with_copy_speeds(newer, san.id, speeds)
+    was_entered = _source(lab, Input.MIGRATION_SPEED, lab.profile) is Source.ENTERED
+    is_assumed = _source(newer, Input.MIGRATION_SPEED, newer.profile) is Source.ASSUMED
+    if was_entered and is_assumed and lab.profile.name == newer.profile.name:
+        newer = replace(newer, profile=replace(newer.profile, timings=lab.profile.timings))
+    return newer
 
 
 def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Subject]:

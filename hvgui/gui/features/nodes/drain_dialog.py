@@ -7,6 +7,9 @@ from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
@@ -76,11 +79,14 @@ class DrainForecast(QWidget):
 
     def _answered(self, forecast: Forecast) -> None:
         tone = self.forecast.brief.rating.value
+        self.list.clear()
         for node in self._nodes:
             tasks = [task for task in forecast.tasks if task.source == node]
             moved = sum(task.state is TaskState.SUCCEEDED for task in tasks)
             span = forecast.duration_seconds
             takes = "" if span is None or len(self._nodes) > 1 else format_seconds(span.middle)
+            if takes and forecast.time_range is not None:
+                takes = forecast.time_range.text
             moves = counted(moved, "{count} VM will move", "{count} VMs will move")
             head = QTreeWidgetItem([node_name(self._cluster, node), "", moves, takes])
             head.setIcon(0, icon("stairs-down", tone))
@@ -93,8 +99,12 @@ class DrainForecast(QWidget):
         vm = self._cluster.vms.get(task.vm)
         seconds = in_seconds((task.ended_ns or task.asked_ns) - (task.started_ns or task.asked_ns))
         target, how = node_name(self._cluster, task.target), tr(TASK_KINDS[task.kind])
-        pause = format_seconds(task.result.blackout_seconds) if task.result is not None else ""
-        row = QTreeWidgetItem(["–" if vm is None else vm.name, target, how, format_seconds(seconds), pause])
+        time_range = time_range_of(self._cluster, (task,), seconds)
+        takes = format_seconds(seconds) if time_range is None else time_range.text
+        pause = ""
+        if task.result is not None:
+            pause = blackout_text(task.result.blackout_seconds, time_range, is_real=is_imported(self._cluster))
+        row = QTreeWidgetItem(["–" if vm is None else vm.name, target, how, takes, pause])
         has_moved = task.state is TaskState.SUCCEEDED
         row.setIcon(0, icon("transfer", "accent") if has_moved else icon("circle-x", "bad"))
         for column in range(self.list.columnCount()):

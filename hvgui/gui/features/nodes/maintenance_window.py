@@ -50,6 +50,7 @@ from hvgui.gui.widgets.dialogs import BottomRow, PageDialog, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at
 from hvgui.gui.widgets.finding_list import FindingList
 from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.gui.widgets.worker_thread import BackgroundWork, error_sentence
@@ -200,7 +201,8 @@ class MaintenanceWindow(SecondaryWindow):
         self._area.setMinimumWidth(0)
         self._area.verticalScrollBar().rangeChanged.connect(self._keep_width)
         self._area.viewport().setBackgroundRole(QPalette.ColorRole.Base)
-        head = vbox(self.verdict, status, margins=(20, 16, 20, 0), spacing=2)
+        self.guess = GuessLine(self._context, right)
+        head = vbox(self.verdict, self.guess, status, margins=(20, 16, 20, 0), spacing=2)
         right.setLayout(vbox(head, (self._area, 1), margins=(1, 0, 0, 0), spacing=0))
         self._keep_width()
         for part in (self.findings, self.details, self.shortcuts):
@@ -443,6 +445,8 @@ class MaintenanceWindow(SecondaryWindow):
             self.verdict.show_message(self._obstacle, "warning")
         else:
             self.verdict.show_message(self._words_before_verdict(), "muted")
+        if forecast is not None or self._obstacle:
+            self.guess.show_range(forecast.night.move_range if forecast and forecast.depends_on_speed else None)
         self.chart.set_stale(forecast is None and (self._unfinished is None or bool(self._obstacle)))
         is_going = self._going is not None
         self.form.setEnabled(not is_going)

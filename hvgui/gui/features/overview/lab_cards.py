@@ -14,8 +14,10 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes, format_seconds
 from hvgui.gui.cards.layout import CardsLayout
@@ -307,7 +309,7 @@ def _request(vm: VirtualMachine, target: Ref) -> Request:
     return LiveMigrate(vm.id, target.node, queue=True) if vm.state.holds_memory else MoveVm(vm.id, target.node)
 
 
-def with_forecast(offer: DropOffer, forecast: Forecast) -> DropOffer:
+def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False) -> DropOffer:
     """Return an offer with how long the move takes and what clients notice."""
     if forecast.result != "succeeded" or forecast.duration_seconds is None:
         return DropOffer("warning", tr("May not succeed"), forecast.message)
@@ -316,10 +318,12 @@ def with_forecast(offer: DropOffer, forecast: Forecast) -> DropOffer:
     if forecast.blackout_seconds is not None:
         blackout = forecast.blackout_seconds.middle
     takes = format_seconds(forecast.duration_seconds.middle)
+    if forecast.time_range is not None:
+        takes = forecast.time_range.text
     text = tr(
         "About {time}, blackout {blackout}." if blackout else "About {time}.",
         time=takes,
-        blackout=format_seconds(blackout),
+        blackout=blackout_text(blackout, forecast.time_range, is_real=is_real),
     )
     lost = max(forecast.connections_lost, sum(one.connections_lost for one in results))
     lost = lost if is_simulated() else 0
@@ -426,4 +430,5 @@ class DropOffers(QObject):
 
     def _take(self, _question: object, forecast: Forecast) -> None:
         if self._asked is not None:
-            self._show(self._asked, with_forecast(self.offers[self._asked], forecast))
+            offer = with_forecast(self.offers[self._asked], forecast, is_real=is_imported(self._view.cluster))
+            self._show(self._asked, offer)

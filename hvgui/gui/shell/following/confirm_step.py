@@ -333,8 +333,18 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     name_of = partial(vm_name, bridge.cluster)
     if proposal.companions:
         return extended(
-            several_before(forecast.tasks, len(proposal.all_steps), name_of, knows_clients=False), general.reasons
+            several_before(
+                forecast.tasks,
+                len(proposal.all_steps),
+                name_of,
+                knows_clients=False,
+                is_real=True,
+                time_range=forecast.time_range,
+            ),
+            general.reasons,
         )
     name = name_of(proposal.request.vm)
-    own = verdict_before(forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False)
+    own = verdict_before(
+        forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False, is_real=True
+    )
     return brief_of(own.summary, own.rating, general.reasons)

@@ -10,6 +10,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, RepairWait
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.maintenance_plan import NightStep
+from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
@@ -22,12 +24,16 @@ def forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], seconds: float) -
     """Return the forecast of a step that had these tasks in the rehearsal."""
     results = [task.result for task in tasks if task.result is not None]
     vms = [cluster.vms[task.vm] for task in tasks if task.result is not None and task.vm in cluster.vms]
+    time_range = time_range_of(cluster, tasks, seconds)
     return StepForecast(
         seconds=seconds,
         interruption_seconds=max((result.blackout_seconds for result in results), default=0.0),
         connections_lost=sum(result.connections_lost for result in results),
         clients=sum(vm.clients.connections for vm in vms),
         moves=tuple(_move(cluster, task) for task in tasks if task.source != task.target),
+        range_seconds=None if time_range is None else time_range.ends_seconds,
+        doubt="" if time_range is None else time_range.doubt,
+        is_real=is_imported(cluster),
     )
 
 
@@ -67,5 +73,5 @@ def with_deadline(
     turn = [one for one in steps if not set(one.nodes).isdisjoint(step.nodes)] if step.phase is NightStep.DRAIN else []
     if not turn or turn[0] is not step:
         return step
-    needed_ns = nanoseconds(sum(one.forecast.seconds for one in turn))
+    needed_ns = nanoseconds(sum(one.forecast.slow_seconds for one in turn))
     return replace(step, begin_by=calendar.night_time(max(0, end_ns - needed_ns), start_ns))

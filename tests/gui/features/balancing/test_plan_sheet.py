@@ -55,7 +55,7 @@ def sheet(qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView) -> Ite
 
 def show(sheet: PlanSheet, bridge: Bridge, plan: BalancePlan) -> PlanRun:
     run = PlanRun(bridge, plan, ExpectedCluster(bridge.cluster))
-    sheet.show_plan(plan, run.moves, "nothing")
+    sheet.show_plan(bridge.cluster, plan, run.moves, "nothing")
     return run
 
 

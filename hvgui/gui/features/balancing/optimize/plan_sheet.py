@@ -22,6 +22,9 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.balance_plan import BalancePlan, NodeBalance
+from hvgui.cluster.results.time_range import blackout_text, format_time_range
+from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.before_after import BeforeAfter, ChangeCards, ClusterChange
@@ -131,10 +134,10 @@ class PlanSheet(QWidget):
         button.setMenu(menu)
         return button
 
-    def show_plan(self, plan: BalancePlan, runs: list[MoveRun], nothing: str) -> None:
+    def show_plan(self, cluster: Cluster, plan: BalancePlan, runs: list[MoveRun], nothing: str) -> None:
         """Show another plan. `nothing` is the text for a plan without moves."""
         self.plan = plan
-        self.tiles.show_plan(plan)
+        self.tiles.show_plan(cluster, plan)
         self.area.show_change(change_of(self._bridge.cluster, plan))
         self.moves.empty = nothing
         self.moves.show_rows(runs)
@@ -276,14 +279,17 @@ class PlanTiles(Tiles):
         self.tiles[3].setToolTip(tr("Processor demand of the virtual machines: minimum and maximum of all nodes."))
         self.tiles[4].setToolTip(tr("Nodes whose virtual machines the other nodes could host after a failure."))
 
-    def show_plan(self, plan: BalancePlan) -> None:
+    def show_plan(self, cluster: Cluster, plan: BalancePlan) -> None:
         """Show another plan."""
         moves, takes, memory, processors, cover = self.tiles
         moves.show_message(f"{len(plan.moves):,}", counted(plan.rounds, "in {count} round", "in {count} rounds"))
         slowest = max((move.blackout_seconds for move in plan.moves), default=0.0)
+        ends = migration_range_seconds(cluster, plan.seconds)
+        duration = format_seconds(plan.seconds) if ends is None else format_time_range(*ends)
+        blackout = blackout_text(slowest, is_real=is_imported(cluster))
         takes.show_message(
-            format_seconds(plan.seconds) if plan.moves else "–",
-            tr("longest blackout {time}", time=format_seconds(slowest)) if plan.moves else "",
+            duration if plan.moves else "–",
+            tr("longest blackout {time}", time=blackout) if plan.moves else "",
         )
         for tile, before_of, after_of in (
             (memory, plan_labels.memory_before, plan_labels.memory_after),

@@ -201,7 +201,7 @@ class PlanWindow(SecondaryWindow):
         run.changed.connect(self._show_all)
         brief = plan_brief(self._bridge.cluster, run.plan)
         self.answer.show_brief(brief)
-        self.sheet.show_plan(run.plan, run.moves, brief.sentence)
+        self.sheet.show_plan(self._bridge.cluster, run.plan, run.moves, brief.sentence)
         self._look_for_changes()
 
     def _drop_run(self) -> None:

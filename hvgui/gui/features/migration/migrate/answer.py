@@ -12,6 +12,8 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate import sentences
@@ -63,6 +65,8 @@ def _before(job: MigrateJob) -> Brief:
         return brief_of("", Rating.UNKNOWN, remarks_of(blockers(problems), Assessment()))
     findings = [*remarks_of(problems, _consequences(job)), *_doubts(job)]
     brief = with_remarks(_forecast(job), findings)
+    if estimate := unmeasured_speed_text(job.cluster, job.expected_tasks.values()):
+        brief = replace(brief, outcome=f"{brief.outcome} {estimate}".strip())
     if brief.rating is Rating.GOOD:
         return _unless_capacity_is_unchecked(job, brief)
     return _with_effect_of_remedy(job, brief)
@@ -84,7 +88,10 @@ def _forecast(job: MigrateJob) -> Brief:
         return Brief(job.ranges.failure or tr("Calculating the forecast..."))
     vm = vm_name(job.cluster, request.vm)
     node = node_name(job.cluster, request.to)
-    return sentences.verdict_before(forecast, job.kind, vm, node, knows_clients=job.venue.is_simulated)
+    forecast = replace(forecast, time_range=job.time_range)
+    return sentences.verdict_before(
+        forecast, job.kind, vm, node, knows_clients=job.venue.is_simulated, is_real=is_imported(job.cluster)
+    )
 
 
 def _forecast_of_several(job: MigrateJob) -> Brief:
@@ -94,7 +101,14 @@ def _forecast_of_several(job: MigrateJob) -> Brief:
     count = len(job.draft.requests)
     if len(tasks) >= count:
         name_of = partial(vm_name, job.cluster)
-        return sentences.several_before(tasks, job.due_count, name_of, knows_clients=job.venue.is_simulated)
+        return sentences.several_before(
+            tasks,
+            job.due_count,
+            name_of,
+            knows_clients=job.venue.is_simulated,
+            is_real=is_imported(job.cluster),
+            time_range=job.time_range,
+        )
     words = tr(
         "{count} of {whole} VMs can start, but how long they take isn't known.", count=count, whole=job.due_count
     )
@@ -237,4 +251,8 @@ def _why_so_long(job: MigrateJob, steps: Sequence[ListedStep]) -> Iterator[Detai
     lines = [step.text for step in steps]
     if speed := speed_text(job, scene):
         lines.append(speed)
-    yield Detail(tr("Why {duration}?", duration=format_seconds(whole_seconds(task))), tuple(lines))
+    link = tr("Why {duration}?", duration=format_seconds(whole_seconds(task)))
+    if job.time_range is not None:
+        link = tr("Why so long?")
+        lines.insert(0, tr("With the speed that the lab assumes:"))
+    yield Detail(link, tuple(lines))

@@ -13,10 +13,14 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.migrate import curves
 from hvgui.gui.features.migration.migrate.course import CourseBuilder, MigrationCourse
+from hvgui.gui.features.migration.migrate.figures import whole_seconds
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
 from hvgui.gui.features.migration.migrate.route_picture import RoutePicture, route_of
 from hvgui.gui.graphs.axes import Quantity
@@ -27,7 +31,7 @@ from hvgui.gui.graphs.migration_drawing import (
     stall_bands,
 )
 from hvgui.gui.graphs.migration_scene import MigrationScene, steps_in_words
-from hvgui.gui.graphs.pass_chart import PLOT_HEIGHT, PassChart, bars_of, with_forecast
+from hvgui.gui.graphs.pass_chart import PLOT_HEIGHT, PassBar, PassChart, bars_of, with_forecast
 from hvgui.gui.graphs.plot import Line, ShadedBand
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
@@ -114,12 +118,17 @@ class MigrationGraphs(QWidget):
         self.steps = steps_in_words(self._bridge, scene, course.whole)
         if self._is_live:
             bars = with_forecast(bars_of(course.so_far), bars_of(course.ahead, is_forecast=True))
+            if scene.task is None and is_imported(cluster):
+                bars = tuple(map(_with_rough_blackout, bars))
             self.passes.show_passes(bars, scene.vm.name, why_no_passes, cluster.profile.pass_rule.max_passes)
         else:
             self.route.show_route(*route_of(cluster, scene, self.steps))
-        self._draw_course(course, self._span_of(scene))
+        time_range = None
+        if scene.task is None and scene.expected is not None:
+            time_range = time_range_of(cluster, (scene.expected,), whole_seconds(scene.expected))
+        self._draw_course(course, self._span_of(scene, time_range), time_range)
 
-    def _span_of(self, scene: MigrationScene) -> TimeSpan:
+    def _span_of(self, scene: MigrationScene, time_range: TimeRange | None) -> TimeSpan:
         """The axis follows the clock until the request is sent, and is fixed after that."""
         now_ns = self._bridge.time_ns
         asked_ns = scene.asked_ns(now_ns)
@@ -128,18 +137,24 @@ class MigrationGraphs(QWidget):
             seconds = in_seconds(end_ns - asked_ns)
         if scene.task is not None and not scene.task.state.has_ended:
             seconds = max(seconds, in_seconds(now_ns - asked_ns))
+        if time_range is not None:
+            seconds = max(seconds, time_range.high_seconds)
         return _steady_span(in_seconds(asked_ns), seconds, self._past_share)
 
-    def _draw_course(self, course: MigrationCourse, span: TimeSpan) -> None:
+    def _draw_course(self, course: MigrationCourse, span: TimeSpan, time_range: TimeRange | None) -> None:
         scene = course.scene
         history = self._history
         since_seconds, _, until_seconds = span
         blackout = curves.shaded_blackout(course)
+        if scene.task is None and is_imported(self._bridge.cluster):
+            blackout = tuple(replace(band, label=tr("blackout")) for band in blackout)
         unlabeled_blackout = tuple(replace(band, label="") for band in blackout)
         if scene.kind is TaskKind.MOVE:
             memory = curves.memory_by_node(course, history, self._bridge.cluster, since_seconds)
         else:
             memory = [curves.remaining_memory(course, history, since_seconds)]
+        if time_range is not None:
+            memory[0] = memory[0].with_range(span.start_seconds, time_range)
         self.memory.setToolTip(tr("What the target still lacks, including what has changed since it was sent."))
         self._draw(self.memory, memory, span, blackout)
         self._describe_network(scene.source)
@@ -249,6 +264,13 @@ class MigrationGraphs(QWidget):
             self.network: QRect(0, below.top(), network_width, height),
             self.buffer: below.adjusted(network_width + _SPACING, 0, 0, 0),
         }
+
+
+def _with_rough_blackout(bar: PassBar) -> PassBar:
+    """A real cluster's blackout isn't promised to the millisecond."""
+    if not bar.is_pause:
+        return bar
+    return replace(bar, rough_seconds=math.ceil(bar.seconds))
 
 
 def _steady_span(start_seconds: float, seconds: float, past_share: float) -> TimeSpan:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind
 from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.values.ids import TaskId, VmId
@@ -256,6 +257,14 @@ class MigrateJob(Job[MigrateDraft]):
         if self._count_dropouts() != self._dropouts_at_forecast:
             return None
         return self._end_of_all_ns
+
+    @property
+    def time_range(self) -> TimeRange | None:
+        """See Job.time_range. The forecast of a single VM may be there before the preview."""
+        if self.preview is not None or self.is_for_several or self.phase is not JobPhase.DRAFTING:
+            return super().time_range
+        forecast = self.ranges.of(self.draft.request_for(self.shown_vm))
+        return None if forecast is None else forecast.time_range
 
     def forecast_of(self, vm: VmId) -> Forecast | None:
         """Return a VM's forecast, with the values of the run that the graphs show."""

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.rules.blackout import clients_notice, is_long_blackout, is_noticed
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -43,8 +44,10 @@ def rating_of(task: Task) -> Rating:
 # One VM
 
 
-def verdict_before(forecast: Forecast, kind: TaskKind, vm: str, node: str, *, knows_clients: bool = True) -> Brief:
-    """Describe what will happen. Nothing measures the clients of a real cluster."""
+def verdict_before(
+    forecast: Forecast, kind: TaskKind, vm: str, node: str, *, knows_clients: bool = True, is_real: bool = False
+) -> Brief:
+    """Describe what will happen. Nothing measures the clients of a followed cluster."""
     if forecast.result in ("failed", "refused"):
         return Brief(will_fail(forecast.message), Rating.BAD)
     if forecast.result == "unfinished":
@@ -52,7 +55,10 @@ def verdict_before(forecast: Forecast, kind: TaskKind, vm: str, node: str, *, kn
         return Brief(words, Rating.WARNING)
     blackout_seconds = middle_of(forecast.blackout_seconds)
     span = format_seconds(middle_of(forecast.duration_seconds))
-    values = {"vm": vm, "node": node, "span": span, "blackout": format_seconds(blackout_seconds)}
+    if forecast.time_range is not None:
+        span = forecast.time_range.text
+    blackout = blackout_text(blackout_seconds, forecast.time_range, is_real=is_real)
+    values = {"vm": vm, "node": node, "span": span, "blackout": blackout}
     outcome = tr("It will be on {node} after {span}.", **values)
     if _will_be_noticed(forecast):
         words = "Clients will notice: {vm} will have a blackout of {blackout}."
@@ -62,10 +68,19 @@ def verdict_before(forecast: Forecast, kind: TaskKind, vm: str, node: str, *, kn
         return Brief(tr(words, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
     if not blackout_seconds:
         return Brief(tr("{vm} will be on {node} after {span}.", **values), Rating.GOOD)
+    if _is_long_at_slow_end(blackout_seconds, forecast.time_range):
+        words = "Clients may notice: {vm} will have a blackout of {blackout}."
+        return Brief(tr(words, **values), Rating.WARNING, outcome=outcome)
     words = "Clients won't notice: {vm} will have a blackout of {blackout}."
     if not knows_clients:
         words = "{vm} will have a blackout of {blackout}."
     return Brief(tr(words, **values), Rating.GOOD, outcome=outcome)
+
+
+def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+    if time_range is None:
+        return False
+    return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
 
 
 def _will_be_noticed(forecast: Forecast) -> bool:
@@ -177,19 +192,32 @@ def _blackout_seconds(task: Task) -> float:
 
 
 def several_before(
-    tasks: Sequence[Task], count: int, name_of: Callable[[VmId], str], *, knows_clients: bool = True
+    tasks: Sequence[Task],
+    count: int,
+    name_of: Callable[[VmId], str],
+    *,
+    knows_clients: bool = True,
+    is_real: bool = False,
+    time_range: TimeRange | None = None,
 ) -> Brief:
     """Summarize the forecast for `count` VMs. It leads with those whose clients will notice, the worst first."""
     tally = _Tally(tasks, count, name_of)
     failures = [Remark(rating_of(task), will_fail(task.message)) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
+    longest_seconds = max(map(_blackout_seconds, tally.moved))
+    tally.values["blackout"] = blackout_text(longest_seconds, time_range, is_real=is_real)
+    if time_range is not None:
+        tally.values["span"] = time_range.text
     outcome = tr("{moved} of {count} VMs will move in {span}.", **tally.values)
     if tally.noticed:
         words = "Clients of {vms} will notice: the longest blackout is {blackout}."
         if not knows_clients:
             words = "{vms} will have a long blackout, of up to {blackout}."
         brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome, code=CLIENTS_NOTICE)
+    elif _is_long_at_slow_end(longest_seconds, time_range):
+        words = "Clients may notice: the longest blackout is {blackout}."
+        brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome)
     else:
         words = "Clients won't notice: the longest blackout is {blackout}."
         if not knows_clients:

@@ -34,6 +34,13 @@ def forecast_seconds(forecast: LivePreview) -> float | None:
     return preview.duration_seconds
 
 
+def ready_time_text(job: Job[Any], seconds: float) -> str:
+    """Return `about 8 s`, or the range where a real cluster's speed is a guess."""
+    if job.time_range is not None:
+        return job.time_range.text
+    return tr("about {time}", time=format_time_left(seconds))
+
+
 def without_duration(forecast: LivePreview, writing_bytes: int) -> Brief:
     """Return the answer for a draft whose forecast is still to come, fails, or doesn't reach the end."""
     preview = forecast.preview

@@ -11,6 +11,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
@@ -122,11 +123,11 @@ def _expected_result(cluster: Cluster, plan: CopyPlan, preview: Preview) -> str:
     if preview.duration_seconds is None:
         span = format_seconds(float(preview.seconds[-1]))
         return tr("{vms} won't be ready within the forecast period of {span}.", vms=vms, span=span)
-    span = format_seconds(preview.duration_seconds)
+    span = duration_text(preview.duration_seconds, preview.time_range)
     if all(request.then_start for request in plan.requests) and not _failed_starts(preview):
-        return tr("{vms} will run on {nodes} in about {span}.", vms=vms, nodes=nodes, span=span)
+        return tr("{vms} will run on {nodes} in {span}.", vms=vms, nodes=nodes, span=span)
     if preview.duration_seconds:
-        return tr("{vms} will be on {nodes} in about {span}.", vms=vms, nodes=nodes, span=span)
+        return tr("{vms} will be on {nodes} in {span}.", vms=vms, nodes=nodes, span=span)
     return tr("{vms} will be on {nodes} immediately, because no files are copied.", vms=vms, nodes=nodes)
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 
-from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
+from PySide6.QtWidgets import QPushButton, QSizePolicy, QStackedWidget, QTabBar, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
 from hvgui.gui.features.vms.import_vm.identity_table import (
     IdentityTable,
@@ -22,12 +23,13 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.source import SourceField
 from hvgui.gui.features.vms.import_vm.vm_list import ImportList
 from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.graphs.range_chart import RangeChart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.space.volume_effect import VolumeEffect
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, vbox, with_name
 from hvgui.requests.checks.new_vm_checks import growth_of, needs_of
 
 
@@ -59,11 +61,24 @@ class ImportGraphs(QWidget):
         self.space_title = Label("", self, role="section")
         self.space = SpaceBar(self)
         self.effect = VolumeEffect(job.bridge, self)
-        rows = (self.tabs, (self._pages, 1), self.space_title, self.space, (self.effect, 1), spring(0))
+        self.range_chart = RangeChart(self)
+        self._switch = QWidget(self)
+        self._range_button = self._view_button(tr("Left to copy"), "left to copy")
+        effect_button = self._view_button(tr("Space and latency"), "effect on volume")
+        self._switch.setLayout(hbox(self._range_button, effect_button, spring(), margins=0, spacing=6))
+        self._range_button.setChecked(True)
+        views = (self._switch, (self.range_chart, 1), (self.effect, 1))
+        rows = (self.tabs, (self._pages, 1), self.space_title, self.space, *views, spring(0))
         self.setLayout(vbox(*rows, margins=0, spacing=4))
         self.tabs.currentChanged.connect(self.draw)
         self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
         source.scanned.connect(self._take_scan)
+
+    def _view_button(self, text: str, name: str) -> QPushButton:
+        button = push_button(text, name, self.draw, self._switch)
+        button.setCheckable(True)
+        button.setAutoExclusive(True)
+        return button
 
     def draw(self, *_: object) -> None:
         """Show the job as it is now."""
@@ -138,12 +153,20 @@ class ImportGraphs(QWidget):
     def _draw_place(self) -> None:
         job = self._job
         place = job.place
-        for widget in (self.space_title, self.space, self.effect):
+        time_range = job.drawn_range if place is not None else None
+        shows_range = time_range is not None and self._range_button.isChecked()
+        self._switch.setVisible(time_range is not None)
+        self.range_chart.setVisible(shows_range)
+        self.effect.setVisible(place is not None and not shows_range)
+        for widget in (self.space_title, self.space):
             widget.setVisible(place is not None)
         if place is None:
             return
         self.space_title.setText(tr("Space on {place}", place=place.name_in(job.cluster)))
         self.space.show_place(job.cluster, place, space_change(job, place), focus=())
+        if time_range is not None and shows_range:
+            self.range_chart.show_range(time_range, in_seconds(job.bridge.time_ns))
+            return
         bands = job_bands(job.measured_imports, job.bridge.time_ns)
         if any(new.failure for new in job.new_vms):
             # The forecast would wrongly go on.

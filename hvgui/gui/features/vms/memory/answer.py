@@ -16,7 +16,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.vms.memory.figures import more_figures
 from hvgui.gui.features.vms.memory.job import MemoryJob
-from hvgui.gui.features.vms.memory.outlook import MAX_JUDGED_VMS, MemoryOutlook
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
 from hvgui.gui.features.vms.memory.squeeze import rivals_of
 from hvgui.gui.features.vms.memory.verdict import AT_MAXIMUM, NODE_IS_FULL, MemoryJudge, doubt_on
 from hvgui.gui.jobs.part import JobPart
@@ -32,6 +32,9 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
 _MAX_TOLD_PROBLEMS = 100
+_SLOW_TO_TAKE_BACK = "On real Hyper-V, taking memory back can take minutes."
+"""After a guest has refused, the host tries again every 300 s (linux-hyperv mailing list, 13 October 2020)."""
+_CLEARLY_LESS = 0.9
 _NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver")
 
 
@@ -89,7 +92,21 @@ def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
         reasons += remarks_of(blockers(preview.refusals), preview.consequences)
         details.append(rests_on(preview.consequences))
     reasons += _doubts(outlook)
+    if _takes_memory_back(outlook):
+        reasons.append(Remark(Rating.IN_PROGRESS, tr(_SLOW_TO_TAKE_BACK)))
     return extended(Brief(shown.text, shown.rating, code=shown.code), reasons, details)
+
+
+def _takes_memory_back(outlook: MemoryOutlook) -> bool:
+    """Return whether the forecast has a balloon take a noticeable amount from one of the node's VMs."""
+    if not outlook.forecast.is_current:
+        return False
+    for vm in outlook.vms_on_node:
+        _, assigned = outlook.ahead(ASSIGNED, vm.id)
+        is_ballooned = outlook.as_drafted(vm).memory.settings.dynamic and len(assigned) > 0
+        if is_ballooned and 0 < assigned[-1] < _CLEARLY_LESS * assigned[0]:
+            return True
+    return False
 
 
 def _verdict_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:

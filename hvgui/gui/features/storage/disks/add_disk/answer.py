@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import guest_disks, is_blank
+from hvgui.cluster.rules.offloading import zeroing_offload
 from hvgui.cluster.rules.protection import unreplicated_disks
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
@@ -21,12 +22,12 @@ from hvgui.gui.features.storage.disks.writing_answers import (
     forecast_seconds,
     problem_remarks,
     progress_answer,
+    ready_time_text,
     time_taken,
     unfinished_answer,
     without_duration,
 )
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.measured import jobs_of, running_job_text, silence_text
 from hvgui.gui.space.volume_effect import slowed_vm_count
 from hvgui.gui.style.translate import counted, tr
@@ -71,8 +72,8 @@ def _when_ready(job: AddDiskJob) -> Brief:
         seconds = forecast_seconds(job.forecast)
         if seconds is None:
             return without_duration(job.forecast, added.writing_bytes)
-        words = ("The disk will be ready in about {time}.", "The {count} disks will be ready in about {time}.")
-        return Brief(counted(count, *words, time=format_time_left(seconds)), Rating.GOOD)
+        words = ("The disk will be ready in {time}.", "The {count} disks will be ready in {time}.")
+        return Brief(counted(count, *words, time=ready_time_text(job, seconds)), Rating.GOOD)
     if job.vm.is_running:
         words = ("{vm} will detect the disk immediately.", "{vm} will detect the {count} disks immediately.")
     else:
@@ -121,7 +122,10 @@ def _slowed_neighbors(job: AddDiskJob) -> int:
 def _assumptions(job: AddDiskJob) -> Iterator[str]:
     if job.added.writing_bytes:
         size = format_bytes(job.added.writing_bytes)
-        yield tr("All {size} are written, as fast as the storage allows. ReFS or a SAN may skip that.", size=size)
+        if any(zeroing_offload(job.cluster, disk).is_metadata_only for disk in job.added.created):
+            yield tr("The node writes no zeros, because of ReFS or ODX. The time rests on one published test.")
+        else:
+            yield tr("All {size} are written, as fast as the storage allows. ReFS or ODX would skip that.", size=size)
         yield tr("A fixed-size disk takes its whole space on a volume from the start.")
     if job.added.formats:
         yield tr("The time for formatting is an estimate.")

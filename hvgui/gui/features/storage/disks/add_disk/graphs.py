@@ -19,6 +19,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.graphs.range_chart import RangeChart
 from hvgui.gui.model.measured import jobs_of
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
@@ -31,7 +32,7 @@ _ACTIVITY_PLOT_HEIGHT = 80
 
 
 class AddDiskGraphs(QWidget):
-    """Until the user selects a view, it shows the volume if the job writes much there, and else the VM's disks."""
+    """Until the user selects a view, it shows a range, or a volume that gets much data, or else the VM's disks."""
 
     def __init__(self, job: AddDiskJob) -> None:
         super().__init__()
@@ -40,6 +41,9 @@ class AddDiskGraphs(QWidget):
         self._space_title = Label(parent=self, role="section")
         self.space = SpaceBar(self, bar_lines=2.4)
         self.slots = SlotCards(self)
+        self._range_button = self._view_button("left to write")
+        self._range_button.setText(tr("Left to write"))
+        self.range_chart = RangeChart(self)
         self._volume_button = self._view_button("effect on volume")
         self._disks_button = self._view_button("disks of vm")
         self.effect = VolumeEffect(job.bridge, self)
@@ -56,8 +60,9 @@ class AddDiskGraphs(QWidget):
         self._disks_view.setLayout(vbox(self.guest_disks, (self.activity, 1), margins=0, spacing=6))
         self.effect.hide()
         space = vbox(self._space_title, self.space, spacing=0)
-        buttons = hbox(self._volume_button, self._disks_button, spring(), spacing=6)
-        self.setLayout(vbox(space, self.slots, buttons, (self.effect, 1), (self._disks_view, 1), margins=0, spacing=8))
+        buttons = hbox(self._range_button, self._volume_button, self._disks_button, spring(), spacing=6)
+        views = ((self.range_chart, 1), (self.effect, 1), (self._disks_view, 1))
+        self.setLayout(vbox(space, self.slots, buttons, *views, margins=0, spacing=8))
 
     def _view_button(self, name: str) -> QPushButton:
         button = push_button("", name, self._take_selection, self)
@@ -77,6 +82,13 @@ class AddDiskGraphs(QWidget):
         self.slots.show_vm(job.cluster, vm, job.new_slots, is_attached=job.is_attached)
         self._update_buttons()
         bands = job_bands(jobs_of(job.bridge, vm.id), job.bridge.time_ns)
+        if self._range_button.isChecked() and job.drawn_range is not None:
+            self._disks_view.hide()
+            self.effect.hide()
+            self.range_chart.show()
+            self.range_chart.show_range(job.drawn_range, job.now_seconds)
+            return
+        self.range_chart.hide()
         if self._volume_button.isChecked():
             self._disks_view.hide()
             self.effect.show()
@@ -90,10 +102,15 @@ class AddDiskGraphs(QWidget):
         job = self._job
         self._volume_button.setText(tr("Effect on {place}", place=self._button_name(job.place.name_in(job.cluster))))
         self._disks_button.setText(tr("Disks of {vm}", vm=self._button_name(job.vm.name)))
+        self._range_button.setVisible(job.drawn_range is not None)
+        if self._range_button.isChecked() and job.drawn_range is None:
+            self._volume_button.setChecked(True)
         is_typing = bool(job.draft.obstacle) and self._volume_button.isChecked()
         if self._has_user_selected or is_typing:
             return
-        if job.added.writing_bytes and not job.place.is_local:
+        if job.drawn_range is not None:
+            self._range_button.setChecked(True)
+        elif job.added.writing_bytes and not job.place.is_local:
             self._volume_button.setChecked(True)
         else:
             self._disks_button.setChecked(True)

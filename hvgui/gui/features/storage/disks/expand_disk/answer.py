@@ -12,12 +12,12 @@ from hvgui.gui.features.storage.disks.writing_answers import (
     forecast_seconds,
     problem_remarks,
     progress_answer,
+    ready_time_text,
     time_taken,
     unfinished_answer,
     without_duration,
 )
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.style.translate import tr
 from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume
 
@@ -45,7 +45,7 @@ def _when_ready(job: ExpandDiskJob, request: ExpandDisk) -> Brief:
         if seconds is None:
             return without_duration(job.forecast, job.draft.writing_bytes)
         written = format_bytes(job.draft.writing_bytes)
-        when = tr("Writing the new {size} will take about {time}.", size=written, time=format_time_left(seconds))
+        when = tr("Writing the new {size} will take {time}.", size=written, time=ready_time_text(job, seconds))
     elif job.vm.is_running:
         when = tr("{vm} will see {size} immediately.", vm=job.vm.name, size=size)
     else:

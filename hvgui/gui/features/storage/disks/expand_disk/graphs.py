@@ -12,6 +12,7 @@ from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.disks.traffic_curves import traffic_curves
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import LiveChart
+from hvgui.gui.graphs.range_chart import RangeChart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
@@ -29,9 +30,10 @@ class ExpandDiskGraphs(QWidget):
         self.space = SpaceBar(self)
         self.guest_disks = DiskOverview()
         self.activity = LiveChart(tr("Disk activity"), Quantity.RATE, self, seconds_before=120.0)
+        self.range_chart = RangeChart(self, "Left to write, from fast to slow storage")
         disks_title = Label(tr("Disks of {vm}", vm=job.vm.name), self, role="section")
         rows = (self._space_title, self.space, disks_title, self.guest_disks)
-        self.setLayout(vbox(*rows, (self.activity, 1), margins=0, spacing=6))
+        self.setLayout(vbox(*rows, (self.activity, 1), (self.range_chart, 1), margins=0, spacing=6))
 
     def draw(self) -> None:
         """Show the job as it is now."""
@@ -48,6 +50,12 @@ class ExpandDiskGraphs(QWidget):
                 job.vm_afterward, disk.slot, disk.size_bytes, job.done_share, sees_guest=sees_guest
             )
             self._draw_space(StoragePlace.of(disk))
+        time_range = job.drawn_range
+        self.activity.setVisible(time_range is None)
+        self.range_chart.setVisible(time_range is not None)
+        if time_range is not None:
+            self.range_chart.show_range(time_range, job.now_seconds)
+            return
         curves = traffic_curves(job, job.traffic, job.traffic_groups())
         self.activity.show_curves(curves, job.now_seconds, began_seconds=job.began_seconds)
 

@@ -1,0 +1,99 @@
+"""How long work may take on a real cluster whose speed is a guess, and what would narrow that."""
+
+from __future__ import annotations
+
+import math
+
+import msgspec
+
+from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.values.ids import SanId, VolumeId
+from hvgui.cluster.values.units import format_seconds
+
+REAL_BLACKOUT_SECONDS = 1.0
+"""What even an idle VM may have on a real cluster. An estimate: the one posted event 20415 has 0.6 s."""
+_UNITS = (("s", 1.0, 90.0), ("min", 60.0, 90.0), ("h", 3600.0, 48.0), ("d", 86_400.0, math.inf))
+"""Each unit with its seconds, and the largest number that is written in it."""
+_DOUBTS = {
+    Guess.STORAGE_SPEED: "The speed of {storage} isn't known.",
+    Guess.EARLIER_COPIES: "The speed of {storage} is that of earlier copies.",
+    Guess.ODX: "It isn't known whether {storage} has ODX.",
+    Guess.FILE_SYSTEM: "The file system of {storage} wasn't read.",
+    Guess.MIGRATION_SPEED: "The speed of live migration isn't known.",
+    Guess.LINK_SPEED: "The speed of the network wasn't read.",
+}
+
+
+class TimeRange(msgspec.Struct, frozen=True, gc=False):
+    """The fast and the slow end of a duration. A verdict has to hold for the slow end."""
+
+    seconds: float
+    """What the simulation took."""
+    low_seconds: float
+    high_seconds: float
+    guess: Guess
+    """The one that widens the range most."""
+    san: SanId | None = None
+    storage: str = ""
+    """The name of the storage that the guess is about."""
+    size_bytes: int = 0
+    """What is written to storage. 0: there are only live migrations."""
+    volume: VolumeId | None = None
+
+    @property
+    def ends_seconds(self) -> tuple[float, float]:
+        """Return both ends, as JSON has them."""
+        return (self.low_seconds, self.high_seconds)
+
+    @property
+    def text(self) -> str:
+        """Return `6 to 35 min`."""
+        return format_time_range(self.low_seconds, self.high_seconds)
+
+    @property
+    def doubt(self) -> str:
+        """Return the sentence that says why it's a range."""
+        return _DOUBTS[self.guess].format(storage=self.storage)
+
+
+def format_time_range(low_seconds: float, high_seconds: float) -> str:
+    """Format a range in round figures that include it: `6 to 35 min`, `40 s to 2.5 h`."""
+    low, low_unit = _rounded(low_seconds, is_upward=False)
+    high, high_unit = _rounded(high_seconds, is_upward=True)
+    if low_unit != high_unit:
+        return f"{low:g} {low_unit} to {high:g} {high_unit}"
+    if low == high:
+        return f"{high:g} {high_unit}"
+    return f"{low:g} to {high:g} {high_unit}"
+
+
+def _rounded(seconds: float, *, is_upward: bool) -> tuple[float, str]:
+    unit, unit_seconds = next((unit, size) for unit, size, largest in _UNITS if seconds <= size * largest)
+    value = seconds / unit_seconds
+    step = 1.0
+    if value > 20:
+        step = 5.0
+    elif value < 10 and unit != "s":
+        step = 0.5
+    steps = math.ceil(value / step) if is_upward else math.floor(value / step)
+    return steps * step, unit
+
+
+def duration_text(seconds: float, time_range: TimeRange | None) -> str:
+    """Return `about 2 min 31 s`, or `6 to 35 min` if there is a range."""
+    if time_range is None:
+        return f"about {format_seconds(seconds)}"
+    return time_range.text
+
+
+def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, *, is_real: bool) -> str:
+    """Format a forecast blackout. That of a real cluster is rough, and a long one stretches with the duration."""
+    if not is_real or not blackout_seconds:
+        return format_seconds(blackout_seconds)
+    if blackout_seconds < REAL_BLACKOUT_SECONDS:
+        return "about 1 s or less"
+    if time_range is None:
+        figure, unit = _rounded(blackout_seconds, is_upward=True)
+        return f"about {figure:g} {unit}"
+    share = blackout_seconds / time_range.seconds
+    return format_time_range(share * time_range.low_seconds, share * time_range.high_seconds)

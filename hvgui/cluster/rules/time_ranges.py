@@ -1,0 +1,279 @@
+"""Turns a simulated duration into a range, where a real cluster's speed is a guess.
+
+In a made-up lab, its own hardware is the truth, so there is no range. Codes such as M2 are rows of
+`resources/measurements/published_hyper_v.csv`.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import GIGABIT, Link
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk
+from hvgui.cluster.records.tasks import Guess, StorageWork, Task, TaskKind
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules import offloading
+from hvgui.cluster.rules.copy_speeds import san_of, speeds_without_odx
+from hvgui.cluster.rules.live_migration import transport_of
+from hvgui.cluster.rules.offloading import Offload
+from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.values.units import format_link_speed, in_seconds
+
+_SLOWEST_COPY, _FASTEST_COPY = 25e6, 600e6
+"""In bytes per second: M2 and C1."""
+_SLOWEST_ODX_COPY = 200e6
+"""M1."""
+_SLOWEST_ZEROS = 18e6
+"""F3."""
+_FASTER_THAN_ASSUMED = 2.0
+"""Nobody has published times of flash, so it may be this much faster than the assumed bandwidth. An estimate."""
+_POOL_SLOWER = 6.0
+"""A copy reads and writes, and a pool may be three times as slow as its drives suggest. An estimate."""
+_FEW_COPIES, _MARGIN_OF_FEW, _MARGIN_OF_MANY = 3, 1.3, 1.15
+"""By how much the next job may lie outside the earlier copies. An estimate."""
+MIGRATION_FACTOR = 1.5
+"""The model is within this factor of all published live migrations."""
+_UNMEASURED_MIGRATION_FACTOR = 2.0
+"""The same above the speeds that were published. An estimate."""
+_MEASURED_OVER_TCP, _MEASURED_OVER_SMB = 10 * GIGABIT, 20 * GIGABIT
+"""The fastest published migrations: P2 and L11."""
+_UNREAD_LINK_FASTER = 10.0
+"""A link that is assumed to have 1 Gbit/s often has 10."""
+_SAME_SHARE, _SAME_SECONDS = 0.15, 2.0
+"""A narrower range is one time."""
+
+
+class WorkKind(enum.Enum):
+    """What a task does with storage."""
+
+    COPY = enum.auto()
+    ZEROS = enum.auto()
+    MERGE = enum.auto()
+    SAVED_STATE = enum.auto()
+
+
+class _Speeds(NamedTuple):
+    """The bytes per second of a job that sends every byte."""
+
+    slow: float
+    fast: float
+    guess: Guess | None
+    """None: the speed was entered, so the simulation has it."""
+
+
+class _Part(NamedTuple):
+    """The tasks whose time depends on the same kind of guess."""
+
+    seconds: float
+    """How long at least one of them ran."""
+    low_seconds: float
+    high_seconds: float
+    guess: Guess
+
+
+# Storage
+
+
+def storage_work(
+    cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload
+) -> StorageWork | None:
+    """Return how long work on a file, or beside it, may take. None: the simulation's time rests on no guess."""
+    if not cluster.sources.origins or not size_bytes:
+        return None
+    refs_seconds = _seconds_if_unread_refs(cluster, kind, file, size_bytes)
+    if offload.is_metadata_only and refs_seconds is None:
+        return None
+    san = san_of(cluster, file)
+    slow, fast, guess = _speeds(cluster, san, kind, offload)
+    low_seconds = size_bytes / fast
+    if san is not None and (odx_seconds := _seconds_if_unknown_odx(cluster, kind, file, san, size_bytes)) is not None:
+        low_seconds = min(low_seconds, odx_seconds)
+        guess = guess if guess is Guess.STORAGE_SPEED else Guess.ODX
+    if refs_seconds is not None:
+        low_seconds = min(low_seconds, refs_seconds)
+        guess = Guess.FILE_SYSTEM
+    if guess is None:
+        return None
+    return StorageWork(size_bytes, low_seconds, size_bytes / slow, guess, None if san is None else san.id, file.volume)
+
+
+def _speeds(cluster: Cluster, san: San | None, kind: WorkKind, offload: Offload) -> _Speeds:
+    if san is None:
+        return _Speeds(_SLOWEST_COPY, _FASTEST_COPY, Guess.STORAGE_SPEED)
+    gain = offload.gain if offload.is_inside_array else 1.0
+    if san.copy_speeds:
+        speeds = speeds_without_odx(san)
+        margin = _MARGIN_OF_FEW if len(speeds) < _FEW_COPIES else _MARGIN_OF_MANY
+        return _Speeds(gain * min(speeds) / margin, gain * max(speeds) * margin, Guess.EARLIER_COPIES)
+    origin = origin_of(cluster, Input.STORAGE_SPEED, san)
+    if origin is None or not origin.source.is_guess:
+        return _Speeds(gain * san.bytes_per_second, gain * san.bytes_per_second, None)
+    if san.is_pool:
+        rate = max(path_bytes_per_second(cluster, node, san.id) for node in cluster.nodes) or san.bytes_per_second
+        return _Speeds(rate / _POOL_SLOWER, rate * _FASTER_THAN_ASSUMED, Guess.STORAGE_SPEED)
+    slow = _SLOWEST_COPY
+    if offload.is_inside_array:
+        slow = _SLOWEST_ODX_COPY
+    elif kind is WorkKind.ZEROS:
+        slow = _SLOWEST_ZEROS
+    fast = max(_FASTEST_COPY, gain * san.bytes_per_second * _FASTER_THAN_ASSUMED)
+    return _Speeds(slow, fast, Guess.STORAGE_SPEED)
+
+
+def _seconds_if_unread_refs(cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int) -> float | None:
+    """Return the time on ReFS, if the file system wasn't read and would matter."""
+    volume = None if file.volume is None else cluster.volumes[file.volume]
+    if volume is None or offloading.is_file_system_known(cluster, volume):
+        return None
+    if not offloading.has_fast_refs(cluster.profile):
+        return None
+    if kind is WorkKind.ZEROS:
+        return offloading.metadata_seconds(size_bytes, offloading.REFS_ALLOCATED_BYTES_PER_SECOND)
+    if kind is WorkKind.MERGE:
+        return offloading.metadata_seconds(size_bytes, offloading.REFS_REMAPPED_BYTES_PER_SECOND)
+    return None
+
+
+def _seconds_if_unknown_odx(
+    cluster: Cluster, kind: WorkKind, file: VirtualDisk, san: San, size_bytes: int
+) -> float | None:
+    """Return the time with ODX, if that isn't known and would matter."""
+    if offloading.is_odx_known(cluster, san) or kind is WorkKind.SAVED_STATE:
+        return None
+    if file.volume is not None and cluster.volumes[file.volume].file_system is FileSystem.REFS:
+        return None
+    if kind is WorkKind.ZEROS:
+        return offloading.metadata_seconds(size_bytes, offloading.ODX_ZEROED_BYTES_PER_SECOND)
+    if san.copy_speeds:
+        return None  # They have had its help, if there is any.
+    return size_bytes / (san.bytes_per_second * offloading.ODX_COPY_GAIN)
+
+
+# Live migration
+
+
+def is_migration_speed_known(cluster: Cluster, transport: Transport) -> bool:
+    """Return whether the times of live migrations were entered, or calibrated with this transport."""
+    origin = origin_of(cluster, Input.MIGRATION_SPEED, cluster.profile)
+    if origin is None or origin.source is Source.ENTERED:
+        return True
+    return origin.source is not Source.ASSUMED and cluster.past_migrations.transport in (None, transport)
+
+
+def unmeasured_speed_text(cluster: Cluster, tasks: Iterable[Task]) -> str:
+    """Return the sentence that live migrations are faster than any published one. Empty: they aren't."""
+    transport = transport_of(cluster)
+    if cluster.sources.origins and is_migration_speed_known(cluster, transport):
+        return ""
+    if not any(_is_beyond_published(cluster, task) for task in tasks):
+        return ""
+    return f"The speed above {format_link_speed(_fastest_published(transport))} is an estimate."
+
+
+def _fastest_published(transport: Transport) -> float:
+    return _MEASURED_OVER_SMB if transport is Transport.SMB else _MEASURED_OVER_TCP
+
+
+def _is_beyond_published(cluster: Cluster, task: Task) -> bool:
+    if task.kind is not TaskKind.LIVE_MIGRATION or task.result is None:
+        return False
+    published = _fastest_published(transport_of(cluster))
+    passes = task.result.memory_passes[:1]
+    return any(first.sent_bytes > published * in_seconds(first.ended_ns - first.started_ns) for first in passes)
+
+
+def _links_of(cluster: Cluster, task: Task) -> list[Link]:
+    if task.network is None:
+        return []
+    keys = ((task.source, task.network), (task.target, task.network))
+    return [cluster.links[key] for key in keys if key in cluster.links]
+
+
+def migration_range_seconds(cluster: Cluster, seconds: float) -> tuple[float, float] | None:
+    """Return the ends of a time that only live migrations take. None: their speed is known."""
+    if is_migration_speed_known(cluster, transport_of(cluster)):
+        return None
+    return seconds / MIGRATION_FACTOR, seconds * MIGRATION_FACTOR
+
+
+def _has_unread_link(cluster: Cluster, task: Task) -> bool:
+    origins = (origin_of(cluster, Input.LINK_SPEED, link) for link in _links_of(cluster, task))
+    return any(origin is not None and origin.source.is_guess for origin in origins)
+
+
+# Whole jobs
+
+
+def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> TimeRange | None:
+    """Return the range of a job that took `seconds` in the simulation, with these tasks. None: it's one time."""
+    if not cluster.sources.origins:
+        return None
+    ended = [task for task in tasks if task.ended_ns is not None]
+    works = [work for task in ended for work in task.storage_work]
+    parts = [part for part in (_storage_part(ended, works), _migration_part(cluster, ended)) if part is not None]
+    if not parts:
+        return None
+    high_seconds = seconds + sum(part.high_seconds - part.seconds for part in parts)
+    # The parts may have run side by side, so their savings don't always add up.
+    saved_seconds = sum(part.seconds - part.low_seconds for part in parts)
+    low_seconds = min(seconds, max(seconds - saved_seconds, *(part.low_seconds for part in parts)))
+    if high_seconds - low_seconds <= max(_SAME_SHARE * seconds, _SAME_SECONDS):
+        return None
+    guess = max(parts, key=lambda part: part.high_seconds - part.low_seconds).guess
+    size_bytes = sum(work.size_bytes for work in works)
+    if guess in (Guess.MIGRATION_SPEED, Guess.LINK_SPEED):
+        return TimeRange(seconds, low_seconds, high_seconds, guess, size_bytes=size_bytes)
+    work = _widest(works)
+    name = _storage_name(cluster, work)
+    return TimeRange(seconds, low_seconds, high_seconds, guess, work.san, name, size_bytes, work.volume)
+
+
+def _storage_name(cluster: Cluster, work: StorageWork) -> str:
+    if work.guess is Guess.FILE_SYSTEM and work.volume in cluster.volumes:
+        return cluster.volumes[work.volume].name
+    if work.san is None:
+        return "the node's own disk"
+    return cluster.sans[work.san].name
+
+
+def _widest(works: Sequence[StorageWork]) -> StorageWork:
+    return max(works, key=lambda work: work.high_seconds - work.low_seconds)
+
+
+def _storage_part(tasks: Sequence[Task], works: Sequence[StorageWork]) -> _Part | None:
+    """Jobs that run at once share the storage, so their times add up."""
+    if not works:
+        return None
+    seconds = busy_seconds([task for task in tasks if task.storage_work])
+    low_seconds = min(seconds, sum(work.low_seconds for work in works))
+    high_seconds = max(seconds, sum(work.high_seconds for work in works))
+    return _Part(seconds, low_seconds, high_seconds, _widest(works).guess)
+
+
+def _migration_part(cluster: Cluster, tasks: Sequence[Task]) -> _Part | None:
+    migrations = [task for task in tasks if task.kind is TaskKind.LIVE_MIGRATION]
+    if not migrations or is_migration_speed_known(cluster, transport_of(cluster)):
+        return None
+    seconds = busy_seconds(migrations)
+    factor = MIGRATION_FACTOR
+    if any(_is_beyond_published(cluster, task) for task in migrations):
+        factor = _UNMEASURED_MIGRATION_FACTOR
+    if any(_has_unread_link(cluster, task) for task in migrations):
+        return _Part(seconds, seconds / _UNREAD_LINK_FASTER, seconds * factor, Guess.LINK_SPEED)
+    return _Part(seconds, seconds / MIGRATION_FACTOR, seconds * factor, Guess.MIGRATION_SPEED)
+
+
+def busy_seconds(tasks: Sequence[Task]) -> float:
+    """Return how long at least one of the tasks ran."""
+    spans = sorted((task.started_ns or task.asked_ns, task.ended_ns or task.asked_ns) for task in tasks)
+    busy_ns = until_ns = 0
+    for start_ns, end_ns in spans:
+        busy_ns += max(0, end_ns - max(start_ns, until_ns))
+        until_ns = max(until_ns, end_ns)
+    return in_seconds(busy_ns)

@@ -1,0 +1,39 @@
+"""The request that corrects what the lab knows about the speed of live migration. It changes no real cluster."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+from hvgui.requests.checks.migration_checks import migration_bytes_per_second
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request, vm_name
+
+_MAX_SECONDS = 86_400.0
+
+
+class EnterMigrationTime(Request, frozen=True, tag="enter-migration-time"):
+    """Enter how long an earlier live migration of a VM took alone. The times of all others follow it."""
+
+    title_text = "Enter the time of a live migration of {vm}"
+    cmdlet = "# This only corrects what the lab knows about the cluster."
+
+    vm: VmId
+    took_seconds: float
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        if not 1.0 <= self.took_seconds <= _MAX_SECONDS:
+            return (Problem("time", "The time of the migration must be between 1 s and 24 h."),)
+        if not link_bytes_per_second(cluster, vm):
+            text = f"No network for live migration leads from the node of {vm.name} to another one."
+            return (Problem("no-network", text, "Select another virtual machine."),)
+        return ()
+
+
+def link_bytes_per_second(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return the best speed of the network from a VM's node to another one. 0: there is none."""
+    targets = [node for node in cluster.nodes if node != vm.owner]
+    return max((migration_bytes_per_second(cluster, vm, target) for target in targets), default=0.0)

@@ -1,0 +1,164 @@
+"""Where a real cluster's speed is a guess, times are ranges, and what the user knows narrows them."""
+
+from __future__ import annotations
+
+import pytest
+
+from disk_cases import Grove
+from hvgui import Lab
+from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.importing.measured_copies import with_measured_copies
+from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+FIXED_DISK = [{"kind": "fixed", "name": "data", "size": "20 GB", "volume": "Volume1"}]
+
+
+def with_file_system(name: str):
+    def spoil(content) -> None:
+        for volume in content["sharedVolumes"]:
+            for part in volume["SharedVolumeInfo"]:
+                part["Partition"]["FileSystem"] = name
+
+    return spoil
+
+
+@pytest.fixture
+def lab(tmp_path) -> Lab:
+    return Grove(tmp_path, with_file_system("CSVFS_NTFS")).lab
+
+
+def moved(lab: Lab):
+    """Return the forecast of a storage migration, and the size of its files."""
+    vm = next(vm for vm in lab.vms if vm.name == "ERP")
+    volume = next(volume for volume in lab.volumes if all(disk.volume != volume.id for disk in vm.disks))
+    return lab.forecast("move-storage", vm="ERP", volume=volume.name), sum(disk.file_bytes for disk in vm.disks)
+
+
+def test_made_up_lab_has_one_time_and_an_exact_blackout() -> None:
+    lab = Lab.new(nodes=2, vms=1)
+    for request in ("live-migrate", "quick-migrate"):
+        answer = lab.forecast(request, vm=lab.vms[0].name, to=lab.nodes[1 - lab.vms[0].owner].name)
+        assert answer.time_range is None
+        assert "isn't known" not in answer.message
+        assert "or less" not in answer.message
+
+
+def test_copy_on_an_unknown_san_covers_the_published_speeds(lab: Lab) -> None:
+    answer, size_bytes = moved(lab)
+    assert answer.time_range.guess is Guess.STORAGE_SPEED
+    assert answer.duration_seconds.high == pytest.approx(size_bytes / 25e6)
+    assert answer.duration_seconds.low <= size_bytes / 600e6
+    assert answer.message.startswith(f"Will take {answer.time_range.text}. The speed of SAN isn't known.")
+
+
+@pytest.mark.parametrize("seconds", [1000, 60])
+@pytest.mark.parametrize("has_odx", [True, False])
+def test_earlier_copy_gives_its_speed_to_the_next_one(lab: Lab, seconds: int, has_odx: bool) -> None:
+    lab.ask("set-odx", san="SAN", supported=has_odx)
+    lab.ask("enter-copy-time", san="SAN", size="100 GB", took=f"{seconds} s")
+    answer, size_bytes = moved(lab)
+    expected = seconds * size_bytes / (100 * GIB)
+    assert answer.duration_seconds.middle == pytest.approx(expected, rel=0.01)
+    assert answer.time_range.ends_seconds == pytest.approx((expected / 1.3, expected * 1.3), rel=0.01)
+
+
+def test_entered_speed_leaves_only_odx_open_until_that_is_entered_too(lab: Lab) -> None:
+    lab.ask("correct-san-speed", san="SAN", speed="1500 MB/s")
+    time_range = moved(lab)[0].time_range
+    assert (time_range.guess, time_range.high_seconds) == (Guess.ODX, time_range.seconds)
+    lab.ask("set-odx", san="SAN", supported=False)
+    assert moved(lab)[0].time_range is None
+
+
+@pytest.mark.parametrize(
+    ("name", "guess"), [("CSVFS_ReFS", None), ("CSVFS", Guess.FILE_SYSTEM), ("NTFS", Guess.STORAGE_SPEED)]
+)
+def test_fixed_disk_has_one_time_only_where_refs_was_read(tmp_path, name: str, guess: Guess | None) -> None:
+    time_range = (
+        Grove(tmp_path, with_file_system(name)).lab.forecast("add-disks", vm="ERP", disks=FIXED_DISK).time_range
+    )
+    assert (time_range and time_range.guess) is guess
+
+
+def live_migration(lab: Lab):
+    vm = next(vm for vm in lab.vms if vm.name == "ERP")
+    request = next(
+        request for node in lab.nodes if not (request := LiveMigrate(vm.id, node.id)).refusals(lab.world.cluster)
+    )
+    return forecast(lab.world, request, runs=1)
+
+
+def test_live_migration_has_a_range_and_a_rough_blackout(lab: Lab) -> None:
+    answer = live_migration(lab)
+    seconds = answer.duration_seconds.middle
+    assert answer.time_range.ends_seconds == pytest.approx((seconds / 1.5, seconds * 1.5))
+    assert "blackout of about 1 s or less" in answer.message
+    assert answer.blackout_seconds.high >= 1.0
+
+
+@pytest.mark.parametrize("factor", [0.6, 3.0])
+def test_earlier_migration_gives_its_time_to_the_next_one(lab: Lab, factor: float) -> None:
+    seconds = round(factor * live_migration(lab).duration_seconds.middle)
+    lab.ask("enter-migration-time", vm="ERP", took=f"{seconds} s")
+    answer = live_migration(lab)
+    assert answer.time_range is None
+    assert answer.duration_seconds.middle == pytest.approx(seconds, rel=0.1)
+
+
+@pytest.mark.parametrize(("gigabits", "is_estimate"), [(10, False), (25, True)])
+def test_speed_above_the_published_ones_is_called_an_estimate(tmp_path, gigabits: int, is_estimate: bool) -> None:
+    path = tmp_path / "lab.toml"
+    nodes = '[[node]]\nname = "A"\n[[node]]\nname = "B"\n[[vm]]\nname = "V"\nnode = "A"\nmemory = "4 GB"\n'
+    path.write_text(f'profile = "2022"\n{nodes}[[link]]\nspeed = "{gigabits} Gbit/s"\n', encoding="utf-8")
+    lab = Lab.load(str(path))
+    lab.ask("set-migration", transport="tcp/ip")
+    message = lab.forecast("live-migrate", vm="V", to="B").message
+    assert ("The speed above 10 Gbit/s is an estimate." in message) is is_estimate
+
+
+@pytest.mark.parametrize(("size", "took"), [("10 MB", "1 min"), ("100 GB", "0 s"), ("1 GB", "20 h")])
+def test_implausible_copy_is_refused(lab: Lab, size: str, took: str) -> None:
+    assert lab.forecast("enter-copy-time", san="SAN", size=size, took=took).result == "refused"
+
+
+def test_new_reading_keeps_what_was_entered(lab: Lab) -> None:
+    newer = lab.world.cluster.record()
+    lab.ask("set-odx", san="SAN", supported=False)
+    lab.ask("enter-copy-time", san="SAN", size="100 GB", took="1024 s")
+    lab.ask("enter-migration-time", vm="ERP", took="3 min")
+    kept = with_lab_settings(newer, lab.world.cluster.record())
+    assert (kept.sans[0].odx, kept.sans[0].copy_speeds) == (False, (100 * 2**20,))
+    assert kept.profile.timings == lab.world.cluster.profile.timings != newer.profile.timings
+
+
+def test_measured_storage_migration_narrows_the_range_by_itself(lab: Lab) -> None:
+    vm = next(vm for vm in lab.vms if vm.name == "ERP")
+
+    def job(state: TaskState) -> JobOutcome:
+        return JobOutcome(600_000, TaskKind.STORAGE_MIGRATION, vm.guid.lower(), "ERP", "", "", 0, state)
+
+    record = lab.world.cluster.record()
+    assert with_measured_copies(record, [job(TaskState.FAILED)]) is record
+    learned = with_measured_copies(record, [job(TaskState.SUCCEEDED)])
+    assert with_measured_copies(learned, [job(TaskState.SUCCEEDED)]) is learned
+    assert moved(Lab(learned))[0].time_range.ends_seconds == pytest.approx((600 / 1.3, 600 * 1.3), rel=0.01)
+
+
+@pytest.mark.thorough
+def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
+    def planned(minutes: int):
+        return lab.plan_maintenance(start="01:00", end=f"{1 + minutes // 60:02}:{minutes % 60:02}", seeds=2)
+
+    lab.ask("set-migration", move_type_threshold=3001)  # All VMs are saved, which takes the unknown SAN.
+    roomy = planned(20 * 60)
+    fast_seconds, slow_seconds = roomy.speed_range_seconds
+    assert fast_seconds < roomy.range_seconds[0] <= roomy.range_seconds[1] < slow_seconds - 120
+    assert roomy.fits_window
+    tight = planned(round((roomy.range_seconds[1] + slow_seconds) / 120))
+    assert (tight.fits_window, tight.answer) == (False, "unknown" if roomy.can_work else "no")
+    assert tight.verdict.startswith("It may not fit.")
+    assert any("at the slow end" in finding.text for finding in tight.findings)

@@ -1,0 +1,101 @@
+"""A user of a real cluster gets a range for a time, sees it as a band, and narrows it with one link."""
+
+from __future__ import annotations
+
+import pytest
+
+from disk_cases import Grove
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
+from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.widgets.forecast_panel import ForecastPanel
+from hvgui.gui.widgets.forms.quantity_field import QuantityField
+from live_dialogs import assert_in_view, right_click
+from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
+
+
+@pytest.fixture
+def real(furnished, tmp_path):
+    return furnished(Grove(tmp_path).cluster.record())
+
+
+def erp(app):
+    return vm_ref(next(vm.id for vm in cluster_of(app).vms.values() if vm.name == "ERP"))
+
+
+def enter(qtbot, app, page_name, *texts):
+    """Type into the last fields of the dialog that the link has opened, and save."""
+    page = visible_page(app, page_name)
+    for field, text in zip(page.findChildren(QuantityField)[-len(texts) :], texts, strict=True):
+        qtbot.keyClicks(field, text)
+    press(qtbot, page.window())
+
+
+def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
+    right_click(qtbot, real, erp(real), "Import with new ID...")
+    dialog = visible_widget(real, ImportDialog)
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
+    wide = dialog.job.time_range
+    assert dialog.guess.doubt.text() == "The speed of SAN isn't known."
+    chart = dialog.graphs.range_chart
+    assert_in_view(qtbot, dialog, chart, 80)
+    fast, slow = chart.curves[0].edges
+    assert (fast[0][-1] - fast[0][0], slow[0][-1] - slow[0][0]) == pytest.approx(wide.ends_seconds)
+    press(qtbot, dialog, "narrow range")
+    enter(qtbot, real, "san speed", "100 GB", "8 min")
+    qtbot.waitUntil(lambda: "earlier copies" in dialog.guess.doubt.text())
+    narrow = dialog.job.time_range
+    assert wide.low_seconds < narrow.low_seconds < narrow.high_seconds < wide.high_seconds
+
+
+@pytest.mark.thorough
+def test_migration_has_one_time_after_an_earlier_one_was_entered(qtbot, real):
+    select_object(real, erp(real))
+    run_command(real, "vm.live-migrate-ask")
+    dialog = visible_widget(real, MigrateDialog)
+    qtbot.waitUntil(lambda: bool(dialog.graphs.memory.curves and dialog.graphs.memory.curves[0].edges))
+    qtbot.waitUntil(lambda: dialog.job.time_range.text in dialog.answer.text)
+    assert "a blackout of about 1 s or less" in dialog.answer.text
+    assert_in_view(qtbot, dialog, dialog.graphs.memory, 40)
+    press(qtbot, dialog, "narrow range")
+    enter(qtbot, real, "migration time page", "90 s")
+    qtbot.waitUntil(lambda: not dialog.guess.isVisible() and "after 1 min" in dialog.answer.text)
+
+
+@pytest.mark.thorough
+def test_fixed_disk_shows_its_band_first(qtbot, real):
+    select_object(real, erp(real))
+    run_command(real, "vm.add-disk")
+    dialog = visible_widget(real, AddDiskDialog)
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
+    assert_in_view(qtbot, dialog, dialog.graphs.range_chart, 80)
+
+
+@pytest.mark.thorough
+def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
+    select_object(real, node_ref(cluster_of(real).vms[erp(real).number].owner))
+    run_command(real, "node.drain")
+    panel = visible_widget(real, ForecastPanel)
+    qtbot.waitUntil(panel.guess.isVisible)
+    before = panel.text
+    assert panel.guess.time_range.text in before
+    press(qtbot, panel, "narrow range")
+    if panel.guess.time_range.san is None:
+        enter(qtbot, real, "migration time page", "90 s")
+    else:
+        enter(qtbot, real, "san speed", "100 GB", "8 min")
+    qtbot.waitUntil(lambda: panel.text != before)
+
+
+@pytest.mark.thorough
+def test_plan_gives_the_range_of_its_end(qtbot, real):
+    run_command(real, "cluster.maintenance")
+    qtbot.waitUntil(lambda: any(window.isVisible() for window in real.window.findChildren(MaintenanceWindow)))
+    window = visible_widget(real, MaintenanceWindow)
+    qtbot.waitUntil(window.guess.isVisible)
+    assert "depending on the speed" in window.forecast.verdict
+    window.close()
