@@ -1,4 +1,4 @@
-"""Write the two inventories of the sample "Inherited cluster": `python packaging/write_inherited_cluster.py`.
+"""Write the example inventories, of which two are a sample: `python packaging/write_inherited_cluster.py`.
 
 The cluster is made up, and the same seed always gives the same files. It has grown for years under several
 administrators: its four nodes were bought at three times, and it has the problems that `add_problems` lists.
@@ -27,6 +27,7 @@ from made_up.cluster import (
     Volume,
     guid_of,
 )
+from made_up.incident_night import incident_logs
 from made_up.measurements import history, samples
 from made_up.nights import NightLog, event_logs, patch, resync_history
 from made_up.sections import inventory
@@ -36,6 +37,7 @@ _SEED = 7
 _ZONE = timezone(timedelta(hours=2))
 _SEPTEMBER, _OCTOBER = datetime(2026, 9, 22, 10, 20, tzinfo=_ZONE), datetime(2026, 10, 20, 10, 35, tzinfo=_ZONE)
 _FIRST_NIGHT, _LAST_NIGHT = (datetime(2026, month, day, 22, 5, tzinfo=_ZONE) for month, day in ((9, 10), (10, 15)))
+_MORNING_AFTER = datetime(2026, 10, 22, 7, 40, tzinfo=_ZONE)
 _LOGS_BEGIN = datetime(2026, 8, 24, 3, 12, tzinfo=_ZONE)
 _UPDATES = ("KB5900412", "KB5901877", "KB5903051")
 """Made-up numbers. The last one came in October."""
@@ -219,7 +221,15 @@ def files() -> dict[str, str]:
     patched = [host for host in cluster.hosts if host.updates == _UPDATES]
     patch(cluster, log, patched, movable(cluster), _LAST_NIGHT, minutes=18)
     october = as_collected(cluster, log)
-    return {"inherited-september.json": as_text(september), "inherited-october.json": as_text(october)}
+    # A quick reading without measurements, to find out what has happened.
+    cluster.collected = _MORNING_AFTER
+    logs = incident_logs(cluster)
+    morning = inventory(cluster) | {"incidentLogs": logs}
+    return {
+        "inherited-september.json": as_text(september),
+        "inherited-october.json": as_text(october),
+        "inherited-bad-night.json": as_text(morning),
+    }
 
 
 if __name__ == "__main__":

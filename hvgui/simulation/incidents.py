@@ -36,7 +36,7 @@ class LabVmOutage(msgspec.Struct, frozen=True):
 
 
 class LabIncident(msgspec.Struct, frozen=True):
-    """An outage, a drain, a rolling maintenance, or changes of settings."""
+    """An outage, another problem, a drain, a rolling maintenance, or changes."""
 
     kind: str
     title: str
@@ -103,7 +103,7 @@ def _lab_incident(told: DatedIncidents, account: IncidentAccount) -> LabIncident
         title=incident_title(account),
         summary=incident_sentence(account, told.clock.dated),
         began=told.iso(account.began_ns) or "",
-        ended=told.iso(account.ended_ns),
+        ended=told.iso(account.known_end_ns),
         cause=account.cause.value,
         nodes=account.nodes,
         vms=Records("VM", account.vms, vm_columns, _lab_vm_outage),

@@ -574,7 +574,7 @@ class Lab(Verbs, Questions):
         """Return the outages, oldest first. Those in the lab's inventory or recording come before its own.
 
         `since` leaves out what was over by then: "22:00", "12h", a datetime, or seconds on the lab's clock.
-        `kind` can also be "drain", "maintenance", "changes", "gap" or "all".
+        `kind` can also be "problem", "drain", "maintenance", "changes", "gap" or "all".
         """
         from hvgui.lab.batch import dated_incidents  # noqa: PLC0415  it brings recordings and reports along
 

@@ -1789,30 +1789,41 @@ function Get-IncidentEvents {
     $ErrorActionPreference = 'Stop'
     $prefix = 'Microsoft-Windows-'
     # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
+    # A line with Levels takes the events of any ID: 1 is critical, 2 an error, and 3 a warning.
     $ofCluster = @(
         @{ Provider = $prefix + 'FailoverClustering'; Ids = 1061, 1062, 1063, 1135, 1177, 1672, 1673, 1675, 1676, 1680, 1681, 1682 },
         @{ Provider = $prefix + 'FailoverClustering'; Ids = 1125, 1126, 1127, 1128, 1129, 1130, 1558, 1562, 1564, 1650, 1658, 1659 },
         @{ Provider = $prefix + 'FailoverClustering'; Ids = 5120, 5121, 5122, 5136, 5137, 5142, 5157 },
-        @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 }
+        @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 },
+        @{ Provider = $prefix + 'FailoverClustering'; Levels = 1, 2, 3 }
     )
     $ofNode = @(
         @{ Provider = $prefix + 'Kernel-General'; Ids = 1, 12, 13 },
         @{ Provider = $prefix + 'Kernel-Power'; Ids = 41 },
         @{ Provider = $prefix + 'WER-SystemErrorReporting'; Ids = 1001 },
         @{ Provider = 'User32'; Ids = 1074 },
-        @{ Provider = 'EventLog'; Ids = 6008 }
+        @{ Provider = 'EventLog'; Ids = 6008 },
+        @{ Provider = $prefix + 'Hyper-V-High-Availability'; Levels = 1, 2, 3 }
     )
     $ofVms = @(
         @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18500, 18502, 18504, 18508, 18510, 18512, 18514, 18515, 18516, 18518, 18596 },
-        @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 }
+        @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 },
+        @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18580, 18600, 18604, 18608, 18610, 18617 },
+        @{ Provider = $prefix + 'Hyper-V-Chipset'; Ids = 18600 },
+        @{ Levels = 1, 2 }
+    )
+    $ofManagement = @(
+        @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 19100, 21024 },
+        @{ Levels = 1, 2 }
     )
     $logs = @(
         @{ Name = 'System'; Selections = $ofCluster + $ofNode },
         @{ Name = $prefix + 'FailoverClustering/Operational'; Selections = $ofCluster },
         @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
-        @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 21024 } }
+        @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
     )
     $batchSizes = 2000, 500, 500, 500, 500
+    $mostExcludedIds = 12
     $ticksOf1970 = 621355968000000000
 
     # The format s is the same in every culture and calendar.
@@ -1825,13 +1836,28 @@ function Get-IncidentEvents {
     function Get-LogRecords {
         param($Log, [string] $Condition, $Skipped, [int] $Most)
         $selects = foreach ($selection in $Log.Selections) {
-            $ids = foreach ($id in $selection.Ids) {
-                if ($Skipped -notcontains $id) {
-                    'EventID=' + $id
+            $wanted = @()
+            $conditions = @($Condition)
+            if ($selection['Ids']) {
+                foreach ($id in $selection.Ids) {
+                    if ($Skipped -notcontains $id) {
+                        $wanted += 'EventID=' + $id
+                    }
                 }
             }
-            if ($ids) {
-                '<Select Path="{0}">*[System[Provider[@Name=''{1}''] and ({2}) and {3}]]</Select>' -f $Log.Name, $selection.Provider, ($ids -join ' or '), $Condition
+            elseif ($Skipped.Count -le $mostExcludedIds) {
+                foreach ($level in $selection.Levels) {
+                    $wanted += 'Level=' + $level
+                }
+                foreach ($id in $Skipped) {
+                    $conditions += 'EventID!=' + $id
+                }
+            }
+            if ($selection['Provider']) {
+                $conditions += 'Provider[@Name=''{0}'']' -f $selection.Provider
+            }
+            if ($wanted) {
+                '<Select Path="{0}">*[System[({1}) and {2}]]</Select>' -f $Log.Name, ($wanted -join ' or '), ($conditions -join ' and ')
             }
         }
         if (-not $selects) {
@@ -1855,7 +1881,7 @@ function Get-IncidentEvents {
             $texts = @()
             foreach ($property in $record.Properties) {
                 $value = $property.Value
-                $isCrash = 18590, 18602 -contains $record.Id
+                $isCrash = 18590, 18602, 18604 -contains $record.Id
                 if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
                     # Only the codes: VmErrorMessage is the log of the guest's kernel.
                     $value = ''
@@ -1875,6 +1901,7 @@ function Get-IncidentEvents {
                 'ProviderName' = [string] $record.ProviderName
                 'Id' = [int] $record.Id
                 'Version' = [int] $record.Version
+                'Level' = [int] $record.Level
                 'Properties' = $texts
             }
         }

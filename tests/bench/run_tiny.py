@@ -30,6 +30,7 @@ RUNS = {
     "growth.py drain --vms 8 16": "x)",
     "capacity_speed.py --vms 8 --clusters 1": "broken promises",
     "capacity_range.py --histories 3": "sudden rise",
+    "event_floods.py": "holds the window",
     "health_speed.py --vms 8": "troubled",
     "imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
     "incident_nights.py --nights 3": ", 0 went wrong",

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab
-from hvgui.cluster.results.incident_text import quiet_rating
+from hvgui.cluster.results.evidence_text import quiet_rating
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import inventory_of, write_inventory
 from hvgui.lab.health.check import first_look

@@ -12,7 +12,7 @@ import msgspec
 
 from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_error, print_json, print_line, print_lines
-from hvgui.cluster.results import incident_text
+from hvgui.cluster.results import evidence_text, incident_text
 from hvgui.cluster.results.incident import (
     BlindSpot,
     IncidentAccount,
@@ -22,21 +22,25 @@ from hvgui.cluster.results.incident import (
     VmOutage,
     WhatHappened,
 )
+from hvgui.cluster.results.incident_series import IncidentSeries, condensed, series_of
+from hvgui.cluster.results.logged_events import LoggedEvent
+from hvgui.cluster.values.windows_errors import error_meaning
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
+from hvgui.lab.incidents.from_logs.wording import event_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.lab import Lab
 
 _JSON_KEYS = {
     IncidentKind.OUTAGE: "incidents",
+    IncidentKind.PROBLEM: "problems",
     IncidentKind.DRAIN: "drains",
     IncidentKind.MAINTENANCE: "maintenance",
     IncidentKind.CHANGES: "changes",
     IncidentKind.GAP: "gaps",
 }
-_MAX_UNINTERPRETED_LINES = 20
 
 
 def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
@@ -53,12 +57,17 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
               cluster, summary
               incidents: the outages, oldest first: list of began, began_earlier, ended (null if it lasts or is
                 unknown), cause, nodes, vms, has_all_vms, lost_quorum, title, summary, parts, evidence, not_read,
-                is_simulated (whether it only happened in a lab)
+                is_simulated (whether it only happened in a lab), roles (those that aren't VMs, with the keys of vms),
+                stopped_seconds (how long no node was in the cluster)
                 vms: list of name, down_seconds (null if unknown), is_estimate, recovery, ran_on, came_back_on
-              drains, maintenance, changes, gaps: lists with the same keys
+                parts: list of kind, name, cause, stop_code, requested_by, symptom, times, role, error_code,
+                  error, quarantine
+              problems (such as failed migrations), drains, maintenance, changes, gaps: lists with the same keys
               read: began, ended, sources
-              not_read: list of kind, node, began, ended; an outage in such a time may be missing
-              uninterpreted: events of an unknown form
+              not_read: list of kind, node, logs, began, ended; an outage in such a time may be missing
+              unplaced: errors and warnings that belong to no incident
+              uninterpreted: those of them whose form is unknown
+              events: all of Windows' events: list of time, node, log, provider, id, record_id, level, fields, text
             Times are in ISO 8601. A lab without dates gives the time on its clock. The file isn't changed.
 
             """
@@ -95,7 +104,7 @@ def run_incidents(options: argparse.Namespace) -> int:
     if told.about_damage:
         print_error(told.about_damage)
     if options.html is not None:
-        report = incidents_html(told.happened, told.cluster_name, told.clock.calendar, told.clock.local_ns)
+        report = incidents_html(told.happened, told.cluster_name, told.clock, is_practice=told.is_practice)
         write_outputs({options.html: "".join(report).encode()})
     if options.json:
         print_json(_for_programs(told))
@@ -128,37 +137,52 @@ def _since(told: DatedIncidents, time_ns: int) -> WhatHappened:
 
 def _summary(told: DatedIncidents) -> str:
     happened, dated = told.happened, told.clock.dated
-    if happened.is_unread and not happened.incidents:
-        return incident_text.quiet_sentence(happened, dated)
-    tally = incident_text.tally_text(happened.incidents) or "no incident found"
-    summary = f"From {dated(happened.began_ns)} to {dated(happened.ended_ns)}: {tally}."
-    if happened.outages:
+    tally = evidence_text.full_tally_text(happened)
+    if happened.is_unread and not tally:
+        return evidence_text.quiet_sentence(happened, dated)
+    summary = f"From {dated(happened.began_ns)} to {dated(happened.ended_ns)}: {tally or 'no incident found'}."
+    if happened.has_failures:
         return summary
-    return f"{summary} {incident_text.quiet_sentence(happened, dated)}"
+    return f"{summary} {evidence_text.quiet_sentence(happened, dated)}"
 
 
 def _text_lines(told: DatedIncidents) -> Iterator[str]:
-    happened = told.happened
+    happened, dated = told.happened, told.clock.dated
     yield f"{told.cluster_name}. {_summary(told)}"
-    for incident in happened.incidents:
+    entries = series_of(happened.incidents)
+    for entry in entries:
         yield ""
-        sentence = incident_text.incident_sentence(incident, told.clock.dated)
-        yield sentence
-        for about_vm in map(incident_text.vm_sentence, incident.vms):
-            if len(incident.vms) > 1 or about_vm not in sentence:
-                yield f"  {about_vm}"
-        for line in incident.evidence:
-            yield f"  {told.clock.exact(line.time_ns)}  {line.sentence} ({incident_text.evidence_label(line)})"
-    spots = [*happened.blind_spots, *(spot for outage in happened.outages for spot in outage.blind_spots)]
+        yield from _entry_lines(told, entry)
+    if happened.unplaced:
+        yield from ("", f"{evidence_text.unplaced_title(happened.unplaced)}:")
+        for line in condensed(happened.unplaced, dated):
+            yield _evidence_line(dated(line.time_ns), line)
+    outages = (entry.latest for entry in entries if entry.latest.kind is IncidentKind.OUTAGE)
+    spots = [*happened.blind_spots, *(spot for outage in outages for spot in outage.blind_spots)]
     if spots:
         yield from ("", "Not read:")
-        yield from (f"  {sentence}" for sentence in incident_text.blind_spot_sentences(spots, told.clock.dated))
-    if happened.uninterpreted:
-        yield from ("", "Not interpreted:")
-        for line in happened.uninterpreted[-_MAX_UNINTERPRETED_LINES:]:
-            yield f"  {told.clock.dated(line.time_ns)}  {line.sentence} ({incident_text.evidence_label(line)})"
-        if len(happened.uninterpreted) > _MAX_UNINTERPRETED_LINES:
-            yield f"  These are the newest of {len(happened.uninterpreted):,}. Use --json to list all."
+        yield from (f"  {sentence}" for sentence in evidence_text.blind_spot_sentences(spots, dated))
+
+
+def _entry_lines(told: DatedIncidents, entry: IncidentSeries) -> Iterator[str]:
+    incident = entry.latest
+    sentence = entry.sentence(told.clock.dated)
+    yield sentence
+    for about_vm in map(incident_text.vm_sentence, incident.vms):
+        if len(incident.vms) > 1 or about_vm not in sentence:
+            yield f"  {about_vm}"
+    for about_role in map(incident_text.role_sentence, incident.roles):
+        if about_role not in sentence:
+            yield f"  {about_role}"
+    time_text = told.clock.exact
+    if entry.spans_days:
+        time_text = told.clock.dated
+    for line in entry.evidence(told.clock.dated):
+        yield _evidence_line(time_text(line.time_ns), line)
+
+
+def _evidence_line(time: str, line: IncidentEvidence) -> str:
+    return f"  {time}  {line.sentence} ({evidence_text.evidence_label(line)})"
 
 
 def _for_programs(told: DatedIncidents) -> dict[str, object]:
@@ -173,6 +197,8 @@ def _for_programs(told: DatedIncidents) -> dict[str, object]:
     }
     values["not_read"] = [_blind_spot(told, spot) for spot in happened.blind_spots]
     values["uninterpreted"] = [_evidence(told, line) for line in happened.uninterpreted]
+    values["unplaced"] = [_evidence(told, line) for line in happened.unplaced]
+    values["events"] = [_event(told, event) for event in happened.events]
     return values
 
 
@@ -180,28 +206,61 @@ def _incident(told: DatedIncidents, incident: IncidentAccount) -> dict[str, obje
     return {
         "began": told.iso(incident.began_ns),
         "began_earlier": incident.began_earlier,
-        "ended": told.iso(incident.ended_ns),
+        "ended": told.iso(incident.known_end_ns),
         "cause": incident.cause,
         "nodes": list(dict.fromkeys(incident.nodes)),
         "vms": [_vm(vm) for vm in incident.vms],
+        "roles": [_vm(role) for role in incident.roles],
+        "stopped_seconds": incident.stopped_seconds,
         "has_all_vms": incident.has_all_vms,
         "lost_quorum": incident.lost_quorum,
         "is_simulated": incident.is_simulated,
         "title": incident_text.incident_title(incident),
         "summary": incident_text.incident_sentence(incident, told.clock.dated),
-        "parts": [_part(part) for part in incident.parts],
+        "parts": [_part(told, part) for part in incident.parts],
         "evidence": [_evidence(told, line) for line in incident.evidence],
         "not_read": [_blind_spot(told, spot) for spot in incident.blind_spots],
     }
 
 
-def _part(part: IncidentPart) -> dict[str, object]:
+def _part(told: DatedIncidents, part: IncidentPart) -> dict[str, object]:
     return {
         "kind": part.kind,
         "name": incident_text.part_label(part),
         "cause": part.cause,
         "stop_code": part.stop_code or None,
         "requested_by": part.requested_by or None,
+        "symptom": part.symptom,
+        "times": part.times,
+        "role": part.role or None,
+        "error_code": part.error_code or None,
+        "error": error_meaning(part.error_code) or None,
+        "quarantine": _quarantine(told, part),
+    }
+
+
+def _quarantine(told: DatedIncidents, part: IncidentPart) -> dict[str, object] | None:
+    span = part.quarantine
+    if span is None:
+        return None
+    return {
+        "began": told.iso(span.began_ns),
+        "ended": told.iso(span.ended_ns),
+        "planned_seconds": part.planned_quarantine_seconds,
+    }
+
+
+def _event(told: DatedIncidents, event: LoggedEvent) -> dict[str, object]:
+    return {
+        "time": told.iso(event.time_ns),
+        "node": event.node,
+        "log": event.log,
+        "provider": event.provider,
+        "id": event.number,
+        "record_id": event.record_id or None,
+        "level": event.level.name.lower(),
+        "fields": event.fields,
+        "text": event_sentence(event),
     }
 
 
@@ -223,6 +282,7 @@ def _evidence(told: DatedIncidents, line: IncidentEvidence) -> dict[str, object]
         "source": line.source,
         "event": line.event_number or None,
         "logged_on": line.logged_on,
+        "count": len(line.events) or 1,
     }
 
 
@@ -230,6 +290,7 @@ def _blind_spot(told: DatedIncidents, spot: BlindSpot) -> dict[str, object]:
     return {
         "kind": spot.kind,
         "node": spot.node or None,
+        "logs": spot.logs or None,
         "began": told.iso(spot.began_ns),
         "ended": told.iso(spot.ended_ns),
     }

@@ -256,7 +256,7 @@ def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
         "--examples",
         type=Path,
         metavar="FOLDER",
-        help="save the two inventories of the sample inherited-cluster there, instead of reading a cluster",
+        help="save the sample inherited-cluster and a bad night there as inventories, instead of reading a cluster",
     )
     parser.set_defaults(run=run_collect)
 
@@ -326,10 +326,11 @@ def _save_examples(options: argparse.Namespace) -> int:
     if options.cluster or options.collected or options.output or options.anonymize:
         raise BadInputError("--examples doesn't read a cluster. Use it without a cluster, --file, -o and --anonymize.")
     try:
-        older, newer = save_inherited_inventories(options.examples, overwrite=options.force)
+        older, newer, night = save_inherited_inventories(options.examples, overwrite=options.force)
     except ValueError as error:
         raise BadInputError(str(error)) from None
     print_line(f"The inventories were saved as {older} and {newer}.")
+    print_line(f"{night} has a night with incidents.")
     return SUCCESS
 
 

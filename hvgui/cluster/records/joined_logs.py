@@ -11,9 +11,9 @@ from operator import attrgetter
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
 
-MAX_EVENTS_OF_A_NUMBER = 20_000
+MAX_EVENTS_OF_A_NUMBER = 100_000
 _SAME_CLOCK_MS = 2_000
 """Two measurements of a clock that wasn't set can differ by so much."""
 _MAX_UNPACKED_BYTES = 256 * 2**20
@@ -89,11 +89,11 @@ def _without_repeats(of_log: list[LogExcerpt]) -> list[LogExcerpt]:
         return of_log
     # An earlier collector has the same event without its record's ID, and with fewer fields.
     with_id = {(event.time_ms, event.number) for excerpt in of_log for event in excerpt.events if event.record_id}
-    seen: set[WindowsEvent] = set()
+    seen: set[tuple[object, ...]] = set()
     distinct = []
     for excerpt in of_log:
-        events = [event for event in excerpt.events if event not in seen]
-        seen.update(events)
+        events = [event for event in excerpt.events if event.identity not in seen]
+        seen.update(event.identity for event in events)
         events = [event for event in events if event.record_id or (event.time_ms, event.number) not in with_id]
         distinct.append(replace(excerpt, events=tuple(events)))
     return distinct

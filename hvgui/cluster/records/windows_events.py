@@ -27,6 +27,10 @@ class EventProvider(enum.StrEnum):
     EVENT_LOG = "EventLog"
     WORKER = "Microsoft-Windows-Hyper-V-Worker"
     VMMS = "Microsoft-Windows-Hyper-V-VMMS"
+    CHIPSET = "Microsoft-Windows-Hyper-V-Chipset"
+    HIGH_AVAILABILITY = "Microsoft-Windows-Hyper-V-High-Availability"
+    STORAGE = "Storage"
+    """Stands for the disk drivers and the file system, whose errors the collector lists without their provider."""
 
 
 class WindowsEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -41,6 +45,13 @@ class WindowsEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
     fields: tuple[str, ...] = ()
     """By position. Numbers are decimal, moments are ISO 8601 in UTC, and bytes are hexadecimal."""
     version: int = 0
+    level: int = 0
+    """Windows' number: 1 is critical, 2 an error, 3 a warning, and 4 information. 0: it wasn't read."""
+
+    @property
+    def identity(self) -> tuple[object, ...]:
+        """Return what all readings of it share. Record IDs repeat, and earlier collectors don't read the level."""
+        return self.record_id, self.time_ms, self.provider, self.number, self.fields
 
 
 class LogExcerpt(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -9,11 +9,14 @@ from __future__ import annotations
 
 import enum
 import math
+from itertools import zip_longest
 
 import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.records.windows_events import WindowsLog
+from hvgui.cluster.results.logged_events import LoggedEvent, events_since
 from hvgui.cluster.values.ids import NodeId, VmId
 
 
@@ -21,10 +24,13 @@ class IncidentKind(enum.Enum):
     """What an account is about."""
 
     OUTAGE = "outage"
+    PROBLEM = "problem"
+    """A failure after which the VMs go on running, such as that of a migration."""
     DRAIN = "drain"
     MAINTENANCE = "maintenance"
     """A rolling maintenance, or the restart of a node that interrupted no VM."""
     CHANGES = "changes"
+    """Of settings, or VMs that were stopped outside any failure."""
     GAP = "gap"
     """A time in which the cluster wasn't followed."""
 
@@ -50,6 +56,24 @@ class IncidentCause(enum.Enum):
     VOLUME_FULL = "volume-full"
     WITNESS = "witness"
     GUEST_CRASH = "guest-crash"
+    WATCHDOG = "watchdog"
+    """A guest had stopped responding, and was reset."""
+
+
+class Symptom(enum.Enum):
+    """What happened to a part, if it didn't simply fail. It says nothing about the cause."""
+
+    START_FAILED = "start-failed"
+    MIGRATION_FAILED = "migration-failed"
+    MERGE_FAILED = "merge-failed"
+    REDIRECTED = "redirected"
+    SERVICE_STOPPED = "service-stopped"
+    STOPPED = "stopped"
+    """A reading doesn't tell whether a VM was shut down or turned off."""
+    TURNED_OFF = "turned-off"
+    SHUT_DOWN = "shut-down"
+    SAVED = "saved"
+    RESET = "reset"
 
 
 class IncidentPartKind(enum.Enum):
@@ -64,6 +88,9 @@ class IncidentPartKind(enum.Enum):
     VOLUME = "volume"
     WITNESS = "witness"
     VM = "vm"
+    ROLE = "role"
+    """One that isn't a VM."""
+    RESOURCE = "resource"
 
 
 class SpanState(enum.Enum):
@@ -74,6 +101,7 @@ class SpanState(enum.Enum):
     PAUSED = "paused"
     ISOLATED = "isolated"
     QUARANTINED = "quarantined"
+    REDIRECTED = "redirected"
     MOVING = "moving"
     """A node is drained, or a VM is migrated."""
     UNKNOWN = "unknown"
@@ -112,6 +140,26 @@ class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
     """Of a network: it's split, not down. Without a name, that's all networks."""
     failed_ns: int | None = None
     """Of a part without spans: when it failed."""
+    symptom: Symptom | None = None
+    times: int = 1
+    """How often it has failed, or was stopped."""
+    last_failed_ns: int | None = None
+    """Of a part that has failed several times."""
+    error_code: int = 0
+    role: str = ""
+    """Of a resource: the role that it belongs to."""
+    planned_quarantine_seconds: float | None = None
+
+    @property
+    def quarantine(self) -> StateSpan | None:
+        """Return the first time in which the cluster kept this node out. It only has an end if that is known."""
+        for span, following in zip_longest(self.spans, self.spans[1:]):
+            if span.state is not SpanState.QUARANTINED:
+                continue
+            if following is not None and following.state is SpanState.UNKNOWN:
+                return StateSpan(span.state, span.began_ns, None)
+            return StateSpan(span.state, span.began_ns, span.ended_ns)
+        return None
 
 
 class VmRecovery(enum.Enum):
@@ -160,6 +208,21 @@ class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True):
     source: EvidenceSource
     event_number: int = 0
     logged_on: tuple[str, ...] = ()
+    events: tuple[LoggedEvent, ...] = ()
+    """Windows' events that it stands for, oldest first."""
+    is_unknown_form: bool = False
+    """Whether hvgui doesn't know these events, and only quotes their fields."""
+
+    @property
+    def last_ns(self) -> int:
+        """Return the moment of the last event that it stands for."""
+        if not self.events:
+            return self.time_ns
+        return self.events[-1].time_ns
+
+    def has_error_since(self, time_ns: int) -> bool:
+        """Return whether it has an error or a warning from a moment on."""
+        return self.last_ns >= time_ns and any(event.is_error_or_warning for event in self.events)
 
 
 class BlindSpotKind(enum.Enum):
@@ -178,6 +241,8 @@ class BlindSpot(msgspec.Struct, frozen=True, kw_only=True):
     began_ns: int
     ended_ns: int
     node: str = ""
+    logs: tuple[WindowsLog, ...] = ()
+    """Those of the node that are missing. Empty: all of them."""
 
 
 class WorkEnding(enum.Enum):
@@ -199,13 +264,19 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     kind: IncidentKind
     began_ns: int
     ended_ns: int | None
-    """None: it's in progress, or its end isn't known."""
+    """None: it's in progress, or may be. See also `known_end_ns`."""
+    is_end_known: bool = True
+    """False: `ended_ns` is only its last sign."""
     parts: tuple[IncidentPart, ...] = ()
     """In the order in which they failed."""
     vms: tuple[VmOutage, ...] = ()
+    roles: tuple[VmOutage, ...] = ()
+    """The roles of a lost node that aren't VMs."""
     has_all_vms: bool = True
     """False: the evidence doesn't tell whether further VMs were interrupted."""
     lost_quorum: bool = False
+    stopped_seconds: float | None = None
+    """For how long no node was in the cluster, if that is known."""
     evidence: tuple[IncidentEvidence, ...] = ()
     blind_spots: tuple[BlindSpot, ...] = ()
     ending: WorkEnding | None = None
@@ -216,6 +287,8 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     """Of a gap: whether any of Windows' logs covers it. The blind spots name those that don't."""
     logged_outages: int = 0
     """Of a gap: how many outages the logs tell for that time."""
+    logged_errors: int = 0
+    """Of a gap: how many errors and warnings the logs have for that time."""
     began_earlier: bool = False
     """Whether `began_ns` is only its first sign: a reading after a gap, or the next start of a node."""
     is_continuation: bool = False
@@ -227,6 +300,35 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
         if not self.parts:
             return IncidentCause.UNKNOWN
         return self.parts[0].cause
+
+    @property
+    def known_end_ns(self) -> int | None:
+        """Return when it was over. None: it lasts, or no evidence shows its end."""
+        if not self.is_end_known:
+            return None
+        return self.ended_ns
+
+    @property
+    def has_vm_stops(self) -> bool:
+        """Return whether its changes are VMs that were stopped, and not settings."""
+        return self.kind is IncidentKind.CHANGES and any(part.symptom for part in self.parts)
+
+    @property
+    def is_only_of_roles(self) -> bool:
+        """Return whether nothing but roles and resources that aren't VMs has failed."""
+        of_roles = (IncidentPartKind.ROLE, IncidentPartKind.RESOURCE)
+        return bool(self.parts) and not self.vms and all(part.kind in of_roles for part in self.parts)
+
+    @property
+    def is_failure(self) -> bool:
+        """Return whether something has failed, with or without an outage."""
+        return self.kind in (IncidentKind.OUTAGE, IncidentKind.PROBLEM)
+
+    def reaches(self, time_ns: int) -> bool:
+        """Return whether it wasn't over before a moment, or has an error that was only logged afterward."""
+        if self.ended_ns is None or self.ended_ns >= time_ns:
+            return True
+        return any(line.has_error_since(time_ns) for line in self.evidence)
 
     @property
     def is_simulated(self) -> bool:
@@ -263,8 +365,10 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     """Oldest first."""
     sources: tuple[EvidenceSource, ...] = ()
     blind_spots: tuple[BlindSpot, ...] = ()
-    uninterpreted: tuple[IncidentEvidence, ...] = ()
-    """Windows' events of a form that hvgui doesn't know."""
+    events: tuple[LoggedEvent, ...] = ()
+    """All of Windows' events that were read, oldest first."""
+    unplaced: tuple[IncidentEvidence, ...] = ()
+    """The errors and warnings among them that are no evidence of any incident."""
     logged_until_ns: int | None = None
     simulated_until_ns: int | None = None
     """Of an imported lab, whose clock begins before its cluster was read: where each of its two accounts ends."""
@@ -272,6 +376,8 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     """The nodes and VMs that earlier outages had left down when this time began."""
     absent_when_read: tuple[str, ...] = ()
     """The nodes that were out of the cluster when an inventory was read."""
+    failed_when_read: tuple[str, ...] = ()
+    """The VMs that were in a failed state then."""
 
     def since(self, time_ns: int) -> WhatHappened:
         """Return what wasn't over before a moment."""
@@ -280,9 +386,10 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
         return replace(
             self,
             began_ns=max(self.began_ns, time_ns),
-            incidents=tuple(told for told in self.incidents if told.ended_ns is None or told.ended_ns >= time_ns),
+            incidents=tuple(told for told in self.incidents if told.reaches(time_ns)),
             blind_spots=tuple(replace(spot, began_ns=max(spot.began_ns, time_ns)) for spot in spots),
-            uninterpreted=tuple(line for line in self.uninterpreted if line.time_ns >= time_ns),
+            events=events_since(self.events, time_ns),
+            unplaced=tuple(line for line in self.unplaced if line.last_ns >= time_ns),
             still_down=tuple(dict.fromkeys(name for outage in over for name in outage.down_at(time_ns))),
         )
 
@@ -306,6 +413,16 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
         return any(spot.began_ns <= self.began_ns and until_ns <= spot.ended_ns for spot in of_all_nodes)
 
     @property
+    def uninterpreted(self) -> tuple[IncidentEvidence, ...]:
+        """Return the unplaced events of a form that hvgui doesn't know."""
+        return tuple(line for line in self.unplaced if line.is_unknown_form)
+
+    @property
+    def has_failures(self) -> bool:
+        """Return whether there is an outage or a problem."""
+        return any(incident.is_failure for incident in self.incidents)
+
+    @property
     def outages(self) -> tuple[IncidentAccount, ...]:
-        """Return the incidents in which something failed, oldest first."""
+        """Return the incidents in which something was down, or may have been, oldest first."""
         return tuple(incident for incident in self.incidents if incident.kind is IncidentKind.OUTAGE)

@@ -10,26 +10,24 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
 from hvgui.cluster.results.incident import (
-    BlindSpot,
     BlindSpotKind,
-    EvidenceSource,
     IncidentAccount,
     IncidentCause,
-    IncidentEvidence,
     IncidentKind,
     IncidentPart,
     IncidentPartKind,
     SpanState,
     StateSpan,
+    Symptom,
     VmOutage,
     VmRecovery,
-    WhatHappened,
     WorkEnding,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
 
 MomentText = Callable[[int], str]
 """Names a moment, so that it can follow "at"."""
@@ -48,6 +46,19 @@ _NODE_FAILURES = {
 _OTHER_FAILURES = {
     IncidentCause.VOLUME_FULL: "{name} ran out of space",
     IncidentCause.GUEST_CRASH: "The guest of {name} crashed",
+    IncidentCause.WATCHDOG: "A watchdog reset {name}",
+}
+_SYMPTOMS = {
+    Symptom.START_FAILED: "{name} failed to start",
+    Symptom.MIGRATION_FAILED: "The migration{s} of {name} failed",
+    Symptom.MERGE_FAILED: "The disk merge{s} of {name} failed",
+    Symptom.REDIRECTED: "{node} lost direct access to {name}",
+    Symptom.SERVICE_STOPPED: "The Cluster service on {name} was stopped",
+    Symptom.STOPPED: "{name} {was} stopped",
+    Symptom.TURNED_OFF: "{name} {was} turned off",
+    Symptom.SHUT_DOWN: "{name} {was} shut down",
+    Symptom.SAVED: "{name} {was} saved",
+    Symptom.RESET: "{name} {was} reset",
 }
 _CAUSES = {
     IncidentCause.UNKNOWN: "The cause isn't known.",
@@ -63,6 +74,11 @@ _CAUSES = {
     IncidentCause.VOLUME_FULL: "There was no space for disks to grow.",
     IncidentCause.WITNESS: "The cluster couldn't access its witness.",
     IncidentCause.GUEST_CRASH: "The guest's operating system crashed.",
+    IncidentCause.WATCHDOG: "The guest had stopped responding.",
+}
+_OF_ROLES = {
+    IncidentPartKind.ROLE: "The role{s} {name} failed",
+    IncidentPartKind.RESOURCE: "The resource{s} {name} failed",
 }
 _DOUBTFUL_CAUSES = (IncidentCause.UNKNOWN, IncidentCause.UNCLEAN_END)
 _STOP_ALL_VMS = (IncidentCause.CRASH, IncidentCause.POWER_LOSS, IncidentCause.UNCLEAN_END, IncidentCause.POWER_BUTTON)
@@ -72,6 +88,7 @@ _SPANS = {
     SpanState.PAUSED: "Paused",
     SpanState.ISOLATED: "Isolated",
     SpanState.QUARANTINED: "Quarantined",
+    SpanState.REDIRECTED: "Redirected",
     SpanState.MOVING: "Moving",
     SpanState.UNKNOWN: "Unknown",
 }
@@ -83,28 +100,32 @@ _POOR_ENDINGS = {
 }
 _KINDS = {
     IncidentKind.OUTAGE: "outage",
+    IncidentKind.PROBLEM: "problem",
     IncidentKind.DRAIN: "drain",
     IncidentKind.MAINTENANCE: "maintenance run",
     IncidentKind.CHANGES: "change",
     IncidentKind.GAP: "gap",
 }
-_SOURCES = {
-    EvidenceSource.SIMULATION: "the simulation's events",
-    EvidenceSource.READING: "the readings",
-    EvidenceSource.WINDOWS_EVENT: "Windows' logs",
-}
-_MAX_NAMED_NODES = 8
 _MAX_TOLD = 2
-"""How many failures or blind spots a sentence names. The others are counted."""
+"""How many failures a sentence names. The others are counted."""
 
 
 # An incident as a whole
 
 
 def incident_title(incident: IncidentAccount) -> str:
-    """Return the heading, such as `HOST3 crashed` or `4 settings changed`."""
+    """Return the heading, such as `HOST3 crashed`, `SQL01 failed 5 times` or `4 settings changed`."""
+    if len(incident.parts) == 1 and incident.parts[0].times > 1:
+        return f"{plain_title(incident)} {incident.parts[0].times:,} times"
+    return plain_title(incident)
+
+
+def plain_title(incident: IncidentAccount) -> str:
+    """Return the heading without how often it happened."""
     if incident.kind is IncidentKind.OUTAGE:
         return _outage_title(incident)
+    if incident.kind is IncidentKind.PROBLEM or incident.has_vm_stops:
+        return _words_for(_failure_pattern(incident.parts[0]), incident.parts)
     if incident.kind is IncidentKind.CHANGES:
         return f"{_count(len(incident.evidence), 'setting')} changed"
     if incident.kind is not IncidentKind.GAP:
@@ -116,7 +137,11 @@ def incident_title(incident: IncidentAccount) -> str:
 
 def incident_line(incident: IncidentAccount, moment: MomentText) -> str:
     """Return the short line below the heading: `03:12. 16 VMs down for 5 to 7 min`."""
-    if incident.kind is IncidentKind.CHANGES:
+    if incident.kind is IncidentKind.PROBLEM:
+        effect = _problem_line(incident)
+    elif incident.has_vm_stops:
+        effect = _return_of_stopped_vms(incident) or "Outside any failure"
+    elif incident.kind is IncidentKind.CHANGES:
         effect = _changed_objects(incident)
     elif incident.kind is IncidentKind.GAP:
         effect = _logs_of_gap(incident)
@@ -129,7 +154,11 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
     """Return the answer: `HOST3 crashed at 03:12. Its 16 VMs were down for 5 to 7 min, and all run again.`"""
     began = moment(incident.began_ns)
     if incident.kind is IncidentKind.OUTAGE:
-        return _joined(failure_text(incident, moment), effect_text(incident), doubt_text(incident))
+        details = _detail_sentences(incident, moment)
+        roles = _role_sentences(incident)
+        return _joined(failure_text(incident, moment), *details, effect_text(incident), *roles, doubt_text(incident))
+    if incident.kind is IncidentKind.PROBLEM or incident.has_vm_stops:
+        return _sentence_without_outage(incident, moment)
     title = incident_title(incident)
     if incident.kind is IncidentKind.CHANGES:
         if incident.ended_ns == incident.began_ns:
@@ -150,6 +179,10 @@ def incident_rating(incident: IncidentAccount) -> Rating:
     if incident.kind is IncidentKind.OUTAGE:
         if incident.lost_quorum or any(map(_has_stopped, incident.vms)):
             return Rating.BAD
+        if incident.roles or (incident.is_only_of_roles and incident.ended_ns is None):
+            return Rating.BAD
+        return Rating.WARNING
+    if incident.kind is IncidentKind.PROBLEM:
         return Rating.WARNING
     if incident.kind in (IncidentKind.GAP, IncidentKind.CHANGES):
         return Rating.UNKNOWN
@@ -163,6 +196,8 @@ def tally_text(incidents: Iterable[IncidentAccount]) -> str:
     for incident in incidents:
         if incident.is_continuation:
             has_continuation = True
+        elif incident.has_vm_stops:
+            counts[incident.kind] += sum(part.times for part in incident.parts)
         elif incident.kind is IncidentKind.CHANGES:
             counts[incident.kind] += len(incident.evidence)
         else:
@@ -210,6 +245,8 @@ def cause_text(part: IncidentPart) -> str:
 
 def doubt_text(incident: IncidentAccount) -> str:
     """Return what isn't known about the cause of an outage. Empty: it's known."""
+    if incident.parts and (incident.parts[0].error_code or incident.parts[0].symptom is Symptom.SERVICE_STOPPED):
+        return ""
     if incident.cause in _DOUBTFUL_CAUSES and not incident.is_continuation:
         return _CAUSES[incident.cause]
     return ""
@@ -236,6 +273,13 @@ def _rounded_up(time_ns: int, moment: MomentText) -> str:
 
 
 def _outage_title(incident: IncidentAccount) -> str:
+    if incident.parts and not incident.is_simulated:
+        part = incident.parts[0]
+        was_on_purpose = part.cause is IncidentCause.REQUESTED_RESTART or part.symptom is Symptom.SERVICE_STOPPED
+        if incident.lost_quorum and was_on_purpose:
+            return "The whole cluster stopped"
+        if part.quarantine is not None:
+            return f"{part.name} was quarantined"
     first, _ = _failures(incident)[0]
     return first
 
@@ -257,13 +301,14 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
         # A site stands for what is in it.
         if part.kind is IncidentPartKind.PLACE or failed_ns not in places_failed_ns:
             together.setdefault((pattern, part.reached_from, failed_ns // NANOSECONDS), []).append(part)
-    failures = []
-    for (pattern, node, _), parts in together.items():
-        names = list(dict.fromkeys(part.name for part in parts))
-        grammar = {"was": plural(len(names), "was", "were"), "s": plural(len(names), "", "s")}
-        words = pattern.format(name=list_names(names, 2), node=node, **grammar)
-        failures.append((words, _failed_ns(incident, parts[0])))
-    return failures
+    return [(_words_for(key[0], parts), _failed_ns(incident, parts[0])) for key, parts in together.items()]
+
+
+def _words_for(pattern: str, parts: Sequence[IncidentPart]) -> str:
+    names = list(dict.fromkeys(part.name for part in parts))
+    nodes = list(dict.fromkeys(part.reached_from for part in parts))
+    grammar = {"was": plural(len(names), "was", "were"), "s": plural(len(names), "", "s")}
+    return pattern.format(name=list_names(names, 2), node=list_names(nodes, 2), **grammar)
 
 
 def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:
@@ -277,6 +322,8 @@ def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:
 
 
 def _failure_pattern(part: IncidentPart) -> str:
+    if part.symptom is not None:
+        return _SYMPTOMS[part.symptom]
     pattern = _OTHER_FAILURES.get(part.cause, "{name} failed")
     match part.kind:
         case IncidentPartKind.NODE if part.cause is IncidentCause.CLUSTER_SERVICE and part.requested_by:
@@ -288,6 +335,8 @@ def _failure_pattern(part: IncidentPart) -> str:
             pattern = _network_pattern(part)
         case IncidentPartKind.PLACE:
             pattern = "The {name} failed"
+        case IncidentPartKind.ROLE | IncidentPartKind.RESOURCE:
+            pattern = _OF_ROLES[part.kind]
         case IncidentPartKind.WITNESS:
             pattern = "The witness failed"
         case IncidentPartKind.STORAGE if part.reached_from:
@@ -309,12 +358,107 @@ def _network_pattern(part: IncidentPart) -> str:
     return "All networks were partitioned"
 
 
-# What became of the VMs
+def _detail_sentences(incident: IncidentAccount, moment: MomentText) -> list[str]:
+    """Return what is known besides what failed and when: how often, with which error, and what the cluster did."""
+    sentences = []
+    if incident.stopped_seconds:
+        sentences.append(f"No node was in the cluster for {duration_text(incident.stopped_seconds)}.")
+    sentences += [_quarantine_sentence(part, span, moment) for part in incident.parts if (span := part.quarantine)]
+    if len(incident.parts) == 1 and incident.parts[0].role not in ("", incident.parts[0].name):
+        sentences.append(f"It belongs to the role {incident.parts[0].role}.")
+    repeated = [part for part in incident.parts if part.times > 1]
+    sentences += [_repeat_sentence(incident, part, moment) for part in repeated[:_MAX_TOLD]]
+    codes = dict.fromkeys(part.error_code for part in incident.parts if part.error_code)
+    return [*sentences, *map(error_sentence, list(codes)[:_MAX_TOLD])]
+
+
+def _repeat_sentence(incident: IncidentAccount, part: IncidentPart, moment: MomentText) -> str:
+    sentence = f"That happened {part.times:,} times"
+    if len(incident.parts) > 1:
+        sentence = f"{_words_for(_failure_pattern(part), [part])} {part.times:,} times"
+    if part.last_failed_ns is None:
+        return f"{sentence}."
+    return f"{sentence}, the last time at {moment(part.last_failed_ns)}."
+
+
+def _quarantine_sentence(part: IncidentPart, span: StateSpan, moment: MomentText) -> str:
+    sentence = f"{part.name} was quarantined at {moment(span.began_ns)}"
+    planned_seconds = part.planned_quarantine_seconds
+    if planned_seconds is not None:
+        sentence += f" for {duration_text(planned_seconds)}"
+    if span.ended_ns is not None:
+        return f"{sentence}, and was released after {duration_text(in_seconds(span.ended_ns - span.began_ns))}."
+    return f"{sentence}."
+
+
+# Problems, and VMs that were stopped
+
+
+def _sentence_without_outage(incident: IncidentAccount, moment: MomentText) -> str:
+    began = f"at {moment(incident.began_ns)}"
+    if incident.began_earlier:
+        began = f"before {_rounded_up(incident.began_ns, moment)}"
+    elif len(incident.parts) > 1:
+        began = f"from {moment(incident.began_ns)} on"
+    endings = [_end_of_problem(incident)]
+    if incident.has_vm_stops:
+        endings = [_return_of_stopped_vms(incident), "It isn't known who or what asked for that"]
+    details = _detail_sentences(incident, moment)
+    return _joined(f"{plain_title(incident)} {began}.", *details, *(f"{ending}." for ending in endings if ending))
+
+
+def _problem_line(problem: IncidentAccount) -> str:
+    meaning = error_meaning(problem.parts[0].error_code)
+    return meaning[:1].upper() + meaning[1:] or _end_of_problem(problem) or "The cause isn't known"
+
+
+def _end_of_problem(problem: IncidentAccount) -> str:
+    if problem.parts[0].symptom is Symptom.MIGRATION_FAILED:
+        return ""
+    if problem.known_end_ns is None:
+        return "No event shows that it's over"
+    return f"It was over after {duration_text(in_seconds(problem.known_end_ns - problem.began_ns))}"
+
+
+def _return_of_stopped_vms(stops: IncidentAccount) -> str:
+    last_spans = [part.spans[-1] for part in stops.parts if part.spans]
+    if not last_spans:
+        return ""  # A reset leaves a VM running.
+    still_off = [span for span in last_spans if span.ended_ns is None]
+    if len(last_spans) > 1:
+        if not still_off:
+            return "All were started again"
+        return f"No start is known for {len(still_off):,} of them"
+    (span,) = last_spans
+    if span.ended_ns is not None:
+        return f"It was started again after {duration_text(in_seconds(span.ended_ns - span.began_ns))}"
+    if span.state is SpanState.UNKNOWN:
+        return "No event shows when it was started again"
+    return "It hasn't been started again"
+
+
+# What became of the VMs and the other roles
+
+
+def _role_sentences(incident: IncidentAccount) -> list[str]:
+    sentences = [role_sentence(role) for role in incident.roles[:_MAX_TOLD]]
+    if len(incident.roles) > _MAX_TOLD:
+        sentences.append(f"{_count(len(incident.roles) - _MAX_TOLD, 'more role')} went offline.")
+    return sentences
+
+
+def role_sentence(role: VmOutage) -> str:
+    """Return what became of a role that isn't a VM: `The role SQL was online on HOST1 after about 40 s.`"""
+    if role.recovery is not VmRecovery.RESTARTED:
+        return f"The role {role.name} went offline, and no event shows it online again."
+    return f"The role {role.name} was online on {role.came_back_on} after {down_text([role])}."
 
 
 def effect_line(incident: IncidentAccount) -> str:
     """Return the worst that became of the VMs, in a few words: `16 VMs down for 5 to 7 min`."""
     if not incident.vms:
+        if incident.roles:
+            return f"{_count(len(incident.roles), 'role')} offline for {down_text(incident.roles)}"
         return _without_vms(incident)
     if waiting := _with_recovery(incident, VmRecovery.WAITING):
         return f"{_count(len(waiting), 'VM')} {_present_state(waiting)}"
@@ -432,7 +576,18 @@ def _rough_seconds(seconds: float) -> float:
     return 60 * round(seconds / 60)
 
 
+def _end_of_role_failure(incident: IncidentAccount) -> str:
+    if incident.known_end_ns is not None:
+        offline = duration_text(in_seconds(incident.known_end_ns - incident.began_ns))
+        return f"The role was online again after {offline}"
+    if incident.ended_ns is None:
+        return "The cluster has stopped trying to start the role"
+    return "No event shows the role online again"
+
+
 def _without_vms(incident: IncidentAccount) -> str:
+    if incident.is_only_of_roles:
+        return _end_of_role_failure(incident)
     if incident.ending is WorkEnding.INTERRUPTED:
         return "The node left the cluster meanwhile"
     if not incident.has_all_vms:
@@ -537,92 +692,14 @@ def _changed_objects(incident: IncidentAccount) -> str:
 def _logs_of_gap(gap: IncidentAccount) -> str:
     if gap.logged_outages:
         return f"Windows logged {_count(gap.logged_outages, 'outage')}"
+    if gap.logged_errors:
+        errors = plural(gap.logged_errors, "error or warning", "errors or warnings")
+        return f"Windows logged {gap.logged_errors:,} {errors}"
     if not gap.logs_were_read:
         return "Windows' logs of that time weren't read"
     if any(spot.kind is not BlindSpotKind.NOT_FOLLOWED for spot in gap.blind_spots):
         return "Windows' logs only cover a part of it"
     return "Windows logged no failure"
-
-
-# How hvgui knows
-
-
-def evidence_label(evidence: IncidentEvidence) -> str:
-    """Return where a line of evidence comes from: `Reading`, `Event 41 on HOST3` or `Event 1135 on 3 nodes`."""
-    if evidence.source is EvidenceSource.READING:
-        return "Reading"
-    if evidence.source is EvidenceSource.SIMULATION:
-        if evidence.event_number:
-            return f"Simulated event {evidence.event_number}"
-        return "Simulation"
-    nodes = evidence.logged_on
-    if not nodes:
-        return f"Event {evidence.event_number}"
-    return f"Event {evidence.event_number} on {plural(len(nodes), nodes[0], f'{len(nodes)} nodes')}"
-
-
-def blind_spot_sentences(spots: Iterable[BlindSpot], moment: MomentText) -> list[str]:
-    """Return what is missing, oldest first. Nodes share a sentence, and a time within another one has none."""
-    nodes_by_time: dict[tuple[BlindSpotKind, str], dict[str, None]] = {}
-    told_until_ns: dict[tuple[BlindSpotKind, str], int] = {}
-    for spot in sorted(spots, key=lambda spot: (spot.began_ns, -spot.ended_ns, spot.node)):
-        wider_ns = (told_until_ns.get((spot.kind, node), -math.inf) for node in (spot.node, ""))
-        if spot.ended_ns <= max(wider_ns):
-            continue
-        told_until_ns[spot.kind, spot.node] = spot.ended_ns
-        time = f"from {moment(spot.began_ns)} to {moment(spot.ended_ns)}"
-        nodes_by_time.setdefault((spot.kind, time), {})[spot.node] = None
-    return [_blind_spot_sentence(kind, sorted(nodes), time) for (kind, time), nodes in nodes_by_time.items()]
-
-
-def _blind_spot_sentence(kind: BlindSpotKind, nodes: list[str], time: str) -> str:
-    unfollowed = "The cluster wasn't"
-    logs = "Event logs"
-    if all(nodes):
-        names = list_names(nodes, _MAX_NAMED_NODES)
-        unfollowed = plural(len(nodes), f"{names} wasn't", f"{names} weren't")
-        logs += f" of {names}"
-    if kind is BlindSpotKind.NOT_FOLLOWED:
-        return f"{unfollowed} followed {time}."
-    if kind is BlindSpotKind.LOG_NOT_READ:
-        return f"{logs} weren't read for the time {time}."
-    return f"{logs} don't cover the time {time}."
-
-
-def quiet_sentence(happened: WhatHappened, moment: MomentText) -> str:
-    """Return the answer for a time without an outage. It says what was read, and what wasn't."""
-    answer = _what_was_read(happened, moment)
-    if down := happened.still_down:
-        answer += f" An earlier outage had left {list_names(down)} down."
-    elif absent := happened.absent_when_read:
-        answer += f" When the cluster was read, it was without {list_names(absent)}."
-    return answer
-
-
-def _what_was_read(happened: WhatHappened, moment: MomentText) -> str:
-    if not happened.sources:
-        return "It isn't known what happened, because neither readings nor Windows' logs cover this time."
-    sources = list_names([words for source, words in _SOURCES.items() if source in happened.sources])
-    answer = f"There is no failure in {sources} since {moment(happened.began_ns)}."
-    if not happened.blind_spots and not happened.uninterpreted:
-        return answer
-    missing = blind_spot_sentences(happened.blind_spots, moment)
-    if len(missing) > _MAX_TOLD + 1:
-        missing[_MAX_TOLD:] = [f"There are {len(missing) - _MAX_TOLD:,} more such gaps."]
-    if happened.uninterpreted:
-        missing.append(f"{_count(len(happened.uninterpreted), 'event')} of an unknown form couldn't be interpreted.")
-    if happened.is_unread:
-        return _joined("It isn't known whether anything failed.", *missing)
-    return _joined(answer, "That doesn't rule one out.", *missing)
-
-
-def quiet_rating(happened: WhatHappened) -> Rating:
-    """Return the rating of a time without an outage. It's only good if everything was read and understood."""
-    if happened.still_down or happened.absent_when_read:
-        return Rating.WARNING
-    if happened.blind_spots or happened.uninterpreted or not happened.sources:
-        return Rating.UNKNOWN
-    return Rating.GOOD
 
 
 def _count(number: int, noun: str) -> str:

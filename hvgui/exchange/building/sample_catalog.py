@@ -19,6 +19,8 @@ INHERITED = SampleInfo(
     "A cluster as the collector finds it: four uneven nodes, a year of history, and problems that nobody has fixed.",
 )
 INHERITED_FILES = ("inherited-september.json", "inherited-october.json")
+BAD_NIGHT_FILE = "inherited-bad-night.json"
+"""A later reading of that cluster, after a night with incidents. It's no part of the sample."""
 """Its inventories, the older one first."""
 
 
@@ -54,9 +56,10 @@ def inherited_inventories() -> tuple[Path, ...]:
 
 
 def save_inherited_inventories(folder: Path, *, overwrite: bool = False) -> tuple[Path, ...]:
-    """Copy both inventories into a folder, and return the copies. Raises ValueError with a sentence."""
+    """Copy both inventories and the bad night into a folder, and return the copies. Raises ValueError."""
     try:
-        contents = {folder / shipped.name: shipped.read_bytes() for shipped in inherited_inventories()}
+        examples = (*inherited_inventories(), shipped_file(f"samples/{BAD_NIGHT_FILE}"))
+        contents = {folder / shipped.name: shipped.read_bytes() for shipped in examples}
         if not folder.is_dir():
             raise ValueError(f"The folder {folder} doesn't exist.")
         for path, content in contents.items():

@@ -45,6 +45,7 @@ _LOOKS = {
     SpanState.PAUSED: _StateLook("waiting", "warning"),
     SpanState.ISOLATED: _StateLook("waiting", "warning"),
     SpanState.QUARANTINED: _StateLook("waiting", "warning"),
+    SpanState.REDIRECTED: _StateLook("waiting", "warning"),
     SpanState.MOVING: _StateLook("starting", "accent"),
     SpanState.UNKNOWN: _StateLook("base", "muted"),
 }
@@ -295,6 +296,8 @@ class _IncidentDrawing(MarkDrawing):
         texts = [word]
         if bar.is_forecast:
             self._legend["Forecast"] = bar._replace(span=None)
+        elif bar.state is SpanState.QUARANTINED and bar.span.ended_ns is not None:
+            texts = [f"{word} for {duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))}", word]
         elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
             wait = duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))
             if self._account.began_earlier and bar.span.began_ns <= self._account.began_ns:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from datetime import datetime, timedelta, timezone
 from typing import NamedTuple
 
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar, format_time_of_day
@@ -15,10 +16,33 @@ class IncidentClock(NamedTuple):
     calendar: Calendar
     local_ns: Callable[[int], int] = int
     """Adds the shift of daylight saving time."""
+    utc_offset: timedelta | None = None
+    """Of the cluster's clocks where that shift is 0. None: it isn't known, or the lab has no dates."""
+
+    def zone(self, time_ns: int) -> timezone | None:
+        """Return the time zone of a moment. None: it isn't known."""
+        if self.utc_offset is None:
+            return None
+        shift = timedelta(microseconds=(self.local_ns(time_ns) - time_ns) // 1000)
+        # Zones differ by quarters of an hour. The rest of a shift is a clock that was set.
+        quarters = round((self.utc_offset + shift) / timedelta(minutes=15))
+        return timezone(quarters * timedelta(minutes=15))
 
     def exact(self, time_ns: int) -> str:
         """Return `03:12:20`."""
         return format_clock(self.local_ns(time_ns) % DAY_NS).partition(".")[0]
+
+    def day_and_second(self, time_ns: int) -> str:
+        """Return `29 Dec 03:12:20`."""
+        day = self.calendar.day(self.local_ns(time_ns)).split(" ", 1)[-1]
+        return f"{day} {self.exact(time_ns)}"
+
+    def iso(self, time_ns: int) -> str:
+        """Return `2026-12-29T03:12:20+01:00`, as far as date and zone are known."""
+        moment = self.calendar.moment(self.local_ns(time_ns))
+        if moment is None:
+            return self.short(time_ns)
+        return moment.replace(tzinfo=self.zone(time_ns)).isoformat(timespec="seconds")
 
     def short(self, time_ns: int) -> str:
         """Return `03:12`."""
@@ -47,3 +71,11 @@ class IncidentClock(NamedTuple):
         if step_ns >= DAY_NS or self.local_ns(time_ns) % DAY_NS == 0:
             return self.calendar.day(self.local_ns(time_ns)).partition(" ")[2]
         return self.short(time_ns)
+
+
+def utc_offset_of(collected: str) -> timedelta | None:
+    """Return the time zone in which a cluster was read. None: it was never read."""
+    try:
+        return datetime.fromisoformat(collected).utcoffset()
+    except ValueError:
+        return None

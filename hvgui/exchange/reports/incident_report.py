@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hvgui import __version__
+from hvgui.cluster.results.evidence_text import (
+    blind_spot_sentences,
+    evidence_label,
+    full_tally_text,
+    quiet_rating,
+    quiet_sentence,
+    unplaced_title,
+)
 from hvgui.cluster.results.incident import (
     EvidenceSource,
     IncidentAccount,
@@ -15,21 +23,11 @@ from hvgui.cluster.results.incident import (
     VmRecovery,
     WhatHappened,
 )
-from hvgui.cluster.results.incident_text import (
-    blind_spot_sentences,
-    down_text,
-    evidence_label,
-    incident_line,
-    incident_rating,
-    incident_sentence,
-    incident_title,
-    quiet_rating,
-    quiet_sentence,
-    tally_text,
-)
+from hvgui.cluster.results.incident_series import IncidentSeries, condensed, series_of
+from hvgui.cluster.results.incident_text import down_text, role_sentence
 from hvgui.cluster.results.rating import worst_rating
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST
-from hvgui.cluster.values.calendar import Calendar, format_date
+from hvgui.cluster.values.calendar import format_date
 from hvgui.exchange.reports.chart_marks import SVG_FONT_PIXELS, SVG_LINE_PIXELS, SVG_TAGS, SVG_WIDTH, text_width
 from hvgui.exchange.reports.incident_chart import (
     INCIDENT_COLORS,
@@ -65,43 +63,70 @@ class _IncidentSection(NamedTuple):
     chart: IncidentChart | None
     vms: list[tuple[str, ...]]
     has_all_vms: bool
+    roles: list[str]
     evidence_heading: str
     evidence: list[tuple[str, ...]]
     blind_spots: list[str]
 
 
 def incidents_html(
-    happened: WhatHappened, cluster_name: str, calendar: Calendar, local_ns: Callable[[int], int] = int
+    happened: WhatHappened, cluster_name: str, clock: IncidentClock, *, is_practice: bool = False
 ) -> Iterator[str]:
-    """Generate the HTML file in chunks, with the newest incident first. For `local_ns`, see `IncidentClock`."""
-    clock = IncidentClock(calendar, local_ns)
-    accounts = happened.incidents[::-1]
-    if accounts:
-        conclusion = f"{tally_text(accounts)}."
-        if not happened.outages:
-            conclusion += f" {quiet_sentence(happened, clock.dated)}"
-        rating = worst_rating(quiet_rating(happened), *map(incident_rating, accounts))
-    else:
-        conclusion = quiet_sentence(happened, clock.dated)
-        rating = quiet_rating(happened)
+    """Generate the HTML file in chunks, with the newest incident first. `is_practice`: all of it is simulated."""
+    entries = series_of(happened.incidents)[::-1]
+    sentences = []
+    if tally := full_tally_text(happened):
+        sentences.append(f"{tally}.")
+    if not happened.has_failures:
+        sentences.append(quiet_sentence(happened, clock.dated))
+    rating = worst_rating(quiet_rating(happened), *(entry.rating() for entry in entries))
+    is_mixed = EvidenceSource.SIMULATION in happened.sources and len(happened.sources) > 1
     return render(
         "incidents.html",
         cluster_name=cluster_name,
-        conclusion=conclusion,
+        conclusion=" ".join(sentences),
         tone=rating.value,
-        facts=(
-            ("Period", f"{_with_year(clock, happened.began_ns)} to {_with_year(clock, happened.ended_ns)}"),
-            ("Sources", "; ".join(_SOURCES[source] for source in happened.sources) or "None"),
-            ("Written by", f"hvgui {__version__}"),
-        ),
-        contents=[(incident_title(account), incident_line(account, clock.dated)) for account in accounts],
-        sections=(_section(account, drawn_until_ns(happened, account), clock) for account in accounts),
+        facts=list(_facts(happened, clock, is_practice=is_practice)),
+        contents=[(_title(entry, is_mixed=is_mixed), entry.line(clock.dated)) for entry in entries],
+        sections=(_section(entry, happened, clock, is_mixed=is_mixed) for entry in entries),
         blind_spots=blind_spot_sentences(happened.blind_spots, clock.dated),
-        uninterpreted=_evidence_rows(happened.uninterpreted, clock),
+        unplaced_title=unplaced_title(happened.unplaced),
+        unplaced=_evidence_rows(condensed(happened.unplaced, clock.dated), clock),
         chart_colors=INCIDENT_COLORS,
         font_pixels=SVG_FONT_PIXELS,
         tags=SVG_TAGS,
     )
+
+
+def _facts(happened: WhatHappened, clock: IncidentClock, *, is_practice: bool) -> Iterator[tuple[str, str]]:
+    if is_practice:
+        yield "Simulated", "Yes. This is the practice cluster, and nothing here happened on a real one."
+    elif happened.sources == (EvidenceSource.SIMULATION,):
+        yield "Simulated", "Yes. This is a lab, and nothing here happened on a real cluster."
+    elif EvidenceSource.SIMULATION in happened.sources:
+        yield "Simulated", "In part. What is marked as simulated only happened in a lab."
+    yield "Period", f"{_with_year(clock, happened.began_ns)} to {_with_year(clock, happened.ended_ns)}"
+    yield "Time zone", _time_zone(happened, clock)
+    yield "Sources", "; ".join(_SOURCES[source] for source in happened.sources) or "None"
+    if EvidenceSource.WINDOWS_EVENT in happened.sources:
+        errors = sum(event.is_error_or_warning for event in happened.events)
+        yield "Windows' events", f"{len(happened.events):,} read, of which {errors:,} are errors or warnings"
+    yield "Written by", f"hvgui {__version__}"
+
+
+def _time_zone(happened: WhatHappened, clock: IncidentClock) -> str:
+    first, last = clock.zone(happened.began_ns), clock.zone(happened.ended_ns)
+    if last is None:
+        return "None. Times are on the lab's clock."
+    if first == last:
+        return f"{last}, that of the cluster"
+    return f"That of the cluster: {first} at first, and {last} at the end"
+
+
+def _title(entry: IncidentSeries, *, is_mixed: bool) -> str:
+    if is_mixed and entry.latest.is_simulated:
+        return f"{entry.title()} (simulated)"
+    return entry.title()
 
 
 def _evidence_heading(account: IncidentAccount) -> str:
@@ -111,19 +136,23 @@ def _evidence_heading(account: IncidentAccount) -> str:
     return "How hvgui knows"
 
 
-def _section(account: IncidentAccount, now_ns: int, clock: IncidentClock) -> _IncidentSection:
+def _section(
+    entry: IncidentSeries, happened: WhatHappened, clock: IncidentClock, *, is_mixed: bool
+) -> _IncidentSection:
+    account = entry.latest
     chart = None
-    if rows := incident_rows(account, {"parts": len(account.parts)}, NO_RECOVERY_FORECAST):
-        chart = incident_chart(account, rows, now_ns, clock, _ROOM)
+    if rows := incident_rows(account, {"parts": len(account.parts), "roles": len(account.roles)}, NO_RECOVERY_FORECAST):
+        chart = incident_chart(account, rows, drawn_until_ns(happened, account), clock, _ROOM)
     return _IncidentSection(
-        title=incident_title(account),
-        sentence=incident_sentence(account, clock.dated),
-        tone=incident_rating(account).value,
+        title=_title(entry, is_mixed=is_mixed),
+        sentence=entry.sentence(clock.dated),
+        tone=entry.rating().value,
         chart=chart,
         vms=[_vm_cells(vm, clock) for vm in by_priority(account.vms)],
         has_all_vms=account.has_all_vms,
+        roles=[role_sentence(role) for role in account.roles],
         evidence_heading=_evidence_heading(account),
-        evidence=_evidence_rows(account.evidence, clock),
+        evidence=_evidence_rows(entry.evidence(clock.dated), clock),
         blind_spots=blind_spot_sentences(account.blind_spots, clock.dated),
     )
 

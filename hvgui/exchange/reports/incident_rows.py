@@ -20,7 +20,14 @@ from hvgui.cluster.results.incident import (
     VmOutage,
     VmRecovery,
 )
-from hvgui.cluster.results.incident_text import cause_text, down_text, part_label, vm_line, vm_sentence
+from hvgui.cluster.results.incident_text import (
+    cause_text,
+    down_text,
+    part_label,
+    role_sentence,
+    vm_line,
+    vm_sentence,
+)
 from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -71,7 +78,7 @@ def incident_rows(
     account: IncidentAccount, unfolded: Mapping[str, int], forecast: RecoveryForecast
 ) -> list[IncidentRow]:
     """Return the rows from top to bottom. `unfolded` has the folds that the user has clicked."""
-    if account.kind is IncidentKind.CHANGES:
+    if account.kind is IncidentKind.CHANGES and not account.has_vm_stops:
         return []
     if account.kind is IncidentKind.GAP:
         return _first_rows(_gap_rows(account), "sources", unfolded)
@@ -83,6 +90,7 @@ def incident_rows(
     ]
     rows = _first_rows(parts, "parts", unfolded)
     rows += _VmRows(account, unfolded, forecast).rows()
+    rows += _first_rows([_role_row(role) for role in account.roles], "roles", unfolded)
     if not account.has_all_vms:
         rows.append(_unknown_vms_row(account))
     return rows
@@ -142,6 +150,13 @@ def _part_row(number: int, part: IncidentPart, forecast: RecoveryForecast) -> In
     if last.ended_ns is None and part.kind is IncidentPartKind.NODE and part.node in forecast.nodes:
         return row._replace(coming=forecast.nodes[part.node].spans)
     return row
+
+
+def _role_row(role: VmOutage) -> IncidentRow:
+    row = IncidentRow(f"role {role.name}", role.name, role_sentence(role))
+    if role.recovery is VmRecovery.RESTARTED:
+        return row._replace(spans=role.spans, ending=vm_line(role))
+    return row._replace(spans=(StateSpan(SpanState.UNKNOWN, role.spans[0].began_ns, None),))
 
 
 def _unknown_vms_row(account: IncidentAccount) -> IncidentRow:

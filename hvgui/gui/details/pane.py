@@ -18,7 +18,6 @@ from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
-from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -65,7 +64,9 @@ if TYPE_CHECKING:
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.failover.quorum.tab import QuorumTab
+    from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
+    from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
     from hvgui.gui.features.network.map_tab import NetworkMapTab
     from hvgui.gui.features.overview.tab import OverviewTab
     from hvgui.gui.features.storage.pool.tab import PoolTab
@@ -73,6 +74,7 @@ if TYPE_CHECKING:
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
+_WITH_OWN_EVENTS = (Kind.VM, Kind.NODE, Kind.VOLUME)
 
 
 class DetailsPane(QWidget):
@@ -99,6 +101,8 @@ class DetailsPane(QWidget):
     """Emitted with a moment to show, in ns."""
     event_area_built = Signal(object)
     """Emitted with the EventArea when the page of the events is first shown."""
+    said = Signal(str, str)
+    """Emitted with a message for the window and its tone."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         from hvgui.gui.features.overview.tab import OverviewTab  # noqa: PLC0415  brings numpy along
@@ -145,7 +149,9 @@ class DetailsPane(QWidget):
         self._forward_selection(self.overview)
         # It has to hear the events from the beginning.
         self._event_model = EventModel(cluster_view.bridge, self)
-        self._events = LazyTab("events", self._new_event_area, home)
+        self._events = LazyTab("events", self._new_events_page, home)
+        self._own_events = LazyTab("own events", self._new_own_events, home)
+        self._own_events.hide()
         self.happened = LazyTab("what happened", self._new_happened_page, home)
         for widget in (self._summary, self._quorum, self._tips, self._events, self.happened):
             widget.hide()
@@ -168,6 +174,11 @@ class DetailsPane(QWidget):
         """What the current tab shows."""
         tab = self.tabs.currentWidget()
         return tab.contents if isinstance(tab, LazyTab) else tab
+
+    @property
+    def shows_events(self) -> bool:
+        """Whether the current tab is a list of events."""
+        return self.tabs.currentWidget() in (self._events, self._own_events)
 
     def show_ref(self, ref: Ref) -> None:
         """Show another object."""
@@ -195,6 +206,8 @@ class DetailsPane(QWidget):
             tab.show_ref(ref)
         if page.snapshots:
             self._snapshots_tab().show_ref(ref)
+        if ref.kind in _WITH_OWN_EVENTS and self._own_events.is_built:
+            self._own_events.contents.show_ref(ref)
         self.refresh()
 
     def update_buttons(self) -> None:
@@ -247,8 +260,9 @@ class DetailsPane(QWidget):
         self.capacity.redraw()
         if self.happened.is_built:
             self.happened.contents.detail.redraw()
-        if self._events.is_built:
-            self._events.contents.dress()
+        for events in (self._events, self._own_events):
+            if events.is_built:
+                events.contents.redraw()
         for tab in (self._snapshots, self._tips.contents if self._tips.is_built else None, self.pool):
             if tab is not None:
                 tab.redraw()
@@ -322,6 +336,9 @@ class DetailsPane(QWidget):
         yield from self._topic_tabs_of(page)
         for kind, _ in page.own_tables:
             yield self._disks_tab() if kind is DISK_TABLE else self._table(kind), tr(kind.rows)
+        bridge = self._cluster_view.bridge
+        if self._ref.kind in _WITH_OWN_EVENTS and (bridge.following is not None or bridge.account.has_windows_logs()):
+            yield self._own_events, tr("Events")
         if page.properties:
             yield self._summary, tr("Properties")
 
@@ -427,11 +444,24 @@ class DetailsPane(QWidget):
         page.detail.time_wanted.connect(self.time_wanted)
         return page
 
-    def _new_event_area(self, parent: QWidget) -> EventArea:
-        area = EventArea(self._cluster_view.bridge, parent, self._event_model)
-        area.pane.opened.connect(self.opened)
-        self.event_area_built.emit(area)
-        return area
+    def _new_events_page(self, parent: QWidget) -> AllEventsPage:
+        from hvgui.gui.features.history.all_events import AllEventsPage  # noqa: PLC0415  not before it is wanted
+
+        page = AllEventsPage(self._cluster_view, self._event_model, parent)
+        page.area.pane.opened.connect(self.opened)
+        page.windows_events.opened.connect(self.opened)
+        page.windows_events.said.connect(self.said)
+        self.event_area_built.emit(page.area)
+        return page
+
+    def _new_own_events(self, parent: QWidget) -> WindowsEventList:
+        from hvgui.gui.features.history.incidents.windows_events import WindowsEventList  # noqa: PLC0415  the same
+
+        events = WindowsEventList(self._cluster_view, parent)
+        events.show_ref(self._ref)
+        events.opened.connect(self.opened)
+        events.said.connect(self.said)
+        return events
 
     def _new_quorum_tab(self, parent: QWidget) -> QuorumTab:
         from hvgui.gui.features.failover.quorum.tab import QuorumTab  # noqa: PLC0415  not before it is wanted

@@ -58,7 +58,8 @@ class LastLook:
 
     def unseen_part(self, account: IncidentAccount) -> IncidentAccount:
         """Return a new incident without the changes of settings that it already had at the last visit."""
-        if account.kind is IncidentKind.CHANGES and self._before_visit is not None:
+        is_of_settings = account.kind is IncidentKind.CHANGES and not account.has_vm_stops
+        if is_of_settings and self._before_visit is not None:
             for count in range(len(account.evidence), 0, -1):
                 if _fingerprint_of_changes(account.key, count) in self._before_visit.seen:
                     return replace(account, evidence=account.evidence[count:])
@@ -81,7 +82,8 @@ def _fingerprint(account: IncidentAccount) -> int:
     if account.kind is IncidentKind.CHANGES:
         return _fingerprint_of_changes(account.key, len(account.evidence))
     facts = (account.key, account.ended_ns is None, len(account.parts), len(account.vms), account.cause.value)
-    return zlib.crc32(ascii(facts).encode())
+    repeats = [part.times for part in account.parts if part.times > 1]
+    return zlib.crc32(ascii((*facts, *repeats)).encode())
 
 
 def _fingerprint_of_changes(key: str, count: int) -> int:

@@ -8,7 +8,14 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, VmOutage, VmRecovery, WhatHappened
+from hvgui.cluster.results.incident import (
+    EvidenceSource,
+    IncidentAccount,
+    IncidentKind,
+    VmOutage,
+    VmRecovery,
+    WhatHappened,
+)
 from hvgui.cluster.results.incident_text import effect_line, effect_text, incident_title
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
@@ -92,6 +99,13 @@ class ShownAccount:
         if self._happened.ended_ns < self._bridge.time_ns:
             self._happened = replace(self._happened, ended_ns=self._bridge.time_ns)
         return self._happened
+
+    def has_windows_logs(self) -> bool:
+        """Return whether any of Windows' logs were read. That doesn't work out the account."""
+        following = self._bridge.following
+        if following is None:
+            return bool(self._bridge.cluster.readings.packed_logs)
+        return following.what_happened is not None and EvidenceSource.WINDOWS_EVENT in following.what_happened.sources
 
     def of(self, incident: Incident) -> ToldIncident | None:
         """Return the account of what a group of events belongs to. None: it has none."""

@@ -19,7 +19,7 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.samples import DAY_MS
-from hvgui.exchange.reports.incident_clock import IncidentClock
+from hvgui.exchange.reports.incident_clock import IncidentClock, utc_offset_of
 from hvgui.lab.importing.recorded import with_earlier_nodes
 from hvgui.lab.incidents.from_readings.account import what_recording_tells
 from hvgui.lab.incidents.from_readings.watch import NS_PER_MS
@@ -39,6 +39,7 @@ class DatedIncidents:
     moment: Callable[[int], datetime | None]
     """Returns None in a lab without dates."""
     about_damage: str = ""
+    is_practice: bool = False
 
     def iso(self, time_ns: int | None) -> str | None:
         """Return a moment for programs: in ISO 8601, or else as the lab's clock shows it."""
@@ -103,7 +104,8 @@ class DatedIncidents:
 
 def incidents_of_lab(cluster: Cluster, happened: WhatHappened) -> DatedIncidents:
     """Return the account of a lab with that lab's clock."""
-    return DatedIncidents(cluster.name, happened, IncidentClock(cluster.calendar), partial(_moment, cluster))
+    clock = IncidentClock(cluster.calendar, utc_offset=utc_offset_of(cluster.collected))
+    return DatedIncidents(cluster.name, happened, clock, partial(_moment, cluster))
 
 
 def recorded_incidents(path: Path) -> DatedIncidents:
@@ -133,8 +135,9 @@ def _of_recording(recording: Recording) -> DatedIncidents:
     if recording.origin.is_practice:
         name += " (simulated)"
     happened = what_recording_tells(recording, zero_ms=zero_ms, cluster=cluster)
-    clock = IncidentClock(Calendar(clocks.latest.moment(zero_ms).date()), local_ns)
-    return DatedIncidents(name, happened, clock, moment, recording.notice)
+    zero = clocks.latest.moment(zero_ms)
+    clock = IncidentClock(Calendar(zero.date()), local_ns, zero.utcoffset())
+    return DatedIncidents(name, happened, clock, moment, recording.notice, recording.origin.is_practice)
 
 
 def _moment(cluster: Cluster, time_ns: int) -> datetime | None:

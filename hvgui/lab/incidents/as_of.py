@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import BlindSpot, IncidentAccount, StateSpan, VmOutage, VmRecovery, WhatHappened
+from hvgui.cluster.results.logged_events import events_until
 
 
 def as_of(happened: WhatHappened, time_ns: int) -> WhatHappened:
@@ -15,7 +16,8 @@ def as_of(happened: WhatHappened, time_ns: int) -> WhatHappened:
         ended_ns=min(happened.ended_ns, time_ns),
         incidents=tuple(_incident(incident, time_ns) for incident in begun),
         blind_spots=_blind_spots(happened.blind_spots, time_ns),
-        uninterpreted=tuple(line for line in happened.uninterpreted if line.time_ns <= time_ns),
+        events=events_until(happened.events, time_ns),
+        unplaced=tuple(line for line in happened.unplaced if line.time_ns <= time_ns),
     )
 
 
@@ -33,6 +35,8 @@ def _incident(incident: IncidentAccount, time_ns: int) -> IncidentAccount:
         ended_ns=None,
         ending=None,
         vms=tuple(_vm(vm, time_ns) for vm in incident.vms if _has_begun(vm.spans, time_ns)),
+        roles=tuple(_vm(role, time_ns) for role in incident.roles if _has_begun(role.spans, time_ns)),
+        stopped_seconds=None,
         blind_spots=_blind_spots(incident.blind_spots, time_ns),
     )
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import ClusterAsRead, Readings
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
 from hvgui.cluster.values.calendar import MINUTE_NS, WEEK_NS
 
@@ -73,7 +74,8 @@ def _told(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
 
     happened = what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
     absent = (node.name for node in cluster.nodes.values() if node.is_member and not node.is_up)
-    return replace(happened, absent_when_read=tuple(absent))
+    failed = (vm.name for vm in cluster.vms.values() if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL))
+    return replace(happened, absent_when_read=tuple(absent), failed_when_read=tuple(failed))
 
 
 def with_logged(simulated: WhatHappened, logged: WhatHappened | None) -> WhatHappened:

@@ -12,6 +12,8 @@ class LocalTime(msgspec.Struct, frozen=True):
 
     shifts: tuple[tuple[int, int], ...] = ((0, 0),)
     """From which moment on the local time was how far ahead, in nanoseconds. The oldest is first."""
+    utc_offset_minutes: int = 0
+    """Of the local time where it isn't ahead."""
 
     def at(self, time_ns: int) -> int:
         """Return the local time of a moment."""

@@ -26,6 +26,7 @@ class WindowClock:
         self.history = history
         """The session replaces it when the computer's clock or the cluster's offset changes."""
         self._shift_ms = history.latest.shift_ms
+        self._utc_offset_minutes = history.latest.utc_offset_minutes
         self.first_day = history.latest.moment(first_ms).date()
         self.midnight_ms = first_ms - (first_ms + self._shift_ms) % (1000 * _DAY_SECONDS)
 
@@ -40,7 +41,7 @@ class WindowClock:
         shifts = []
         for from_ms, _, setting in self.history.spans():
             shifts.append((self.in_ns(from_ms), (setting.shift_ms - self._shift_ms) * _NS_PER_MS))
-        return LocalTime(tuple(shifts))
+        return LocalTime(tuple(shifts), self._utc_offset_minutes)
 
     def in_ns(self, time_ms: int) -> int:
         """Return a reading's moment on this clock."""

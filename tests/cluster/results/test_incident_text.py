@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.results import evidence_text
 from hvgui.cluster.results import incident_text as text
 from hvgui.cluster.results.incident import (
     BlindSpot,
@@ -56,9 +57,9 @@ def test_drain_is_only_good_if_it_is_known_to_have_interrupted_nothing() -> None
 def test_time_is_only_quiet_as_far_as_it_was_read() -> None:
     quiet = WhatHappened(began_ns=0, ended_ns=9, sources=(EvidenceSource.WINDOWS_EVENT,))
     partly = replace(quiet, blind_spots=(UNREAD,))
-    assert text.quiet_sentence(quiet, str) == "There is no failure in Windows' logs since 0."
-    assert "HOST1 weren't read" in text.quiet_sentence(partly, str)
-    assert (text.quiet_rating(quiet), text.quiet_rating(partly)) == (Rating.GOOD, Rating.UNKNOWN)
+    assert evidence_text.quiet_sentence(quiet, str) == "There is no failure in Windows' logs since 0."
+    assert "HOST1 weren't read" in evidence_text.quiet_sentence(partly, str)
+    assert (evidence_text.quiet_rating(quiet), evidence_text.quiet_rating(partly)) == (Rating.GOOD, Rating.UNKNOWN)
     gap = replace(CRASH, kind=IncidentKind.GAP, logs_were_read=True)
     gaps = (gap, replace(gap, blind_spots=(UNREAD,)), replace(gap, logs_were_read=False))
     assert ["no failure" in text.incident_line(told, str) for told in gaps] == [True, False, False]
@@ -73,7 +74,7 @@ def test_one_doubtful_vm_does_not_cast_doubt_on_the_others() -> None:
 def test_missing_time_is_told_once_for_all_of_its_nodes() -> None:
     week = replace(UNREAD, ended_ns=7)
     spots = (UNREAD, week, replace(week, node="HOST2"), replace(UNREAD, node="HOST3"))
-    assert text.blind_spot_sentences(spots, str) == [
+    assert evidence_text.blind_spot_sentences(spots, str) == [
         "Event logs of HOST1 and HOST2 weren't read for the time from 1 to 7.",
         "Event logs of HOST3 weren't read for the time from 1 to 2.",
     ]
@@ -83,8 +84,8 @@ def test_time_is_not_quiet_while_an_earlier_outage_leaves_a_vm_down() -> None:
     left_off = replace(FIRST, recovery=VmRecovery.LEFT_OFF, spans=(StateSpan(SpanState.DOWN, 3, 50),))
     outage = replace(CRASH, vms=(left_off,))
     night = WhatHappened(began_ns=0, ended_ns=99, incidents=(outage,), sources=(EvidenceSource.READING,))
-    assert text.quiet_sentence(night.since(20), str).endswith("An earlier outage had left DC03 down.")
-    assert [text.quiet_rating(night.since(time_ns)) for time_ns in (20, 60)] == [Rating.WARNING, Rating.GOOD]
+    assert evidence_text.quiet_sentence(night.since(20), str).endswith("An earlier outage had left DC03 down.")
+    assert [evidence_text.quiet_rating(night.since(time_ns)) for time_ns in (20, 60)] == [Rating.WARNING, Rating.GOOD]
 
 
 def test_latest_possible_moment_is_rounded_up() -> None:

@@ -21,7 +21,7 @@ from scripted_cluster import small_record
 from seeded_nights import SeededNight
 
 RECORD = small_record()
-LOST = WindowsEvent(7, 5_000, EventProvider.CLUSTER, 1135, ("HV02",), 1)
+LOST = WindowsEvent(7, 5_000, EventProvider.CLUSTER, 1135, ("HV02",), 1, 2)
 EXCERPT = LogExcerpt("HV01", WindowsLog.SYSTEM, 1_000, 9_000, (LOST,), -1_250, True, 12)
 
 
@@ -55,6 +55,20 @@ def test_earlier_inventory_gives_its_events_until_a_newer_one_has_them() -> None
     assert [event for excerpt in both.logs() for event in excerpt.events] == [LOST]
 
 
+def test_event_is_one_whether_or_not_its_level_was_read() -> None:
+    without_level = replace(EXCERPT, events=(replace(LOST, level=0),))
+    (excerpt,) = joined_excerpts([EXCERPT, without_level])
+    assert excerpt.events == (LOST,)
+
+
+def test_errors_of_disks_join_the_system_log_once() -> None:
+    errors = {"errorLogs": [{"ComputerName": "HV01", "Events": [{"Id": 153, "TimeCreated": "/Date(4000)/"}]}]}
+    logs = readings_in(inventory_of(RECORD, logs=[EXCERPT]) | errors).logs()
+    retried = WindowsEvent(0, 4_000, EventProvider.STORAGE, 153, level=3)
+    assert logs == (replace(EXCERPT, events=(retried, LOST)),)
+    assert readings_in(inventory_of(RECORD, logs=logs) | errors).logs() == logs
+
+
 def test_merging_keeps_the_logs_of_a_silent_node() -> None:
     other = replace(EXCERPT, node="HV02")
     old, new = (inventory_of(RECORD, logs=[excerpt]) for excerpt in (EXCERPT, other))
@@ -70,9 +84,10 @@ def test_excerpts_are_only_joined_without_a_hole_and_with_one_clock() -> None:
         assert joined_excerpts([apart, EXCERPT]) == (EXCERPT, replace(apart, events=()))
 
 
+@pytest.mark.thorough
 def test_kept_flood_is_limited_without_losing_the_rare_event() -> None:
     flood = [replace(LOST, number=1069, time_ms=6_000 + row) for row in range(MAX_EVENTS_OF_A_NUMBER + 1)]
-    limited = without_floods(LogExcerpt("HV01", WindowsLog.SYSTEM, 0, 99_000, (LOST, *flood)))
+    limited = without_floods(LogExcerpt("HV01", WindowsLog.SYSTEM, 0, 999_000, (LOST, *flood)))
     assert (limited.events, limited.from_ms, limited.is_cut) == ((LOST, *flood[1:]), 6_001, True)
 
 
@@ -87,6 +102,7 @@ def test_anonymizing_keeps_codes_and_replaces_names_consistently(tmp_path: Path)
         (EventProvider.CLUSTER, 1650, ("10.0.0.21:~3343~", "HV01.secret.example")),
         (EventProvider.KERNEL_POWER, 41, ("159", "secret")),
         (EventProvider.EVENT_LOG, 6008, ("0" * 64 + "55501234",)),
+        (EventProvider.HIGH_AVAILABILITY, 21502, ("Secret gone", "", "C:\\secret.vhdx is in use (0x80070020).")),
         ("Secret-Provider", 41, ("55501234",)),
     ]
     events = tuple(WindowsEvent(row, 5_000, *kind) for row, kind in enumerate(kinds))
@@ -100,6 +116,7 @@ def test_anonymizing_keeps_codes_and_replaces_names_consistently(tmp_path: Path)
     (excerpt,) = readings_in(json.loads(content)).logs()
     assert replace(excerpt, events=()) == replace(EXCERPT, node=new["hv01"], events=())
     assert [len(event.fields) for event in excerpt.events] == [len(event.fields) for event in events]
+    assert excerpt.events[-2].fields[-1] == "0x80070020"
     assert [event.fields for event in excerpt.events[:3]] == [
         (new["hv02"], f"{new[vm.name.lower()]}, {new['secret gone']}"),
         (new["secret gone"], new[vm.guid]),

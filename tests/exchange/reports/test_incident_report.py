@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from itertools import combinations
 
 import pytest
@@ -50,7 +51,7 @@ def color_at(account: IncidentAccount, title: str, seconds: float, now_seconds: 
 
 
 def report_of(happened: WhatHappened) -> str:
-    return "".join(incidents_html(happened, "CLUSTER22", CALENDAR))
+    return "".join(incidents_html(happened, "CLUSTER22", IncidentClock(CALENDAR)))
 
 
 def test_rows_have_what_failed_and_then_the_vms_by_priority() -> None:
@@ -131,16 +132,18 @@ def test_report_has_every_vm_and_the_newest_incident_first() -> None:
 
 
 def test_report_shows_local_time() -> None:
-    chunks = incidents_html(night_of(crash()), "CLUSTER22", CALENDAR, lambda time_ns: time_ns + 60 * MINUTE_NS)
+    clock = IncidentClock(CALENDAR, lambda time_ns: time_ns + 60 * MINUTE_NS, timedelta(hours=1))
+    chunks = incidents_html(night_of(crash()), "CLUSTER22", clock)
     text = HtmlPage("".join(chunks)).text
     assert "04:12" in text
+    assert "UTC+02:00" in text
     assert "03:1" not in text
 
 
 def test_texts_of_users_and_events_stay_text() -> None:
     markup = '"><b>bold</b>'
     account = replace(crash(restarted(markup, 3_000)), evidence=(logged(0, f"Said {markup}", 1074, markup),))
-    page = HtmlPage(report_of(replace(night_of(account), uninterpreted=(logged(0, f"Odd {markup}", 1673),))))
+    page = HtmlPage(report_of(replace(night_of(account), unplaced=(logged(0, f"Odd {markup}", 1673),))))
     assert "b" not in page.tags
     assert {markup, f"Said {markup}", f"Odd {markup}"} <= set(page.words)
 

@@ -153,7 +153,7 @@ def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_befor
     event = Event(serial=10_000, time_ns=0, code="request-refused", message="Heard", level=Level.WARNING)
     window.context.bridge.events_arrived.emit((event,))
     panes.show_tab(Ref(Kind.EVENTS), "events")
-    pane = panes.details.shown_tab.pane
+    pane = panes.details.shown_tab.area.pane
     assert event in pane.model.events
     assert panes.list_in_sight(None) is pane.view
     pane.said.emit("Passed on", "info")

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from datetime import date
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import (
     BlindSpot,
     BlindSpotKind,
@@ -21,6 +24,7 @@ from hvgui.cluster.results.incident import (
     VmRecovery,
     WhatHappened,
 )
+from hvgui.cluster.results.logged_events import EventSubjects, LoggedEvent, WindowsLevel
 from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.units import nanoseconds
 
@@ -52,8 +56,11 @@ def restarted(name: str, seconds: float, priority: Priority = Priority.MEDIUM) -
 
 def logged(seconds: float, sentence: str, number: int, *nodes: str) -> IncidentEvidence:
     source = EvidenceSource.WINDOWS_EVENT
+    time_ns = after_crash(seconds)
+    event = LoggedEvent(time_ns, "", WindowsLog.SYSTEM, "", number, 0, 0, WindowsLevel.ERROR, (), EventSubjects())
+    events = tuple(replace(event, node=node) for node in nodes)
     return IncidentEvidence(
-        time_ns=after_crash(seconds), sentence=sentence, source=source, event_number=number, logged_on=nodes
+        time_ns=time_ns, sentence=sentence, source=source, event_number=number, logged_on=nodes, events=events
     )
 
 

@@ -1,8 +1,8 @@
 # Answers Get-WinEvent from a list of records, the oldest first. A structured query is evaluated as XPath.
 
-function New-StandInRecord([long] $RecordId, [datetime] $Utc, [string] $Provider, [int] $Id, $Values, [byte] $Version) {
+function New-StandInRecord([long] $RecordId, [datetime] $Utc, [string] $Provider, [int] $Id, $Values, [byte] $Version, [byte] $Level) {
     $properties = @(foreach ($value in $Values) { @{ Value = $value } })
-    @{ RecordId = $RecordId; TimeCreated = $Utc.ToLocalTime(); ProviderName = $Provider; Id = $Id; Version = $Version; Properties = $properties }
+    @{ RecordId = $RecordId; TimeCreated = $Utc.ToLocalTime(); ProviderName = $Provider; Id = $Id; Version = $Version; Level = $Level; Properties = $properties }
 }
 
 function Select-StandInRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [bool] $Oldest) {
@@ -11,7 +11,7 @@ function Select-StandInRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [b
         $lines = for ($row = 0; $row -lt $chosen.Count; $row++) {
             $record = $chosen[$row]
             $timeMs = ([datetimeoffset] $record.TimeCreated).ToUnixTimeMilliseconds()
-            "<Event Row='$row'><System><Provider Name='$($record.ProviderName)'/><EventID>$($record.Id)</EventID>"
+            "<Event Row='$row'><System><Provider Name='$($record.ProviderName)'/><EventID>$($record.Id)</EventID><Level>$($record.Level)</Level>"
             "<EventRecordID>$($record.RecordId)</EventRecordID><TimeCreated SystemTime='$timeMs'/></System></Event>"
         }
         $paths = foreach ($select in $FilterXml.QueryList.Query.Select) {

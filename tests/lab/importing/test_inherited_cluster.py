@@ -10,11 +10,17 @@ import write_inherited_cluster
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.building.sample_catalog import INHERITED_FILES, inherited_inventories, save_inherited_inventories
+from hvgui.exchange.building.sample_catalog import (
+    BAD_NIGHT_FILE,
+    INHERITED_FILES,
+    inherited_inventories,
+    save_inherited_inventories,
+)
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.health.check import first_look
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.scenarios.scenario import read_scenario
+from hvgui.shipped import shipped_file
 
 
 @pytest.mark.thorough
@@ -23,6 +29,7 @@ def test_shipped_files_are_those_of_the_script_and_small() -> None:
     written = write_inherited_cluster.files()
     assert [name for name in shipped if shipped[name] != written[name]] == []
     assert sum(map(len, shipped.values())) < 1_000_000
+    assert shipped_file(f"samples/{BAD_NIGHT_FILE}").read_text(encoding="utf-8") == written[BAD_NIGHT_FILE]
 
 
 def test_sample_is_the_newer_reading_with_the_older_one_calibrated_and_with_findings() -> None:
@@ -65,6 +72,8 @@ def test_saving_the_files_replaces_no_other_file(tmp_path: Path, capsys: pytest.
     assert "already exists" in capsys.readouterr().err
     assert (older.exists(), newer.read_text(encoding="utf-8")) == (False, "mine")
     assert main(["collect", "--examples", str(tmp_path), "--force"]) == 0
-    assert save_inherited_inventories(tmp_path) == (older, newer), "the same files may be saved again"
+    assert save_inherited_inventories(tmp_path) == (older, newer, tmp_path / BAD_NIGHT_FILE), (
+        "the same files may be saved again"
+    )
     assert main(["collect", "--examples", str(tmp_path / "missing")]) == 2
     assert main(["collect", "OFFICE", "--examples", str(tmp_path)]) == 2

@@ -13,8 +13,9 @@ from hvgui import Lab
 from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.evidence_text import quiet_rating
 from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery, WorkEnding
-from hvgui.cluster.results.incident_text import incident_sentence, incident_title, quiet_rating, tally_text
+from hvgui.cluster.results.incident_text import incident_sentence, incident_title, tally_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS, format_clock
 from hvgui.lab.file import reading

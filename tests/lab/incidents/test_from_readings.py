@@ -6,6 +6,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from followed_night import READING_SECONDS, VICTIM, FollowedNight
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -21,8 +22,9 @@ from hvgui.cluster.results.incident import (
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.happenings import Change, JobOutcome
+from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.batch.dated_incidents import recorded_incidents
-from hvgui.lab.incidents.from_readings.account import told_changes
+from hvgui.lab.incidents.from_readings.account import ReadingsAccount, told_changes
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
@@ -30,8 +32,10 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from jumbled_logs import jumbled_excerpts
 from recorded_nights import recorded_night, recording_mistakes
 from seeded_nights import KINDS
+from written_logs import MIDNIGHT_MS
 
 OF_VERSION_1 = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
 DEAD = (IncidentCause.CRASH, IncidentCause.UNCLEAN_END)
@@ -151,6 +155,40 @@ def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
     night.simulated.apply(CrashNode(VICTIM))
     night.read(60)
     assert [vm.name for vm in night.outage.vms] == others
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("has_logs", "words"), [(False, "was stopped"), (True, "was turned off")])
+def test_vm_that_somebody_turned_off_is_one_change_also_in_the_recording(tmp_path, has_logs, words):
+    night = FollowedNight(tmp_path / "night.hvrec", has_logs=has_logs)
+    vm = night.simulated.world.cluster.vms[0]
+    night.simulated.apply(TurnOffVm(vm.id))
+    night.read(180)
+    night.session.close()
+    for happened in (night.happened, recorded_incidents(night.path).happened):
+        (change,) = happened.incidents
+        assert change.kind is IncidentKind.CHANGES
+        assert incident_sentence(change, str).startswith(f"{vm.name} {words} at")
+        assert [event.number for event in happened.events] == [18502] * has_logs
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", range(12))
+def test_no_logged_error_is_lost_when_the_logs_are_merged_with_readings(crash, seed):
+    with Recording.open(crash.path) as recording:
+        account = ReadingsAccount(MIDNIGHT_MS)
+        account.take_recorded(recording, recording.last_ms)
+        first_ms, last_ms = recording.first_ms, recording.last_ms
+    # The jumble begins with the recording, on the recording's nodes.
+    ahead_ms = MIDNIGHT_MS - first_ms
+    cluster = crash.simulated.world.cluster
+    account.take_logs([replace(excerpt, clock_ahead_ms=ahead_ms) for excerpt in jumbled_excerpts(seed)], cluster)
+    happened = account.what_happened(cluster, last_ms, last_ms)
+    lines = [*happened.unplaced, *(line for incident in happened.incidents for line in incident.evidence)]
+    errors = {event for event in happened.events if event.is_error_or_warning}
+    assert errors
+    assert errors <= {event for line in lines for event in line.events}
+    assert all(incident_sentence(incident, str) for incident in happened.incidents)
 
 
 @pytest.mark.thorough

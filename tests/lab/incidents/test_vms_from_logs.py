@@ -74,7 +74,8 @@ def test_vms_that_were_off_or_elsewhere_and_other_roles_are_not_counted() -> Non
     logs.vm(1100, "A", 18500, "OFF")
     logs.vm(1100, "A", 18500, "UNSEEN")
     logs.vm(50_000, "A", 18500, "SPARE")
-    assert (down(logs.incident()), logs.incident().has_all_vms) == ({}, False)
+    (outage,) = logs.told().outages
+    assert (down(outage), outage.roles, outage.has_all_vms) == ({}, (), False)
 
 
 def test_list_of_vms_may_have_commas_in_names() -> None:
@@ -129,7 +130,8 @@ def test_restart_without_a_drain_is_an_outage(seconds: int, stop: int, start: in
     logs.vm(800, "C", 18504, "RETIRED")
     logs.vm(seconds, "C", stop, "SQL")
     logs.vm(seconds + 400, "C", start, "SQL")
-    incident = logs.incident()
+    retirement, incident = logs.told().incidents
+    assert (retirement.kind, [part.name for part in retirement.parts]) == (IncidentKind.CHANGES, ["RETIRED"])
     assert (incident.kind, incident.cause) == (IncidentKind.OUTAGE, Cause.REQUESTED_RESTART)
     assert down(incident) == {"SQL": 400}
 
@@ -165,7 +167,7 @@ def test_repeated_failures_of_a_resource_are_retries() -> None:
     assert (logs.incident().cause, down(logs.incident())) == (Cause.UNKNOWN, {"SQL": 8000})
 
 
-def test_other_resources_failed_migrations_and_plain_stops_are_no_outage() -> None:
+def test_other_resources_failed_migrations_and_plain_stops_take_no_vm_down() -> None:
     logs = WrittenLogs()
     logs.vm(10, "A", 18500, "SQL")
     logs.add(100, "A", 1069, "SQL", "SQL", "SQL Server")
@@ -174,7 +176,9 @@ def test_other_resources_failed_migrations_and_plain_stops_are_no_outage() -> No
     logs.add(1001, "A", 1069, *SQL_FAILED)
     for seconds, number in enumerate((18514, 18512, 18502, 18500), 2000):
         logs.vm(seconds, "A", number, "SQL")
-    assert logs.told().incidents == ()
+    incidents = logs.told().incidents
+    assert [incident.kind.value for incident in incidents] == ["outage", "outage", "problem", "changes", "changes"]
+    assert not any(incident.vms for incident in incidents)
 
 
 @pytest.mark.parametrize(("number", "code"), [(18590, "0"), (18590, "209"), (18602, "209"), (18560, "0")])

@@ -34,10 +34,10 @@ def script(tmp_path_factory):
         yield running
 
 
-def logged(record_id, second, number=1135, *fields, provider=EventProvider.CLUSTER):
+def logged(record_id, second, number=1135, *fields, provider=EventProvider.CLUSTER, level=4):
     moment = datetime.fromtimestamp(YESTERDAY_MS / 1000 + second, UTC).isoformat()
     head = {"RecordId": record_id, "TimeCreated": moment, "ProviderName": provider}
-    return head | {"Id": number, "Version": 3, "Properties": fields}
+    return head | {"Id": number, "Version": 3, "Level": level, "Properties": fields}
 
 
 def read(script, events, *known, log=WindowsLog.SYSTEM, **settings) -> LogExcerpt:
@@ -73,6 +73,22 @@ class TestInPowerShell:
         assert (excerpt.until_ms - excerpt.from_ms, excerpt.last_record_id, excerpt.is_cut) == (7 * DAY_MS, 7, False)
         assert excerpt.events[0].version == 3
 
+    def test_errors_are_read_whatever_their_id(self, script) -> None:
+        events = [
+            logged(1, 0, 1196, level=2),
+            logged(2, 1, 1155, level=3),
+            logged(3, 2, 1156),
+            logged(4, 3, 21502, provider=EventProvider.HIGH_AVAILABILITY, level=2),
+            logged(5, 4, 7023, provider="Another", level=2),
+        ]
+        assert [(event.number, event.level) for event in read(script, events).events] == [
+            (1196, 2),
+            (1155, 3),
+            (21502, 2),
+        ]
+        of_devices = [logged(level, 0, 12140, provider="A device", level=level) for level in (1, 2, 3)]
+        assert [event.level for event in read(script, of_devices, log=WindowsLog.WORKER).events] == [1, 2]
+
     def test_log_of_a_guests_kernel_is_left_out(self, script) -> None:
         crash = logged(1, 0, 18590, "WEB01", "id", "0x7e", 1, 2, 3, 4, "panic", provider=EventProvider.WORKER)
         (event,) = read(script, [crash], log=WindowsLog.WORKER).events
@@ -101,8 +117,9 @@ class TestInPowerShell:
         assert (real.from_ms, real.events) == (imitated.from_ms, imitated.events)
 
     def test_flood_is_cut_and_leaves_the_rare_events(self, script) -> None:
-        excerpt = read(script, [logged(1, 0), *(logged(row, row, 1069) for row in range(2, 2_102))])
-        assert [event.number for event in excerpt.events] == [1135] + [1069] * 2_000
+        flood = [logged(row, row, 1069, level=2) for row in range(2, 2_102)]
+        excerpt = read(script, [logged(1, 0, 1196, level=2), *flood])
+        assert [event.number for event in excerpt.events] == [1196] + [1069] * 2_000
         assert (excerpt.is_cut, excerpt.from_ms) == (True, YESTERDAY_MS + 102_001)
 
     def test_log_that_is_empty_or_turned_off_covers_no_time(self, script) -> None:

@@ -136,10 +136,10 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
 def test_night_is_listed_newest_first_and_saved_as_a_report(
     qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    night = replace(night_of(*evening(), crash()), uninterpreted=(logged(0, "<b>Odd</b>", 1673, "HOST1"),))
+    night = replace(night_of(*evening(), crash()), unplaced=(logged(0, "<b>Odd</b>", 1673, "HOST1"),))
     morning.hear(monkeypatch, night)
     page = morning.visit()
-    assert morning.header.endswith("1 outage, 1 drain, 1 change, 1 gap.")
+    assert morning.header.endswith("1 outage, 1 drain, 1 change, 1 gap, 1 error that hvgui can't place.")
     assert morning.lines("evidence source") == ["Event 1135 on 3 nodes", "Event 41 on HOST3"]
     assert not page.detail.go_to.isEnabled()
     assert "before this lab began" in page.detail.go_to.toolTip()
@@ -151,7 +151,7 @@ def test_night_is_listed_newest_first_and_saved_as_a_report(
     qtbot.keyClick(chart, Qt.Key.Key_Return)
     assert len(chart.rows) == 6
 
-    for words in ("1 setting changed", "HOST1 was drained", "Not followed for 2 h", "draws no conclusion"):
+    for words in ("1 setting changed", "HOST1 was drained", "Not followed for 2 h", "can't place"):
         qtbot.keyClick(page.list, Qt.Key.Key_Down)
         assert words in morning.sentence
     assert morning.lines("evidence") == ["<b>Odd</b>"]
@@ -201,7 +201,8 @@ def test_cause_is_among_the_first_evidence_and_names_stay_text_in_tooltips(
     qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     removed, cause = crash().evidence
-    account = replace(crash(restarted("<b>VM</b>", 3_000)), evidence=(*[removed] * 9, cause))
+    earlier = [replace(removed, sentence=f"Line {number}") for number in range(9)]
+    account = replace(crash(restarted("<b>VM</b>", 3_000)), evidence=(*earlier, cause))
     morning.hear(monkeypatch, night_of(account))
     page = morning.visit()
     assert morning.lines("evidence")[3:] == [cause.sentence]

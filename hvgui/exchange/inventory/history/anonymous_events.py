@@ -13,7 +13,7 @@ from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, Wind
 _GUID = re.compile(r"\{?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?", re.IGNORECASE)
 _HEX = "0x[0-9a-f]{1,16}"
 _CODE_FORMS = (
-    r"-?\d{1,20}|true|false",
+    r"(-|%%)?\d{1,20}|true|false",
     rf"{_HEX}( \({_HEX}(, ?{_HEX})*\))?",
     r"(STATUS_[A-Z_]+)?\([0-9a-f]{1,10}\)|c0[0-9a-f]{6}",
     r"\d{4}[-/]\d\d[-/]\d\d[-T ][\d:.+Z-]{5,24}",
@@ -41,7 +41,12 @@ _PLACES_OF_CODES: dict[tuple[str, int], Collection[int]] = {
     (EventProvider.WORKER, 18504): (2,),
     (EventProvider.WORKER, 18590): range(2, 7),
     (EventProvider.WORKER, 18602): range(2, 7),
+    (EventProvider.WORKER, 18604): range(2, 7),
+    (EventProvider.VMMS, 19100): (2, 3),
 }
+_OF_HYPER_V = (EventProvider.WORKER, EventProvider.VMMS, EventProvider.HIGH_AVAILABILITY)
+_WIN32_RESULT = re.compile(r"\b0x8007[0-9a-f]{4}\b", re.IGNORECASE)
+_MIGRATION_FAILED = 21024
 _WITH_VM_LIST = (1681, 1682)
 _ABOUT_A_NODE = (1135, 1672, 1673, 1675, 1676, 1680, 1681, 1682)
 _MOVES = (1153, 1154, 1641)
@@ -87,6 +92,19 @@ def _field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> s
         return names.guid(text)
     if kind[0] == EventProvider.CLUSTER:
         return _field_of_cluster(kind[1], place, text, names)
+    if kind[0] in _OF_HYPER_V:
+        return _field_of_hyper_v(kind, place, text, names)
+    return names.name(text)
+
+
+def _field_of_hyper_v(kind: tuple[str, int], place: int, text: str, names: EventNames) -> str:
+    if kind[0] == EventProvider.HIGH_AVAILABILITY and place == 0:
+        return _named_after_vm(text, names)
+    if kind == (EventProvider.VMMS, _MIGRATION_FAILED) and place == 2:
+        return names.computer(text)
+    # Of the text of an error, only its code stays.
+    if place >= 2 and (code := _WIN32_RESULT.search(text)):
+        return code[0]
     return names.name(text)
 
 
@@ -122,12 +140,22 @@ def _named_after_vm(text: str, names: EventNames) -> str:
     return before + names.name(name) + after
 
 
+def _unquoted(item: str, names: EventNames) -> str:
+    """A quotation mark may be around a name, or a part of it."""
+    name = item.strip()
+    for candidate in (name, name[1:-1]):
+        if names.knows(candidate) and candidate.strip("'\"") == name.strip("'\""):
+            return candidate
+    return name.strip(" '\"")
+
+
 def _vm_list(text: str, names: EventNames) -> str:
     """Names and separators take turns in the pieces, and a known name may have separators itself."""
     pieces = _LIST_SEPARATOR.split(text)
     replaced: list[str] = []
     while pieces:
-        runs = {length: "".join(pieces[:length]).strip(" '\"") for length in range(1, _MAX_PIECES_OF_A_NAME + 1, 2)}
+        lengths = range(1, _MAX_PIECES_OF_A_NAME + 1, 2)
+        runs = {length: _unquoted("".join(pieces[:length]), names) for length in lengths}
         length = max((length for length, run in runs.items() if names.knows(run)), default=1)
         name = runs[length]
         if not names.knows(name) and all(map(names.knows, name.split())):

@@ -22,6 +22,7 @@ _MILLISECOND = timedelta(milliseconds=1)
 _YEARS = range(1970, 2200)
 _MAX_CLOCK_OFFSET_SECONDS = 50 * 366 * 86_400
 _MAX_RECORD_ID = 2**53
+_MAX_LEVEL = 255
 _LONGEST_FIELD = 32_000
 """One field lists all VMs of a node."""
 _LOGS = {log.value.lower(): log for log in WindowsLog}
@@ -33,6 +34,7 @@ _OF_PATCH_NIGHTS: dict[tuple[str, int], WindowsLog] = {
 }
 _CLUSTER_ERRORS = (1135, 5120, 5142)
 _MIGRATION_FAILED = 21024
+_LEVELS_OF_STORAGE_ERRORS = {129: 3, 153: 3, 55: 2, 98: 2}
 
 _Count = Annotated[int, msgspec.Meta(ge=0, le=_MAX_RECORD_ID)]
 
@@ -46,6 +48,7 @@ class _WrittenEvent(msgspec.Struct, rename="pascal", gc=False):
     id: _Count
     version: _Count
     properties: tuple[str, ...]
+    level: Annotated[int, msgspec.Meta(ge=0, le=_MAX_LEVEL)] = 0
 
 
 def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt, ...]:
@@ -57,17 +60,31 @@ def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt,
         key = short_name(entry.text("ComputerName"))
         if key in names and (excerpt := excerpt_in(entry, names[key], clocks_ms.get(key))):
             excerpts.append(excerpt)
-    read = {(excerpt.node, excerpt.log) for excerpt in excerpts}
+    places = {(excerpt.node, excerpt.log): place for place, excerpt in enumerate(excerpts)}
     strays: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
     for key, log, event in _events_of_other_sections(root):
-        if key in names and (names[key], log) not in read:
+        if key not in names:
+            continue
+        if (names[key], log) not in places or event.provider == EventProvider.STORAGE:
             strays[key, log].append(event)
     for (key, log), events in strays.items():
         events.sort(key=lambda event: event.time_ms)
+        place = places.get((names[key], log))
+        if place is not None:
+            excerpts[place] = _with_events(excerpts[place], events)
+            continue
         # Those sections have only a few of the numbers, so they cover no time.
         end_ms = _time_ms(root.quietly().moment("collected")) or events[-1].time_ms
         excerpts.append(LogExcerpt(names[key], log, end_ms, end_ms, tuple(events), clocks_ms.get(key)))
     return joined_excerpts(excerpts)
+
+
+def _with_events(excerpt: LogExcerpt, events: list[WindowsEvent]) -> LogExcerpt:
+    """An inventory that hvgui has written or merged can have them in both sections."""
+    listed = set(excerpt.events)
+    all_events = [*excerpt.events, *(event for event in events if event not in listed)]
+    all_events.sort(key=lambda event: event.time_ms)
+    return msgspec.structs.replace(excerpt, events=tuple(all_events))
 
 
 def excerpt_in(entry: PsObject, node: str, clock_ahead_ms: int | None = None) -> LogExcerpt | None:
@@ -113,7 +130,7 @@ def excerpt_table(excerpt: LogExcerpt) -> dict[str, Value]:
 
 
 def _event_table(event: WindowsEvent) -> dict[str, Value]:
-    return {
+    table: dict[str, Value] = {
         "RecordId": event.record_id,
         "TimeCreated": _moment_text(event.time_ms),
         "ProviderName": str(event.provider),
@@ -121,6 +138,9 @@ def _event_table(event: WindowsEvent) -> dict[str, Value]:
         "Version": event.version,
         "Properties": [*event.fields],
     }
+    if event.level:
+        table["Level"] = event.level
+    return table
 
 
 def _events_in(listed: list[Value]) -> Iterator[WindowsEvent]:
@@ -135,9 +155,8 @@ def _events_in(listed: list[Value]) -> Iterator[WindowsEvent]:
     for event in written:
         if (time_ms := _time_ms(event.time_created)) is not None:
             provider = provider_of(event.provider_name)
-            yield WindowsEvent(
-                event.record_id, time_ms, provider, event.id, fields_of(*event.properties), event.version
-            )
+            fields = fields_of(*event.properties)
+            yield WindowsEvent(event.record_id, time_ms, provider, event.id, fields, event.version, event.level)
 
 
 def _event_in(entry: PsObject) -> WindowsEvent | None:
@@ -148,7 +167,8 @@ def _event_in(entry: PsObject) -> WindowsEvent | None:
         return None
     record_id = entry.count("RecordId", most=_MAX_RECORD_ID) or 0
     fields = _fields(*as_list(entry.raw("Properties")))
-    return WindowsEvent(record_id, time_ms, provider, number, fields, entry.count("Version") or 0)
+    level = entry.count("Level", most=_MAX_LEVEL) or 0
+    return WindowsEvent(record_id, time_ms, provider, number, fields, entry.count("Version") or 0, level)
 
 
 def _events_of_other_sections(root: PsObject) -> Iterator[tuple[str, WindowsLog, WindowsEvent]]:
@@ -166,6 +186,8 @@ def _events_of_other_sections(root: PsObject) -> Iterator[tuple[str, WindowsLog,
                 continue
             if number in _CLUSTER_ERRORS:
                 yield key, WindowsLog.SYSTEM, WindowsEvent(0, time_ms, EventProvider.CLUSTER, number)
+            elif level := _LEVELS_OF_STORAGE_ERRORS.get(number):
+                yield key, WindowsLog.SYSTEM, WindowsEvent(0, time_ms, EventProvider.STORAGE, number, level=level)
             elif number == _MIGRATION_FAILED:
                 fields = ("", entry.text("VmId"))
                 yield key, WindowsLog.VMMS, WindowsEvent(0, time_ms, EventProvider.VMMS, number, fields)

@@ -222,13 +222,13 @@ class ReadClusterPage(WorkPage):
     def copy_examples(self, folder: str) -> None:
         """Save the sample's inventories, and select the one to read next."""
         try:
-            older, newer = save_inherited_inventories(Path(folder))
+            older, newer, night = save_inherited_inventories(Path(folder))
         except ValueError as error:
             self.told.setText(str(error))
             return
         self.file.value = older if self._lab is None else newer
-        words = "{older} and {newer} were saved in {folder}."
-        self.told.setText(tr(words, older=older.name, newer=newer.name, folder=folder))
+        words = "{older} and {newer} were saved in {folder}, and {night} with a night of incidents."
+        self.told.setText(tr(words, older=older.name, newer=newer.name, night=night.name, folder=folder))
 
     def _copy_collector(self, path: str) -> None:
         try:

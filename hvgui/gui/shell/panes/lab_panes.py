@@ -137,7 +137,13 @@ class LabPanes(QObject):
         tab = self.details.shown_tab
         if isinstance(tab, DisksTab):
             return tab.table
-        return tab.pane.view if isinstance(tab, EventArea) else tab if isinstance(tab, TableView) else None
+        if tab is None or isinstance(tab, TableView):
+            return tab
+        # The pages of events pass the focus on to the list that they show.
+        proxy = tab.focusProxy()
+        if self.details.shows_events and isinstance(proxy, TableView):
+            return proxy
+        return None
 
     def dispose(self) -> None:
         """Stop following the lab and delete the widgets."""
@@ -172,6 +178,7 @@ class LabPanes(QObject):
         self.details.opened.connect(self._open)
         self.details.tab_wanted.connect(self.show_tab)
         self.details.time_wanted.connect(self.time_wanted)
+        self.details.said.connect(self.said)
         self.details.what_if_wanted.connect(self._open_what_if)
         self.details.command_wanted.connect(self._give_by_id)
         self.details.health.command_wanted.connect(self._give_by_id)

@@ -8,17 +8,20 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, EvidenceSource, WhatHappened
-from hvgui.lab.incidents.from_logs import shared_failures
-from hvgui.lab.incidents.from_logs.entries import SECOND_MS
-from hvgui.lab.incidents.from_logs.evidence import evidence_lines
+from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, EvidenceSource, IncidentKind, WhatHappened
+from hvgui.cluster.results.logged_events import WindowsLevel
+from hvgui.lab.incidents.from_logs import problems, shared_failures
+from hvgui.lab.incidents.from_logs.cluster_stops import mark_cluster_stops
+from hvgui.lab.incidents.from_logs.entries import SECOND_MS, LogEntry, node_key
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
-from hvgui.lab.incidents.from_logs.forms import Sign
-from hvgui.lab.incidents.from_logs.gathering import gather
+from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign, level_of
+from hvgui.lab.incidents.from_logs.gathering import gather, gather_problems, gather_stops
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.node_failures import node_failures
 from hvgui.lab.incidents.from_logs.records import LogAccountWriter
-from hvgui.lab.incidents.from_logs.vm_tracing import VmTracer
+from hvgui.lab.incidents.from_logs.roles import RoleTracer
+from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
+from hvgui.lab.incidents.from_logs.vm_tracing import OF_WORKER, VmTracer
 
 _USUAL_HEARTBEAT_LIMIT_MS = 20 * SECOND_MS
 """The default from Windows Server 2019 on."""
@@ -27,6 +30,8 @@ _USUAL_HEARTBEAT_LIMIT_MS = 20 * SECOND_MS
 def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Cluster | None = None) -> WhatHappened:
     """Return the incidents in excerpts, which may overlap and repeat. With more of them, accounts keep their keys.
 
+    Each error and warning is evidence of an incident, or else is listed as unplaced.
+
     `zero_ms` is the account's moment 0 on the reader's clock. `cluster` is as it was when the logs were last read. It
     tells which nodes' logs are missing, which roles are VMs, and how long a loss takes to be noticed.
     """
@@ -34,18 +39,21 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
     if not all_excerpts:
         return WhatHappened(began_ns=0, ended_ns=0)
     logs = JoinedLogs(all_excerpts, cluster)
-    writer = LogAccountWriter(logs, zero_ms, cluster)
-    incidents = [writer.account(kind, failures) for kind, failures in gather(_failures(logs, cluster))]
+    vms = LoggedVms(logs.of(*OF_WORKER), cluster)
+    gathered = _gathered_failures(logs, vms, cluster)
+    writer = LogAccountWriter(logs, vms, zero_ms, cluster)
+    incidents = writer.accounts(gathered)
     happened = WhatHappened(
         began_ns=writer.in_ns(logs.coverage.from_ms),
         ended_ns=writer.in_ns(logs.coverage.until_ms),
         incidents=tuple(sorted(incidents, key=lambda incident: incident.began_ns)),
         sources=(EvidenceSource.WINDOWS_EVENT,),
         blind_spots=writer.blind_spots(logs.coverage.all_unread(logs.node_names)),
-        uninterpreted=evidence_lines(logs.of(Sign.UNKNOWN_FORM), logs.node_names, writer.in_ns),
+        events=tuple(writer.events.values()),
+        unplaced=writer.evidence.unplaced_lines(),
     )
     # Single events can be older than the time that any log covers.
-    listed_ns = [incident.began_ns for incident in incidents] + [line.time_ns for line in happened.uninterpreted]
+    listed_ns = [incident.began_ns for incident in incidents] + [line.time_ns for line in happened.unplaced]
     happened = happened.reaching_back(min(listed_ns, default=happened.began_ns))
     if logs.coverage.is_empty:
         unread = BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=happened.began_ns, ended_ns=happened.ended_ns)
@@ -53,20 +61,44 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
     return happened
 
 
-def _failures(logs: JoinedLogs, cluster: Cluster | None) -> list[LoggedFailure]:
+def _gathered_failures(
+    logs: JoinedLogs, vms: LoggedVms, cluster: Cluster | None
+) -> list[tuple[IncidentKind, list[LoggedFailure]]]:
     nodes = node_failures(logs, _heartbeat_limit_ms(cluster))
+    mark_cluster_stops(logs, nodes, _absent_nodes(cluster))
     absences = FailureIndex(nodes)
     volumes = shared_failures.volume_failures(logs, absences)
-    vms = VmTracer(logs, cluster, nodes, volumes).trace()
+    witnesses = shared_failures.witness_failures(logs)
+    tracer = VmTracer(logs, vms, nodes, volumes)
+    of_vms = tracer.trace()
+    operations = problems.failed_operations(logs, vms)
+    of_roles = RoleTracer(logs, vms, absences, FailureIndex(witnesses)).trace()
     for node in nodes:
         node.end_isolation_at_failover()
     for volume in volumes:
         volume.cause = shared_failures.volume_cause(volume, absences)
-    shared = [*volumes, *shared_failures.witness_failures(logs), *shared_failures.network_failures(logs)]
+    shared = [*volumes, *witnesses, *shared_failures.network_failures(logs)]
     independent = [
         part for part in shared if part.interruptions or not shared_failures.accompanies_node(part, absences)
     ]
-    return [*nodes, *independent, *vms]
+    outages = [*nodes, *independent, *of_vms, *of_roles]
+    problems.add_errors_of_vms([*of_vms, *operations], _loose_errors(logs, outages), vms)
+    redirections = problems.redirections(logs, absences, FailureIndex(volumes))
+    stops = tracer.stops.unexplained()
+    return [*gather(outages), *gather_problems([*operations, *redirections]), *gather_stops(stops)]
+
+
+def _loose_errors(logs: JoinedLogs, failures: list[LoggedFailure]) -> list[LogEntry]:
+    """Return the errors and warnings that begin no incident, and that these failures don't cite."""
+    cited = {entry for failure in failures for entry in failure.evidence}
+    loose = (entry for entry in logs.of(Sign.UNKNOWN_FORM, Sign.CONTEXT, *OF_FAILED_ROLE) if entry not in cited)
+    return [entry for entry in loose if level_of(entry.event) is not WindowsLevel.INFORMATION]
+
+
+def _absent_nodes(cluster: Cluster | None) -> set[str]:
+    if cluster is None:
+        return set()
+    return {node_key(node.name) for node in cluster.nodes.values() if not node.is_up}
 
 
 def _heartbeat_limit_ms(cluster: Cluster | None) -> int:

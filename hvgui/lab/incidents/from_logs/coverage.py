@@ -13,6 +13,8 @@ from hvgui.cluster.results.incident import BlindSpotKind
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS
 
 NEEDED_LOGS = (WindowsLog.SYSTEM, WindowsLog.CLUSTER, WindowsLog.WORKER)
+"""Those that tell an outage. The fourth has failed migrations and merges."""
+_NO_TIME = (0, -1)
 _SEAM_MS = 5 * SECOND_MS
 """Each measurement of a clock is a little different, so consecutive excerpts don't meet exactly."""
 _READING_MS = 2 * MINUTE_MS
@@ -36,6 +38,7 @@ class UnreadSpan(NamedTuple):
     until_ms: int
     node: str
     kind: BlindSpotKind
+    logs: frozenset[WindowsLog]
 
 
 class LogCoverage:
@@ -51,6 +54,13 @@ class LogCoverage:
                 joined[-1] = joined[-1]._replace(until_ms=max(span.until_ms, joined[-1].until_ms))
             elif span.from_ms < span.until_ms:
                 joined.append(span)
+        self._complete_ms = {span.node: self._last_complete_time(span.node) for span in spans}
+
+    def _last_complete_time(self, node: str) -> tuple[int, int]:
+        last_spans = [span for log in NEEDED_LOGS for span in self._read.get((node, log), [])[-1:]]
+        if len(last_spans) < len(NEEDED_LOGS):
+            return _NO_TIME
+        return max(span.from_ms for span in last_spans), min(span.until_ms for span in last_spans)
 
     @property
     def is_empty(self) -> bool:
@@ -62,38 +72,51 @@ class LogCoverage:
         return not any(self._unread_of_log(node, log, from_ms, until_ms))
 
     def unread(self, nodes: Iterable[str], from_ms: int, until_ms: int) -> list[UnreadSpan]:
-        """Return what is missing of a time, with the logs of each node joined."""
-        joined: list[UnreadSpan] = []
+        """Return what is missing to tell an outage at a time, with the logs of each node joined."""
+        missing = []
         for node in nodes:
-            spans = [span for log in NEEDED_LOGS for span in self._unread_of_log(node, log, from_ms, until_ms)]
-            last = None
-            for span in sorted(spans, key=lambda span: (span.kind.value, span.from_ms)):
-                if last is not None and last.kind is span.kind and span.from_ms <= last.until_ms:
-                    joined[-1] = last._replace(until_ms=max(last.until_ms, span.until_ms))
-                else:
-                    joined.append(span)
-                last = joined[-1]
-        return joined
+            complete_from_ms, complete_until_ms = self._complete_ms.get(node, _NO_TIME)
+            if from_ms < complete_from_ms or until_ms > complete_until_ms:
+                spans = [span for log in NEEDED_LOGS for span in self._unread_of_log(node, log, from_ms, until_ms)]
+                missing += _joined(spans)
+        return missing
 
     def all_unread(self, nodes: Iterable[str]) -> list[UnreadSpan]:
         """Return what is missing of the whole time. A list that a limit has cut always counts."""
-        cut_nodes = {spans[0].node for spans in self._read.values() if spans and spans[0].is_cut}
         missing = []
-        for span in self.unread(nodes, self.from_ms - 1, self.until_ms):
-            is_at_start = span.kind is BlindSpotKind.LOG_TOO_SHORT and span.until_ms <= self.from_ms + _READING_MS
-            if not is_at_start or span.node in cut_nodes:
-                missing.append(span._replace(from_ms=max(span.from_ms, self.from_ms)))
+        for node in nodes:
+            spans = [span for log in WindowsLog for span in self._unread_of_whole_time(node, log)]
+            missing += _joined(spans)
         return missing
+
+    def _unread_of_whole_time(self, node: str, log: WindowsLog) -> Iterator[UnreadSpan]:
+        is_cut = any(span.is_cut for span in self._read.get((node, log), [])[:1])
+        for span in self._unread_of_log(node, log, self.from_ms - 1, self.until_ms):
+            is_at_start = span.kind is BlindSpotKind.LOG_TOO_SHORT and span.until_ms <= self.from_ms + _READING_MS
+            if is_cut or not is_at_start:
+                yield span._replace(from_ms=max(span.from_ms, self.from_ms))
 
     def _unread_of_log(self, node: str, log: WindowsLog, from_ms: int, until_ms: int) -> Iterator[UnreadSpan]:
         spans = self._read.get((node, log), [])
+        logs = frozenset({log})
         reached_ms = from_ms
         for index in range(bisect_right(spans, from_ms - 1, key=itemgetter(1)), len(spans)):
             span = spans[index]
             if span.from_ms > reached_ms:
-                yield UnreadSpan(reached_ms, min(span.from_ms, until_ms), node, BlindSpotKind.LOG_TOO_SHORT)
+                yield UnreadSpan(reached_ms, min(span.from_ms, until_ms), node, BlindSpotKind.LOG_TOO_SHORT, logs)
             reached_ms = span.until_ms
             if reached_ms >= until_ms:
                 return
         if reached_ms == from_ms or reached_ms < self.until_ms - _READING_MS:
-            yield UnreadSpan(reached_ms, until_ms, node, BlindSpotKind.LOG_NOT_READ)
+            yield UnreadSpan(reached_ms, until_ms, node, BlindSpotKind.LOG_NOT_READ, logs)
+
+
+def _joined(of_node: list[UnreadSpan]) -> list[UnreadSpan]:
+    joined: list[UnreadSpan] = []
+    for span in sorted(of_node, key=lambda span: (span.kind.value, span.from_ms)):
+        if joined and joined[-1].kind is span.kind and span.from_ms <= joined[-1].until_ms:
+            last = joined[-1]
+            joined[-1] = last._replace(until_ms=max(last.until_ms, span.until_ms), logs=last.logs | span.logs)
+        else:
+            joined.append(span)
+    return joined

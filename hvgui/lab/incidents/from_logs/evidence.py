@@ -1,67 +1,69 @@
-"""Words entries as lines of evidence. What several nodes logged, or one node for many VMs, becomes one line."""
+"""Makes lines of evidence of entries. What several nodes logged, or one node for many VMs, becomes one line."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 
 from hvgui.cluster.results.incident import EvidenceSource, IncidentEvidence
+from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.forms import Sign, form_of, leading_number
-
-_MAX_FIELD_CHARACTERS = 120
-_MAX_LISTED_FIELDS = 7
+from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.wording import first_field, sentence_of
 
 
-def evidence_lines(
-    entries: Iterable[LogEntry],
-    node_names: Mapping[str, str],
-    in_ns: Callable[[int], int],
-    cut_off: Container[str] = (),
-) -> tuple[IncidentEvidence, ...]:
-    """Return the lines, oldest first. `cut_off` has the keys of the nodes that the others didn't hear."""
-    groups: list[list[LogEntry]] = []
-    latest: dict[tuple[int, str], list[LogEntry]] = {}
-    for entry in sorted(dict.fromkeys(entries), key=BY_TIME):
-        key = (entry.event.number, _sentence(entry, node_names[entry.node], "", cut_off))
-        if key not in latest or entry.time_ms - latest[key][-1].time_ms > MINUTE_MS:
-            latest[key] = []
-            groups.append(latest[key])
-        latest[key].append(entry)
-    lines = []
-    for group in groups:
-        first = group[0]
-        names = dict.fromkeys(_shortened(entry.event.fields[0]) for entry in group if entry.event.fields)
-        line = IncidentEvidence(
-            time_ns=in_ns(first.time_ms),
-            sentence=_sentence(first, node_names[first.node], list_names(list(names)), cut_off),
+class EvidenceWriter:
+    """Remembers which entries it has cited, so that none can be forgotten."""
+
+    def __init__(self, events: Mapping[LogEntry, LoggedEvent]) -> None:
+        """`events` has all entries, oldest first."""
+        self._events = events
+        self._cited: set[LogEntry] = set()
+        self._sentences: dict[tuple[object, ...], str] = {}
+        """A flood repeats a few events."""
+
+    def lines(self, entries: Iterable[LogEntry], cut_off: Container[str] = ()) -> tuple[IncidentEvidence, ...]:
+        """Return the lines, oldest first. `cut_off` has the keys of the nodes that the others didn't hear."""
+        distinct = sorted(dict.fromkeys(entries), key=BY_TIME)
+        self._cited.update(distinct)
+        groups: list[list[LogEntry]] = []
+        latest: dict[tuple[int, str], list[LogEntry]] = {}
+        for entry in distinct:
+            key = (entry.event.number, self._sentence(entry, "", cut_off))
+            if key not in latest or entry.time_ms - latest[key][-1].time_ms > MINUTE_MS:
+                latest[key] = []
+                groups.append(latest[key])
+            latest[key].append(entry)
+        return tuple([self._line(group, cut_off) for group in groups])
+
+    def unplaced_lines(self) -> tuple[IncidentEvidence, ...]:
+        """Return the errors and warnings that no line has cited so far."""
+        errors = (entry for entry, event in self._events.items() if event.is_error_or_warning)
+        return self.lines([entry for entry in errors if entry not in self._cited])
+
+    def _line(self, group: list[LogEntry], cut_off: Container[str]) -> IncidentEvidence:
+        events = tuple([self._events[entry] for entry in group])
+        first = events[0]
+        names = first_field(first)
+        nodes: tuple[str, ...] = (first.node,)
+        if len(events) > 1:
+            names = list_names(list(dict.fromkeys(map(first_field, events))))
+            nodes = tuple(sorted({event.node for event in events}))
+        return IncidentEvidence(
+            time_ns=first.time_ns,
+            sentence=self._sentence(group[0], names, cut_off),
             source=EvidenceSource.WINDOWS_EVENT,
-            event_number=first.event.number,
-            logged_on=tuple(sorted({node_names[entry.node] for entry in group})),
+            event_number=first.number,
+            logged_on=nodes,
+            events=events,
+            is_unknown_form=group[0].sign is Sign.UNKNOWN_FORM,
         )
-        lines.append(line)
-    return tuple(lines)
 
-
-def _sentence(entry: LogEntry, node: str, names: str, cut_off: Container[str]) -> str:
-    fields = [_shortened(field) for field in entry.event.fields[:_MAX_LISTED_FIELDS]]
-    if entry.sign is Sign.UNKNOWN_FORM:
-        content = " | ".join(fields) or "no fields"
-        return f"{_shortened(entry.event.provider)}, version {entry.event.version}: {content}"
-    if entry.sign in (Sign.UNCLEAN_END, Sign.STOP_ERROR) and leading_number(fields[0]):
-        return f"{node} started again after stop error 0x{leading_number(fields[0]):X}."
-    if entry.sign is Sign.UNCLEAN_END and leading_number(fields[6]):
-        return f"{node} had been turned off with its power button."
-    if entry.sign is Sign.REMOVED and entry.node in cut_off:
-        return f"{node}, which was cut off, reported {names} as removed."
-    sentence = form_of(entry.event).sentence.format(*fields, node=node, names=names)
-    if entry.sign is Sign.STOP_REQUESTED and (comment := fields[5]):
-        return f"{sentence} Comment: {comment}"
-    return sentence
-
-
-def _shortened(field: str) -> str:
-    line = " ".join(field.split())
-    if len(line) > _MAX_FIELD_CHARACTERS:
-        return f"{line[:_MAX_FIELD_CHARACTERS]}..."
-    return line
+    def _sentence(self, entry: LogEntry, names: str, cut_off: Container[str]) -> str:
+        event = self._events[entry]
+        if entry.sign is Sign.REMOVED and entry.node in cut_off:
+            return f"{event.node}, which was cut off, reported {names} as removed."
+        key = (event.provider, event.number, event.version, event.fields, event.node, names)
+        if key not in self._sentences:
+            self._sentences[key] = sentence_of(event, event.node, names)
+        return self._sentences[key]

@@ -7,10 +7,11 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from operator import attrgetter
+from typing import NamedTuple
 
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
-from hvgui.lab.incidents.from_logs.entries import LogEntry
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, Symptom, VmRecovery
+from hvgui.lab.incidents.from_logs.entries import BY_TIME, LogEntry
 
 BY_BEGINNING = attrgetter("began_ms")
 StateChanges = list[tuple[int, SpanState]]
@@ -28,6 +29,8 @@ class LoggedVm:
     """The event since which it's off or saved."""
     started_ms: int = 0
     """When it was last started or resumed. 0: that isn't in the logs."""
+    last_start_ms: int = 0
+    """Of its last start in all the logs."""
 
 
 @dataclass(eq=False, slots=True)
@@ -39,6 +42,8 @@ class LoggedInterruption:
     states: StateChanges
     is_presumed: bool = False
     """Whether no event says that it was hit: it was only last seen on the node."""
+    is_withdrawn: bool = False
+    """Whether nothing has confirmed that presumption."""
     has_known_beginning: bool = True
     is_exact: bool = False
     recovery: VmRecovery = VmRecovery.WAITING
@@ -53,9 +58,17 @@ class LoggedInterruption:
         return self.states[0][0]
 
 
+class ClusterStop(NamedTuple):
+    """A time in which no node was in the cluster."""
+
+    began_ms: int
+    ended_ms: int | None
+    """None: its length isn't known."""
+
+
 @dataclass(eq=False, slots=True)
 class LoggedFailure:
-    """One part that failed, or a node that was restarted."""
+    """One part that failed, a node that was restarted, or a VM that was stopped."""
 
     kind: IncidentPartKind
     name: str
@@ -71,7 +84,16 @@ class LoggedFailure:
     stop_code: int = 0
     requested_by: str = ""
     reached_from: str = ""
+    symptom: Symptom | None = None
+    vm: LoggedVm | None = None
+    role: str = ""
     # Only of nodes
+    roles: list[LoggedInterruption] = field(default_factory=list)
+    """Those that aren't VMs."""
+    left_ms: int | None = None
+    """When its Cluster service stopped in an orderly way."""
+    cluster_stop: ClusterStop | None = None
+    quarantine: LogEntry | None = None
     slack_ms: int = 0
     """How far the node's own entries may be from the clock of `began_ms`."""
     has_known_beginning: bool = True
@@ -91,6 +113,21 @@ class LoggedFailure:
     def noticed_ms(self) -> int:
         """Return the time of its first sign."""
         return self.first_signs[0].time_ms
+
+    @property
+    def last_sign_ms(self) -> int:
+        """Return the time of its last entry. Those of a VM, a role or the witness are added in the order of time."""
+        return max(entry.time_ms for entry in (self.first_signs[-1], *self.evidence[-1:]))
+
+    def last_sign_before_ms(self, time_ms: int) -> int:
+        """Return when it was last noticed up to a moment."""
+        count = bisect_right(self.first_signs, time_ms, key=BY_TIME)
+        return self.first_signs[max(0, count - 1)].time_ms
+
+    @property
+    def is_of_guest(self) -> bool:
+        """Return whether only a guest's operating system has failed."""
+        return self.cause in (IncidentCause.GUEST_CRASH, IncidentCause.WATCHDOG)
 
     def end_isolation_at_failover(self) -> None:
         """If no event ends a node's isolation, the start of its VMs elsewhere shows that the wait was over."""
@@ -125,6 +162,11 @@ class FailureIndex:
     def latest_of_each(self, time_ms: int) -> list[LoggedFailure]:
         """Return `latest` for all parts."""
         return [failure for name in self._by_name if (failure := self.latest(name, time_ms))]
+
+    def losses_at(self, time_ms: int, within_ms: int) -> list[LoggedFailure]:
+        """Return the nodes that the cluster had lost shortly before a moment, and that weren't back."""
+        recent = (loss for loss in self.latest_of_each(time_ms) if time_ms - loss.noticed_ms <= within_ms)
+        return [loss for loss in recent if loss.lasts_until(time_ms) and loss.is_reported]
 
     def absence_at(self, entry: LogEntry) -> LoggedFailure | None:
         """Return the failure that a node was in when it logged an entry."""

@@ -7,6 +7,9 @@ import re
 from typing import NamedTuple
 
 from hvgui.cluster.records.windows_events import EventProvider, WindowsEvent
+from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
+
+AnyEvent = WindowsEvent | LoggedEvent
 
 
 class Sign(enum.IntEnum):
@@ -21,6 +24,7 @@ class Sign(enum.IntEnum):
     ISOLATED = enum.auto()
     NOT_ISOLATED = enum.auto()
     QUARANTINED = enum.auto()
+    KEPT_IN_QUARANTINE = enum.auto()
     UNMONITORED = enum.auto()
     MONITORED = enum.auto()
     NO_QUORUM = enum.auto()
@@ -37,12 +41,16 @@ class Sign(enum.IntEnum):
     # What the nodes share
     VOLUME_PAUSED = enum.auto()
     VOLUME_LOST = enum.auto()
+    REDIRECTED = enum.auto()
+    DIRECT = enum.auto()
     WITNESS_FAILED = enum.auto()
     NETWORK_FAILED = enum.auto()
     NETWORK_UP = enum.auto()
     # Roles, which needn't be VMs
     RESOURCE_FAILED = enum.auto()
+    ROLE_FAILED = enum.auto()
     ROLE_GIVEN_UP = enum.auto()
+    ROLE_ONLINE = enum.auto()
     ROLE_MOVED = enum.auto()
     ROLE_STATE = enum.auto()
     # VMs
@@ -54,7 +62,10 @@ class Sign(enum.IntEnum):
     VM_TIMED_OUT = enum.auto()
     GUEST_RESTARTED = enum.auto()
     GUEST_CRASHED = enum.auto()
+    WATCHDOG_RESET = enum.auto()
     MIGRATION_FAILED = enum.auto()
+    MERGE_FAILED = enum.auto()
+    MERGE_FINISHED = enum.auto()
 
 
 class EventForm(NamedTuple):
@@ -63,7 +74,7 @@ class EventForm(NamedTuple):
     sign: Sign
     min_fields: int
     max_fields: int
-    sentence: str = ""
+    sentence: str
     """With the fields by position, and `node` for the node that logged it. `names` gathers the events of many VMs."""
 
 
@@ -79,8 +90,8 @@ _CLUSTER = {
     1681: EventForm(Sign.UNMONITORED, 2, 2, "The VMs on {0} were unmonitored. They may have kept running."),
     1682: EventForm(Sign.MONITORED, 2, 2, "The VMs of {0} were failed over, or the node was back."),
     1672: EventForm(Sign.QUARANTINED, 3, 3, "{0} was quarantined."),
-    1675: EventForm(Sign.CONTEXT, 3, 3, "{0} couldn't join because it was quarantined."),
-    1676: EventForm(Sign.CONTEXT, 2, 2, "{node} was told that it was quarantined."),
+    1675: EventForm(Sign.KEPT_IN_QUARANTINE, 3, 3, "{0} couldn't join because it was quarantined."),
+    1676: EventForm(Sign.KEPT_IN_QUARANTINE, 2, 2, "{node} was told that it was quarantined."),
     1126: EventForm(Sign.NETWORK_FAILED, 3, 3, "The adapter of {1} on {2} was unreachable."),
     1127: EventForm(Sign.NETWORK_FAILED, 3, 3, "The adapter of {1} on {2} failed."),
     1129: EventForm(Sign.NETWORK_FAILED, 1, 1, "The network {0} was partitioned."),
@@ -91,24 +102,35 @@ _CLUSTER = {
     1558: EventForm(Sign.CONTEXT, 0, _ANY, "The cluster tried its witness from another node."),
     **dict.fromkeys((5120, 5157), EventForm(Sign.VOLUME_PAUSED, 3, 4, "{0} was paused with the status {2}.")),
     5142: EventForm(Sign.VOLUME_LOST, 3, 4, "{0} was no longer accessible, with the status {2}."),
-    5121: EventForm(Sign.CONTEXT, 2, 3, "{node} lost its direct access to {0}, and used redirected access."),
+    5121: EventForm(Sign.REDIRECTED, 2, 3, "{node} lost its direct access to {0}, and used redirected access."),
     5136: EventForm(Sign.CONTEXT, 2, 3, "Redirected access was turned on for {0}."),
-    **dict.fromkeys((5122, 5137), EventForm(Sign.CONTEXT, 2, 3, "{0} was accessed directly again.")),
+    **dict.fromkeys((5122, 5137), EventForm(Sign.DIRECT, 2, 3, "{0} was accessed directly again.")),
     1069: EventForm(Sign.RESOURCE_FAILED, 2, _ANY, "The cluster reported a failure of {names}."),
-    1205: EventForm(Sign.CONTEXT, 1, _ANY, "The cluster couldn't bring {names} online."),
+    1205: EventForm(Sign.ROLE_FAILED, 1, _ANY, "The cluster couldn't bring {names} online."),
     1254: EventForm(Sign.ROLE_GIVEN_UP, 1, _ANY, "The cluster stopped trying to start {names}."),
     1230: EventForm(Sign.CONTEXT, 3, _ANY, "{names} didn't respond to the cluster."),
     1146: EventForm(Sign.CONTEXT, 0, _ANY, "The process that hosts the cluster's resources was ended."),
-    **dict.fromkeys((1153, 1154, 1641), EventForm(Sign.ROLE_MOVED, 2, _ANY)),
-    1674: EventForm(Sign.ROLE_STATE, 3, _ANY, "The cluster had no owner for {names}."),
-    # 1650 is also logged when a route is made.
-    **dict.fromkeys((1650, 1201, 1204), EventForm(Sign.ROUTINE, 0, _ANY)),
+    1137: EventForm(Sign.CONTEXT, 1, _ANY, "A drain couldn't move {names}."),
+    1155: EventForm(Sign.CONTEXT, 1, _ANY, "The move of {names} wasn't completed."),
+    **dict.fromkeys((1195, 1196), EventForm(Sign.CONTEXT, 1, _ANY, "{names} couldn't be registered in DNS.")),
+    **dict.fromkeys(
+        (1206, 1207), EventForm(Sign.CONTEXT, 1, _ANY, "The computer object of {names} couldn't be updated.")
+    ),
+    1153: EventForm(Sign.ROLE_MOVED, 2, _ANY, "The cluster began to fail over {names}."),
+    1154: EventForm(Sign.ROLE_MOVED, 2, _ANY, "The cluster began to fail back {names}."),
+    1641: EventForm(Sign.ROLE_MOVED, 2, _ANY, "The cluster began to move {names}."),
+    1674: EventForm(Sign.ROLE_STATE, 3, _ANY, "The state of {names} changed from {1} to {2}."),
+    1201: EventForm(Sign.ROLE_ONLINE, 1, _ANY, "The cluster brought {names} online."),
+    1204: EventForm(Sign.ROUTINE, 1, _ANY, "The cluster took {names} offline."),
+    1650: EventForm(Sign.ROUTINE, 0, _ANY, "A route to another node missed heartbeats, was lost, or was made."),
 }
+_WATCHDOG = EventForm(Sign.WATCHDOG_RESET, 2, _ANY, "A watchdog reset {names}.")
 _WORKER = {
     18500: EventForm(Sign.VM_STARTED, 2, _ANY, "Hyper-V started {names}."),
     18596: EventForm(Sign.VM_CONTINUED, 2, _ANY, "Hyper-V restored {names}."),
     **dict.fromkeys((18518, 18526), EventForm(Sign.VM_CONTINUED, 2, _ANY, "Hyper-V resumed {names}.")),
-    18516: EventForm(Sign.ROUTINE, 2, _ANY),
+    18516: EventForm(Sign.ROUTINE, 2, _ANY, "Hyper-V paused {names}."),
+    18608: EventForm(Sign.VM_STOPPED, 2, _ANY, "The guest hibernated in {names}."),
     18510: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V saved {names}."),
     18502: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V turned off {names}."),
     18504: EventForm(Sign.VM_STOPPED, 2, _ANY, "Hyper-V shut down {names}."),
@@ -117,7 +139,12 @@ _WORKER = {
     **dict.fromkeys((18514, 18515), EventForm(Sign.GUEST_RESTARTED, 2, _ANY, "The guest restarted in {names}.")),
     18524: EventForm(Sign.VM_PAUSED_CRITICAL, 2, _ANY, "Hyper-V paused {names} after a critical error."),
     18528: EventForm(Sign.VM_TIMED_OUT, 2, _ANY, "Hyper-V turned off {names} because the critical error lasted."),
-    **dict.fromkeys((18590, 18602), EventForm(Sign.GUEST_CRASHED, 2, _ANY, "The guest in {0} reported a fatal error.")),
+    **dict.fromkeys(
+        (18590, 18602, 18604), EventForm(Sign.GUEST_CRASHED, 2, _ANY, "The guest in {0} reported a fatal error.")
+    ),
+    18580: EventForm(Sign.GUEST_CRASHED, 2, _ANY, "{0} was turned off after an error of a virtual processor."),
+    18610: EventForm(Sign.GUEST_CRASHED, 2, _ANY, "The firmware of {0} reported a fatal error."),
+    **dict.fromkeys((18600, 18617), _WATCHDOG),
     **dict.fromkeys(
         (18539, 18540, 18550, 18560), EventForm(Sign.GUEST_CRASHED, 2, _ANY, "{0} was reset after a triple fault.")
     ),
@@ -125,11 +152,28 @@ _WORKER = {
 _BY_PROVIDER = {
     EventProvider.CLUSTER: _CLUSTER,
     EventProvider.WORKER: _WORKER,
-    EventProvider.VMMS: {21024: EventForm(Sign.MIGRATION_FAILED, 1, _ANY, "The migration of {names} failed.")},
+    EventProvider.CHIPSET: {18600: _WATCHDOG},
+    EventProvider.VMMS: {
+        21024: EventForm(Sign.MIGRATION_FAILED, 1, _ANY, "The migration of {names} failed."),
+        19100: EventForm(Sign.MERGE_FAILED, 1, _ANY, "A disk merge of {names} failed."),
+        19080: EventForm(Sign.MERGE_FINISHED, 1, _ANY, "A disk merge of {names} was finished."),
+        19070: EventForm(Sign.ROUTINE, 1, _ANY, "A disk merge of {names} began."),
+        19090: EventForm(Sign.CONTEXT, 1, _ANY, "A disk merge of {names} was interrupted."),
+    },
+    EventProvider.HIGH_AVAILABILITY: {
+        21111: EventForm(Sign.MIGRATION_FAILED, 1, _ANY, "The live migration of {names} failed."),
+        # It has the text of any error, in the node's language.
+        21502: EventForm(Sign.CONTEXT, 3, _ANY, "Hyper-V reported an error of {0}: {2}"),
+    },
+    EventProvider.STORAGE: {
+        129: EventForm(Sign.CONTEXT, 0, 0, "A storage device of {node} was reset."),
+        153: EventForm(Sign.CONTEXT, 0, 0, "An I/O on a disk of {node} was retried."),
+        **dict.fromkeys((55, 98), EventForm(Sign.CONTEXT, 0, 0, "{node} found damage in a file system.")),
+    },
     EventProvider.KERNEL_GENERAL: {
         12: EventForm(Sign.WINDOWS_STARTED, 0, _ANY, "Windows started on {node}."),
         13: EventForm(Sign.WINDOWS_STOPPED, 0, _ANY, "Windows shut down on {node}."),
-        1: EventForm(Sign.CLOCK_SET, 2, _ANY),
+        1: EventForm(Sign.CLOCK_SET, 2, _ANY, "The clock of {node} was set."),
     },
     EventProvider.KERNEL_POWER: {
         41: EventForm(Sign.UNCLEAN_END, 7, _ANY, "{node} had ended without a shutdown and without a stop code.")
@@ -143,17 +187,31 @@ _BY_PROVIDER = {
 _FORMS = {
     (provider.lower(), number): form for provider, forms in _BY_PROVIDER.items() for number, form in forms.items()
 }
-_UNKNOWN = EventForm(Sign.UNKNOWN_FORM, 0, 0)
-_RESOURCE_CHANGED_GROUP = EventForm(Sign.ROUTINE, 5, 5)
+_UNKNOWN = EventForm(Sign.UNKNOWN_FORM, 0, 0, "")
+_RESOURCE_CHANGED_GROUP = EventForm(Sign.ROUTINE, 5, 5, "The resource {0} was moved to another role.")
+_WITNESS_RESOURCE_FAILED = _CLUSTER[1069]._replace(sign=Sign.WITNESS_FAILED)
+_WITNESS_TYPES = ("file share witness", "cloud witness")
+_READ_LEVELS = {1: WindowsLevel.CRITICAL, 2: WindowsLevel.ERROR, 3: WindowsLevel.WARNING}
+_USUAL_LEVELS = {
+    **dict.fromkeys((41, 1135, 1146, 1177, 1564, 1672), WindowsLevel.CRITICAL),
+    **dict.fromkeys((18539, 18540, 18550, 18560, 18580, 18590, 18602, 18604, 18610), WindowsLevel.CRITICAL),
+    **dict.fromkeys((55, 98, 1001, 6008, 5120, 5142, 1658, 1659, 1675, 1676), WindowsLevel.ERROR),
+    **dict.fromkeys((1069, 1137, 1195, 1196, 1205, 1206, 1207, 1230, 1254), WindowsLevel.ERROR),
+    **dict.fromkeys((18524, 18528, 18600, 18617, 19100, 21024, 21111, 21502), WindowsLevel.ERROR),
+    **dict.fromkeys((129, 153, 1126, 1127, 1129, 1130, 1155, 1558, 1562, 1673, 1681), WindowsLevel.WARNING),
+    **dict.fromkeys((5121, 5136, 5157), WindowsLevel.WARNING),
+}
+"""An estimate for known events whose level wasn't read, because releases differ. The others are information."""
 _NEWEST_VERSION_OF_41 = 10
 _HOST_NAME = re.compile(r"(?![0-9.]+$)\w[\w.-]*")
 _NUMBER = re.compile(r"0x[0-9a-f]{1,16}\b|[0-9]{1,20}\b", re.IGNORECASE)
 
 REPORTS_OF_LOSS = frozenset({Sign.REMOVED, Sign.ISOLATED, Sign.UNMONITORED, Sign.QUARANTINED})
 """With these, a node says that it has lost the node in the first field."""
+OF_FAILED_ROLE = frozenset({Sign.RESOURCE_FAILED, Sign.ROLE_FAILED, Sign.ROLE_GIVEN_UP})
 
 
-def form_of(event: WindowsEvent) -> EventForm:
+def form_of(event: AnyEvent) -> EventForm:
     """Return what an event tells, if its fields fit a known form."""
     form = _FORMS.get((event.provider.lower(), event.number), _UNKNOWN)
     fields = event.fields
@@ -161,16 +219,42 @@ def form_of(event: WindowsEvent) -> EventForm:
         if form.sign is Sign.ISOLATED and len(fields) == _RESOURCE_CHANGED_GROUP.min_fields:
             return _RESOURCE_CHANGED_GROUP
         return _UNKNOWN
-    if form.min_fields and not fields[0]:
+    if not _has_fitting_fields(event, form):
         return _UNKNOWN
-    if form.sign in REPORTS_OF_LOSS and not _HOST_NAME.fullmatch(fields[0].strip()):
-        return _UNKNOWN
-    if event.number == 41 and not _is_known_41(event):
-        return _UNKNOWN
+    if form.sign is Sign.RESOURCE_FAILED and len(fields) > 2 and fields[2].casefold() in _WITNESS_TYPES:
+        return _WITNESS_RESOURCE_FAILED
     return form
 
 
-def _is_known_41(event: WindowsEvent) -> bool:
+def _has_fitting_fields(event: AnyEvent, form: EventForm) -> bool:
+    if form.min_fields and not event.fields[0]:
+        return False
+    if form.sign in REPORTS_OF_LOSS:
+        return bool(_HOST_NAME.fullmatch(event.fields[0].strip()))
+    return form.sign is not Sign.UNCLEAN_END or _is_known_41(event)
+
+
+def level_of(event: WindowsEvent) -> WindowsLevel:
+    """Return the level that was read, or else the usual one."""
+    if event.level:
+        return _READ_LEVELS.get(event.level, WindowsLevel.INFORMATION)
+    form = form_of(event)
+    if form.sign is Sign.ROUTINE:
+        return WindowsLevel.INFORMATION
+    if form.sign is not Sign.UNKNOWN_FORM:
+        return _USUAL_LEVELS.get(event.number, WindowsLevel.INFORMATION)
+    if (event.provider.lower(), event.number) in _FORMS:
+        return _USUAL_LEVELS.get(event.number, WindowsLevel.UNKNOWN)
+    return WindowsLevel.UNKNOWN
+
+
+def is_orphaned(role_state: WindowsEvent) -> bool:
+    """Return whether an event 1674 says that a role was online when it lost its node."""
+    _, before, after = role_state.fields[:3]
+    return before.casefold() == "online" and after.casefold() == "orphaned"
+
+
+def _is_known_41(event: AnyEvent) -> bool:
     has_numbers = _NUMBER.fullmatch(event.fields[0]) and _NUMBER.fullmatch(event.fields[6])
     return bool(has_numbers) and event.version <= _NEWEST_VERSION_OF_41
 

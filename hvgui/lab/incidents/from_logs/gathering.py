@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hvgui.cluster.results.incident import IncidentCause, IncidentKind, IncidentPartKind
+from hvgui.cluster.results.incident import IncidentKind, IncidentPartKind, Symptom
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS
 from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, LoggedFailure
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
@@ -13,6 +13,8 @@ _TOGETHER_MS = MINUTE_MS
 _NEXT_TURN_MS = 90 * MINUTE_MS
 _STARTS_APART_MS = 5 * MINUTE_MS
 """Nodes that have ended together, so that none logged it, take different times to start."""
+_ONE_SITTING_MS = 30 * MINUTE_MS
+_ONE_DRAIN_MS = 5 * MINUTE_MS
 _UNNOTICED_MS = 20 * SECOND_MS
 """A node's effects on volumes and VMs can be logged before the cluster misses it."""
 
@@ -21,7 +23,7 @@ def gather(failures: Iterable[LoggedFailure]) -> Iterator[tuple[IncidentKind, li
     """Return the failures of each incident, beginning with the one that gives it its cause."""
     outages, restarts = [], []
     for failure in sorted(failures, key=BY_BEGINNING):
-        if failure.cause is IncidentCause.GUEST_CRASH:
+        if failure.is_of_guest:
             # No event connects a guest's crash with anything else of that time.
             yield IncidentKind.OUTAGE, [failure]
         elif _is_outage(failure):
@@ -34,8 +36,28 @@ def gather(failures: Iterable[LoggedFailure]) -> Iterator[tuple[IncidentKind, li
         yield IncidentKind.MAINTENANCE, group
 
 
+def gather_problems(problems: Iterable[LoggedFailure]) -> Iterator[tuple[IncidentKind, list[LoggedFailure]]]:
+    """Return the problems of one kind that began together as one incident, such as the migrations of a drain."""
+    for group in _by_symptom(problems, _ONE_DRAIN_MS):
+        yield IncidentKind.PROBLEM, group
+
+
+def gather_stops(stops: Iterable[LoggedFailure]) -> Iterator[tuple[IncidentKind, list[LoggedFailure]]]:
+    """Return the VMs that were stopped in one way, and in one sitting, as one incident."""
+    for group in _by_symptom(stops, _ONE_SITTING_MS):
+        yield IncidentKind.CHANGES, group
+
+
+def _by_symptom(failures: Iterable[LoggedFailure], pause_ms: int) -> Iterator[list[LoggedFailure]]:
+    alike: dict[Symptom | None, list[LoggedFailure]] = {}
+    for failure in sorted(failures, key=BY_BEGINNING):
+        alike.setdefault(failure.symptom, []).append(failure)
+    for of_symptom in alike.values():
+        yield from _overlapping(of_symptom, pause_ms)
+
+
 def _is_outage(failure: LoggedFailure) -> bool:
-    if not failure.is_orderly:
+    if not failure.is_orderly or failure.lost_quorum:
         return True
     # A quick migration that was over before the node's stop began belongs to its drain.
     return any(hit.ended_ms is None or hit.ended_ms > failure.began_ms for hit in failure.interruptions)
@@ -52,6 +74,8 @@ def _overlapping(failures: list[LoggedFailure], pause_ms: int) -> list[list[Logg
         # A VM that is started days later doesn't make one incident of all that happened meanwhile.
         recovered_ms = min(recovered_ms, failure.noticed_ms + RECOVERY_MS)
         busy_until_ms = max(busy_until_ms, failure.noticed_ms, recovered_ms)
+        if failure.cluster_stop is not None:
+            busy_until_ms = max(busy_until_ms, failure.cluster_stop.began_ms)
         if not failure.has_known_beginning:
             busy_until_ms = max(busy_until_ms, failure.noticed_ms + _STARTS_APART_MS)
     return groups

@@ -6,11 +6,13 @@ from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
 RECOVERY_MS = 30 * MINUTE_MS
 """A start within this time is taken for the recovery, even if some logs are missing."""
+RETRY_MS = 90 * MINUTE_MS
+"""The cluster retries a failed resource every hour."""
 
 
 class OpenInterruptions:
@@ -69,14 +71,21 @@ class OpenInterruptions:
         if interruption is None or interruption.states[-1][1] is not SpanState.UNKNOWN:
             return
         failure = self._failure_of[vm]
-        if is_retry and failure.evidence and failure.evidence[-1].sign is Sign.RESOURCE_FAILED:
-            # The cluster retries a failed resource every hour.
-            is_over = time_ms - failure.evidence[-1].time_ms > 3 * RECOVERY_MS
+        if is_retry and failure.evidence and failure.evidence[-1].sign in OF_FAILED_ROLE:
+            is_over = time_ms - failure.last_sign_ms > RETRY_MS and not self._has_stayed_down(vm, time_ms)
         else:
             is_over = time_ms - interruption.began_ms > RECOVERY_MS
             is_over |= failure.kind is IncidentPartKind.VM and not is_retry
         if is_over or (failure.kind is IncidentPartKind.NODE and not failure.lasts_until(time_ms)):
             self.end_unknown(vm)
+
+    def _has_stayed_down(self, vm: LoggedVm, time_ms: int) -> bool:
+        """Return whether a failed VM can't have run until a moment, because it still had to be started afterward."""
+        failure = self._failure_of[vm]
+        is_off_now = vm.record is not None and not vm.record.is_running
+        if failure.kind is not IncidentPartKind.VM or not (is_off_now or vm.last_start_ms > time_ms):
+            return False
+        return self.has_all_starts(failure.began_ms, time_ms, failure)
 
     def end_unknown(self, vm: LoggedVm) -> None:
         """Stop waiting for a VM, because the logs won't tell what became of it."""
@@ -84,6 +93,7 @@ class OpenInterruptions:
         failure = self._failure_of.pop(vm)
         interruption.recovery = VmRecovery.UNKNOWN
         if interruption.is_presumed:
+            interruption.is_withdrawn = True
             del failure.interruptions[interruption]
 
     def recover(self, vm: LoggedVm, entry: LogEntry) -> None:
@@ -117,7 +127,7 @@ class OpenInterruptions:
             return not is_late and entry.event.number != 18518
         if not is_late:
             return True
-        return _was_meant_to_run(interruption, failure) and self._has_all_starts(since_ms, entry.time_ms, failure)
+        return _was_meant_to_run(interruption, failure) and self.has_all_starts(since_ms, entry.time_ms, failure)
 
     def end_all(self) -> None:
         """Decide about the VMs that have no recovery when the logs end."""
@@ -125,11 +135,15 @@ class OpenInterruptions:
             failure = self._failure_of[vm]
             since_ms, state = interruption.states[-1]
             runs_now = vm.record is not None and vm.record.is_running
+            if state is SpanState.UNKNOWN and _is_left_failed(vm, failure):
+                state = SpanState.DOWN
+                interruption.states[-1] = (since_ms, state)
             has_stopped = state is not SpanState.UNKNOWN or interruption.recovery is VmRecovery.LEFT_OFF
-            has_all_starts = self._has_all_starts(since_ms, self._logs.coverage.until_ms, failure)
+            has_all_starts = self.has_all_starts(since_ms, self._logs.coverage.until_ms, failure)
             has_run = _was_meant_to_run(interruption, failure)
             if has_run and has_stopped and has_all_starts and not runs_now:
-                if state is SpanState.DOWN and self._logs.coverage.until_ms - since_ms > RECOVERY_MS:
+                waited_ms = self._logs.coverage.until_ms - _last_try_ms(failure, since_ms)
+                if state is SpanState.DOWN and waited_ms > RECOVERY_MS:
                     interruption.recovery = VmRecovery.LEFT_OFF
                 continue
             may_have_ended = failure.cause is not IncidentCause.CUT_OFF
@@ -137,11 +151,25 @@ class OpenInterruptions:
                 interruption.is_presumed = False
             self.end_unknown(vm)
 
-    def _has_all_starts(self, from_ms: int, until_ms: int, failure: LoggedFailure) -> bool:
+    def has_all_starts(self, from_ms: int, until_ms: int, failure: LoggedFailure) -> bool:
+        """Return whether the logs would show it if a VM of a failure had been started in a time."""
         nodes = set(self._logs.node_names)
         if failure.kind is IncidentPartKind.NODE and failure.windows_ended and failure.lasts_until(until_ms):
             nodes.discard(failure.name)
         return all(self._logs.coverage.covers(node, WindowsLog.WORKER, from_ms, until_ms) for node in nodes)
+
+
+def _is_left_failed(vm: LoggedVm, failure: LoggedFailure) -> bool:
+    """Event 1069 doesn't prove that a VM has stopped. That it didn't run when the cluster was read does."""
+    if failure.kind is not IncidentPartKind.VM or failure.is_of_guest:
+        return False
+    return vm.record is not None and not vm.record.is_running
+
+
+def _last_try_ms(failure: LoggedFailure, since_ms: int) -> int:
+    if failure.kind is IncidentPartKind.VM:
+        return max(since_ms, failure.last_sign_ms)
+    return since_ms
 
 
 def _was_meant_to_run(interruption: LoggedInterruption, failure: LoggedFailure) -> bool:

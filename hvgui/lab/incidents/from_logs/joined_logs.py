@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from itertools import chain
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent
+from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.lab.incidents.from_logs.clocks import estimate_clocks, undo_clock_jumps
 from hvgui.lab.incidents.from_logs.coverage import LogCoverage, ReadSpan
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, SECOND_MS, LogEntry, node_key
@@ -54,7 +54,7 @@ class JoinedLogs:
         return UNKNOWN_CLOCK_SLACK_MS
 
     def _take_node(self, node: str, excerpts: list[LogExcerpt]) -> list[ReadSpan]:
-        entries: dict[WindowsEvent, LogEntry] = {}
+        entries: dict[tuple[object, ...], LogEntry] = {}
         spans = []
         measurements_ms = (excerpt.clock_ahead_ms for excerpt in excerpts if excerpt.clock_ahead_ms is not None)
         ahead_ms = next(measurements_ms, 0)
@@ -64,8 +64,8 @@ class JoinedLogs:
             from_ms, until_ms = excerpt.from_ms - ahead_ms, excerpt.until_ms - ahead_ms
             spans.append(ReadSpan(from_ms, until_ms, node, excerpt.log, excerpt.is_cut))
             for event in excerpt.events:
-                # Record IDs start over when a log is cleared, so only the whole event identifies it.
-                entries.setdefault(event, LogEntry(event.time_ms - ahead_ms, node, form_of(event).sign, event, excerpt))
+                entry = LogEntry(event.time_ms - ahead_ms, node, form_of(event).sign, event, excerpt)
+                entries.setdefault(event.identity, entry)
         self.by_node[node] = list(entries.values())
         undo_clock_jumps(self.by_node[node])
         self.by_node[node].sort(key=BY_TIME)

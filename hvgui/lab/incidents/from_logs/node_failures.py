@@ -7,8 +7,15 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from hvgui.cluster.records.windows_events import WindowsLog
-from hvgui.cluster.results.incident import IncidentPartKind, SpanState
-from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, NEVER_MS, LogEntry, first_between, node_key
+from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
+from hvgui.lab.incidents.from_logs.entries import (
+    MINUTE_MS,
+    NEVER_MS,
+    LogEntry,
+    entries_between,
+    first_between,
+    node_key,
+)
 from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, FailureIndex, LoggedFailure
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -17,6 +24,11 @@ from hvgui.lab.incidents.from_logs.restarts import LoggedRestart, alive_stamp_ms
 
 _LATE_REPORT_MS = 10 * MINUTE_MS
 _JOINING_MS = 30 * MINUTE_MS
+_TOLD_OF_OWN_QUARANTINE = 1676
+_ABOUT_A_NODE = (
+    *(Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED),
+    *(Sign.ROLE_MOVED, Sign.KEPT_IN_QUARANTINE),
+)
 _Candidates = Sequence[tuple[LoggedFailure, list[LoggedRestart]]]
 
 
@@ -24,7 +36,7 @@ def node_failures(logs: JoinedLogs, heartbeat_limit_ms: int) -> list[LoggedFailu
     """Return every time that a node was out of the cluster, also after an orderly stop."""
     restarts = {node: restarts_in(entries) for node, entries in logs.by_node.items()}
     histories = {node: _NodeHistory(node, logs) for node in logs.node_names}
-    for entry in logs.of(Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED, Sign.ROLE_MOVED):
+    for entry in logs.of(*_ABOUT_A_NODE):
         node = _subject_of(entry)
         if node in histories:
             histories[node].about[entry.sign].append(entry)
@@ -42,7 +54,7 @@ def move_target(move: LogEntry) -> str:
 def _subject_of(entry: LogEntry) -> str:
     if entry.sign is Sign.ROLE_MOVED:
         return move_target(entry)
-    if entry.sign in (Sign.JOINED, Sign.SERVICE_STOPPED):
+    if entry.sign in (Sign.JOINED, Sign.SERVICE_STOPPED) or entry.event.number == _TOLD_OF_OWN_QUARANTINE:
         return entry.node
     return entry.named_node
 
@@ -78,8 +90,10 @@ class _NodeHistory:
         self._find_ends(failures)
         failures += self._service_stops(FailureIndex(failures))
         self._find_ends(failures)
-        for failure in failures:
+        next_beginnings_ms = [*(failure.began_ms for failure in failures[1:]), NEVER_MS]
+        for failure, next_ms in zip(failures, next_beginnings_ms, strict=False):
             self._find_states(failure)
+            self._find_quarantine(failure, next_ms)
         return failures
 
     # Causes
@@ -116,8 +130,15 @@ class _NodeHistory:
         failure.evidence += restart.entries
         failure.windows_ended = True
         failure.is_orderly = restart.stop is not None and not restart.is_unclean
-        if failure.is_orderly:
+        if failure.is_orderly and restart.stop is not None:
             failure.began_ms = min(failure.began_ms, restart.entries[0].time_ms)
+            failure.left_ms = self._service_stop_before(restart.stop).time_ms
+
+    def _service_stop_before(self, shutdown: LogEntry) -> LogEntry:
+        stops = entries_between(self.about[Sign.SERVICE_STOPPED], shutdown.time_ms - _LATE_REPORT_MS, shutdown.time_ms)
+        if not stops or first_between(self.about[Sign.JOINED], stops[-1].time_ms, shutdown.time_ms):
+            return shutdown
+        return stops[-1]
 
     def _unreported(self, restart: LoggedRestart) -> LoggedFailure:
         first = restart.entries[0]
@@ -136,7 +157,9 @@ class _NodeHistory:
         for stop in self.about[Sign.SERVICE_STOPPED]:
             during = others.latest(self._node, stop.time_ms + MINUTE_MS)
             if during is None or not during.lasts_until(stop.time_ms):
-                yield LoggedFailure(IncidentPartKind.NODE, self._node, stop.time_ms, [stop], is_orderly=True)
+                failure = LoggedFailure(IncidentPartKind.NODE, self._node, stop.time_ms, [stop], is_orderly=True)
+                failure.symptom = Symptom.SERVICE_STOPPED
+                yield failure
 
     # Times
 
@@ -179,9 +202,17 @@ class _NodeHistory:
                 for sign in (Sign.NOT_ISOLATED, Sign.MONITORED)
             ]
             failure.states += sorted({(end.time_ms, absent) for end in ends if end is not None})[:1]
-        if Sign.QUARANTINED in reports:
-            since_ms = max(reports[Sign.QUARANTINED].time_ms, failure.states[-1][0])
-            failure.states.append((since_ms, SpanState.QUARANTINED))
+
+    def _find_quarantine(self, failure: LoggedFailure, next_ms: int) -> None:
+        """The node that has decided on it may not have been read. Each refusal to join also shows it."""
+        until_ms = min(failure.ended_ms or NEVER_MS, next_ms)
+        refusals = entries_between(self.about[Sign.KEPT_IN_QUARANTINE], failure.began_ms, until_ms)
+        reports = [entry for entry in failure.evidence if entry.sign is Sign.QUARANTINED]
+        signs = [*(entry for entry in reports if _is_about(entry, self._node)), *refusals]
+        if signs:
+            failure.quarantine = signs[0]
+            failure.evidence += refusals
+            failure.states.append((max(signs[0].time_ms, failure.states[-1][0]), SpanState.QUARANTINED))
 
 
 def _is_about(entry: LogEntry, node: str) -> bool:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from datetime import datetime, tzinfo
 from itertools import pairwise
 
 from msgspec.structs import replace
@@ -24,33 +26,51 @@ from hvgui.cluster.results.incident import (
     VmRecovery,
     WorkEnding,
 )
-from hvgui.lab.incidents.from_logs.coverage import UnreadSpan
+from hvgui.cluster.values.windows_errors import error_meaning
+from hvgui.lab.incidents.from_logs.all_events import logged_events
+from hvgui.lab.incidents.from_logs.coverage import NEEDED_LOGS, UnreadSpan
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between, node_key
-from hvgui.lab.incidents.from_logs.evidence import evidence_lines
+from hvgui.lab.incidents.from_logs.evidence import EvidenceWriter
 from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, LoggedFailure, LoggedInterruption, StateChanges
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs, read_ms
+from hvgui.lab.incidents.from_logs.quarantines import planned_quarantine_seconds
+from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
+from hvgui.lab.incidents.from_logs.wording import error_code
 
 _NS_PER_MS = 1_000_000
 _PARTITIONED = 1129
 _SURROUNDINGS = (
     *(Sign.CONTEXT, Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED, Sign.RESOURCE_FAILED),
-    *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED, Sign.MIGRATION_FAILED),
+    *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED, Sign.REDIRECTED),
+    *(Sign.DIRECT, Sign.ROLE_FAILED, Sign.ROLE_GIVEN_UP, Sign.KEPT_IN_QUARANTINE),
 )
+_REPEATED = (
+    *(Sign.RESOURCE_FAILED, Sign.MIGRATION_FAILED, Sign.MERGE_FAILED),
+    *(Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
+)
+"""Each of these events stands for one more failure of the same part."""
+_OF_ROLES = (IncidentPartKind.ROLE, IncidentPartKind.RESOURCE)
+_COUNTED = (IncidentPartKind.VM, IncidentPartKind.RESOURCE)
 
 
 class LogAccountWriter:
     """Has what the accounts of one set of logs share."""
 
-    def __init__(self, logs: JoinedLogs, zero_ms: int, cluster: Cluster | None) -> None:
+    def __init__(self, logs: JoinedLogs, vms: LoggedVms, zero_ms: int, cluster: Cluster | None) -> None:
         self._logs = logs
         self._zero_ms = zero_ms
-        self._surroundings = logs.of(*_SURROUNDINGS)
+        self.events = logged_events(logs, vms, cluster, self.in_ns)
+        self.evidence = EvidenceWriter(self.events)
+        self._surroundings: list[LogEntry] = []
+        self._zone: tzinfo | None = None
         self._key_counts: Counter[str] = Counter()
         self._nodes: dict[str, Node] = {}
         if cluster is not None:
             self._nodes = {node_key(node.name): node for node in cluster.nodes.values()}
+            with suppress(ValueError):  # A made-up cluster was never read.
+                self._zone = datetime.fromisoformat(cluster.collected).tzinfo
 
     def in_ns(self, time_ms: int) -> int:
         """Return a moment on the clock of the account."""
@@ -58,30 +78,54 @@ class LogAccountWriter:
 
     def blind_spots(self, unread: Iterable[UnreadSpan]) -> tuple[BlindSpot, ...]:
         """Return unread times as an account has them."""
-        return tuple(
-            BlindSpot(kind=kind, began_ns=self.in_ns(from_ms), ended_ns=self.in_ns(until_ms), node=self._name(node))
-            for from_ms, until_ms, node, kind in unread
+        return tuple(map(self._blind_spot, unread))
+
+    def _blind_spot(self, span: UnreadSpan) -> BlindSpot:
+        logs: tuple[WindowsLog, ...] = ()
+        if not span.logs.issuperset(NEEDED_LOGS):
+            logs = tuple(log for log in WindowsLog if log in span.logs)
+        return BlindSpot(
+            kind=span.kind,
+            began_ns=self.in_ns(span.from_ms),
+            ended_ns=self.in_ns(span.until_ms),
+            node=self._name(span.node),
+            logs=logs,
         )
 
-    def account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
-        """Return the account of failures that belong together."""
-        hits = sorted((hit for failure in failures for hit in failure.interruptions), key=BY_BEGINNING)
+    def accounts(self, gathered: Sequence[tuple[IncidentKind, list[LoggedFailure]]]) -> list[IncidentAccount]:
+        """Return an account for each group of failures."""
+        claimed: set[LogEntry] = set()
+        for _, failures in gathered:
+            for failure in failures:
+                claimed.update(failure.first_signs, failure.evidence)
+        # What belongs to one incident says nothing about another one of that time.
+        self._surroundings = [entry for entry in self._logs.of(*_SURROUNDINGS) if entry not in claimed]
+        return [self._account(kind, failures) for kind, failures in gathered]
+
+    def _account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
+        hits = sorted([hit for failure in failures for hit in failure.interruptions], key=BY_BEGINNING)
         began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in hits])
         last_ms = _last_known_ms(kind, failures, hits)
-        unread = self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)
-        entries = self._evidence(failures, began_ms, last_ms)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
             key=self._key(failures[0]),
             kind=kind,
             began_ns=self.in_ns(began_ms),
             ended_ns=self.in_ns(last_ms),
+            is_end_known=kind is IncidentKind.CHANGES or _is_end_known(failures),
             parts=self._parts(failures, last_ms),
+            evidence=self.evidence.lines(self._entries(kind, failures, began_ms, last_ms), cut_off),
+        )
+        if kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
+            return account
+        account = replace(
+            account,
             vms=self._vms(hits, last_ms),
+            roles=self._vms([role for failure in failures for role in failure.roles], last_ms),
             has_all_vms=all(self._has_all_vms(failure, last_ms) for failure in failures),
             lost_quorum=any(failure.lost_quorum for failure in failures),
-            evidence=evidence_lines(entries, self._logs.node_names, self.in_ns, cut_off),
-            blind_spots=self.blind_spots(unread),
+            stopped_seconds=_stopped_seconds(failures),
+            blind_spots=self.blind_spots(self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, hits, last_ms):
@@ -102,7 +146,7 @@ class LogAccountWriter:
         return self._logs.node_names.get(node, node)
 
     def _may_go_on(self, failures: list[LoggedFailure], hits: list[LoggedInterruption], last_ms: int) -> bool:
-        if any(hit.recovery is VmRecovery.WAITING for hit in hits):
+        if any(hit.recovery is VmRecovery.WAITING for hit in hits) or any(map(_is_given_up, failures)):
             return True
         if self._logs.coverage.until_ms - last_ms > RECOVERY_MS:
             return False
@@ -110,17 +154,21 @@ class LogAccountWriter:
             return False
         return any(failure.kind is IncidentPartKind.NODE and failure.ended_ms is None for failure in failures)
 
-    def _evidence(self, failures: list[LoggedFailure], began_ms: int, last_ms: int) -> list[LogEntry]:
+    def _entries(
+        self, kind: IncidentKind, failures: list[LoggedFailure], began_ms: int, last_ms: int
+    ) -> list[LogEntry]:
         entries = [entry for failure in failures for entry in (*failure.first_signs, *failure.evidence)]
-        if failures[0].cause is not IncidentCause.GUEST_CRASH:
+        if kind in (IncidentKind.OUTAGE, IncidentKind.MAINTENANCE) and not failures[0].is_of_guest:
             until_ms = max(last_ms, *(failure.ended_ms or 0 for failure in failures))
             until_ms = min(until_ms, max(failure.noticed_ms for failure in failures) + RECOVERY_MS)
             entries += entries_between(self._surroundings, began_ms - MINUTE_MS, until_ms + 5 * SECOND_MS)
         return entries
 
     def _has_all_vms(self, failure: LoggedFailure, last_ms: int) -> bool:
-        if failure.cause is IncidentCause.GUEST_CRASH:
+        if failure.is_of_guest or failure.kind in _OF_ROLES:
             return True
+        if failure.lost_quorum and not failure.is_reported and not failure.interruptions:
+            return False  # Its VMs may have lost their volumes, whether or not they were stopped.
         if failure.kind in (IncidentPartKind.VOLUME, IncidentPartKind.NETWORK) and not failure.interruptions:
             return False  # A guest can stall, or lose its clients, without any event.
         nodes = list(self._logs.node_names)
@@ -133,15 +181,18 @@ class LogAccountWriter:
     def _parts(self, failures: list[LoggedFailure], last_ms: int) -> tuple[IncidentPart, ...]:
         """A part that fails repeatedly is listed once, with its first cause."""
         parts: dict[tuple[IncidentPartKind, str, str], IncidentPart] = {}
+        spans: dict[tuple[IncidentPartKind, str, str], list[StateSpan]] = defaultdict(list)
         for failure in failures:
             if failure.is_effect and parts:
                 continue
             part = self._part(failure, last_ms)
             key = (part.kind, part.name, part.reached_from)
+            own_spans = part.spans
             if key in parts:
-                part = replace(parts[key], spans=_in_sequence((*parts[key].spans, *part.spans)))
+                part = _with_repeat(parts[key], part)
             parts[key] = part
-        return tuple(parts.values())
+            spans[key] += own_spans
+        return tuple(replace(part, spans=_in_sequence(tuple(spans[key]))) for key, part in parts.items())
 
     def _part(self, failure: LoggedFailure, last_ms: int) -> IncidentPart:
         part = IncidentPart(
@@ -153,12 +204,22 @@ class LogAccountWriter:
             requested_by=failure.requested_by,
             reached_from=failure.reached_from,
             is_partitioned=failure.first_signs[0].event.number == _PARTITIONED,
+            symptom=failure.symptom,
+            role=failure.role,
         )
         if not failure.states:
             part = replace(part, failed_ns=self.in_ns(failure.began_ms))
-        if failure.kind is IncidentPartKind.VOLUME:
+        if failure.kind in _COUNTED:
+            part = self._with_attempts(part, failure)
+        if failure.quarantine is not None:
+            part = replace(part, planned_quarantine_seconds=planned_quarantine_seconds(failure.quarantine, self._zone))
+        if failure.kind is IncidentPartKind.WITNESS:
+            # No event tells when it was back.
+            unknown = (failure.first_signs[-1].time_ms, SpanState.UNKNOWN)
+            return replace(part, spans=self._spans([*failure.states, unknown], None))
+        if failure.kind is IncidentPartKind.VOLUME and failure.symptom is None:
             return replace(part, spans=self._spans(failure.states, max(last_ms, failure.ended_ms or 0)))
-        is_still_down = False
+        is_still_down = self._is_still_off(failure)
         if failure.kind is IncidentPartKind.NODE:
             part = replace(part, name=self._name(failure.name))
             if failure.name in self._nodes:
@@ -166,9 +227,28 @@ class LogAccountWriter:
                 is_still_down = not self._nodes[failure.name].is_up
         if failure.states and failure.ended_ms is None and not is_still_down:
             # Its return may be in a log that wasn't read.
-            unknown = (max(last_ms, failure.states[-1][0]), SpanState.UNKNOWN)
+            # The last state that is known must take some time, or it would be left out.
+            unknown = (max(last_ms, failure.states[-1][0] + 1), SpanState.UNKNOWN)
             part = replace(part, spans=self._spans([*failure.states, unknown], None))
         return part
+
+    def _with_attempts(self, part: IncidentPart, failure: LoggedFailure) -> IncidentPart:
+        attempts = _attempts(failure)
+        if len(attempts) > 1:
+            part = replace(part, times=len(attempts), last_failed_ns=self.in_ns(attempts[-1].time_ms))
+        if failure.is_of_guest:
+            return part
+        # A flood repeats a few events.
+        events = {(entry.event.number, entry.event.fields): entry.event for entry in failure.evidence}
+        codes = filter(None, map(error_code, events.values()))
+        return replace(part, error_code=max(codes, key=lambda code: bool(error_meaning(code)), default=0))
+
+    def _is_still_off(self, stop: LoggedFailure) -> bool:
+        """Return whether a VM that was stopped didn't run when the cluster was read, and wasn't started before."""
+        vm = stop.vm
+        if vm is None or vm.record is None or vm.record.is_running or vm.stop is None:
+            return False
+        return vm.stop.time_ms <= stop.last_sign_ms
 
     def _vms(self, hits: list[LoggedInterruption], last_ms: int) -> tuple[VmOutage, ...]:
         by_vm = defaultdict(list)
@@ -224,10 +304,73 @@ def _in_sequence(spans: tuple[StateSpan, ...]) -> tuple[StateSpan, ...]:
 def _last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], hits: list[LoggedInterruption]) -> int:
     """Return when the last VM was back. If that isn't known, the return of what had failed counts."""
     moments_ms = [failure.noticed_ms for failure in failures]
+    if kind is IncidentKind.CHANGES:
+        return max(moments_ms)
+    for failure in failures:
+        if failure.kind is not IncidentPartKind.NODE and not _has_ended(failure):
+            moments_ms.append(failure.last_sign_ms)
+        elif failure.kind in _OF_ROLES or kind is IncidentKind.PROBLEM:
+            moments_ms.append(failure.ended_ms or 0)
+        moments_ms += [role.ended_ms or 0 for role in failure.roles]
     moments_ms += [hit.ended_ms or hit.states[-1][0] for hit in hits]
     if kind is IncidentKind.MAINTENANCE or not hits or any(hit.ended_ms is None for hit in hits):
         moments_ms += [failure.ended_ms or failure.states[-1][0] for failure in failures if failure.states]
     return max(moments_ms)
+
+
+def _has_ended(failure: LoggedFailure) -> bool:
+    """Return whether an event shows the end: that all its VMs ran again, or without any, that the part was back."""
+    hits = [*failure.interruptions, *failure.roles]
+    if hits and all(hit.ended_ms is not None for hit in hits):
+        return True
+    for hit in hits:
+        has_stopped = hit.recovery is VmRecovery.LEFT_OFF or hit.states[-1][1] is not SpanState.UNKNOWN
+        if hit.ended_ms is None and has_stopped:
+            return False
+    if failure.kind in (IncidentPartKind.VOLUME, IncidentPartKind.WITNESS) and failure.symptom is None:
+        return False  # These only end with their last error.
+    return failure.ended_ms is not None
+
+
+def _is_end_known(failures: list[LoggedFailure]) -> bool:
+    """An outage is over when its VMs are back, even if a volume or a node isn't known to be."""
+    deciding = [failure for failure in failures if failure.interruptions or failure.roles] or failures
+    of_roles = [failure for failure in failures if failure.kind in _OF_ROLES]
+    return all(map(_has_ended, [*deciding, *of_roles]))
+
+
+def _is_given_up(failure: LoggedFailure) -> bool:
+    if failure.kind not in _OF_ROLES or failure.ended_ms is not None:
+        return False
+    return any(entry.sign is Sign.ROLE_GIVEN_UP for entry in failure.evidence)
+
+
+def _stopped_seconds(failures: list[LoggedFailure]) -> float | None:
+    stops = {failure.cluster_stop for failure in failures if failure.cluster_stop is not None}
+    if not stops or any(stop.ended_ms is None for stop in stops):
+        return None
+    return sum((stop.ended_ms or 0) - stop.began_ms for stop in stops) / SECOND_MS
+
+
+def _attempts(failure: LoggedFailure) -> list[LogEntry]:
+    """Return an entry for each time that a part has failed. One failure can be logged under several IDs and names."""
+    alike = defaultdict(list)
+    for entry in failure.evidence:
+        is_other_resource = failure.kind is IncidentPartKind.RESOURCE and entry.event.fields[:1] != (failure.name,)
+        if entry.sign in _REPEATED and not is_other_resource:
+            alike[entry.event.number, entry.event.fields[0]].append(entry)
+    return max(alike.values(), key=len, default=[])
+
+
+def _with_repeat(first: IncidentPart, later: IncidentPart) -> IncidentPart:
+    planned_seconds = first.planned_quarantine_seconds or later.planned_quarantine_seconds
+    part = replace(first, planned_quarantine_seconds=planned_seconds)
+    if part.kind not in _COUNTED:
+        return part
+    last_failed_ns = later.last_failed_ns or later.failed_ns
+    if last_failed_ns is None and later.spans:
+        last_failed_ns = later.spans[0].began_ns
+    return replace(part, times=first.times + later.times, last_failed_ns=last_failed_ns)
 
 
 def _ending(restarts: list[LoggedFailure]) -> WorkEnding:

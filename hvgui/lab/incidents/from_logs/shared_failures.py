@@ -71,6 +71,8 @@ def witness_failures(logs: JoinedLogs) -> list[LoggedFailure]:
     for entry in logs.of(Sign.WITNESS_FAILED):
         if not failures or not failures[-1].lasts_until(entry.time_ms - _WITNESS_RETRY_MS):
             failures.append(_new_failure(IncidentPartKind.WITNESS, entry.event.fields[0], IncidentCause.WITNESS, entry))
+        else:
+            failures[-1].first_signs.append(entry)
         failures[-1].ended_ms = entry.time_ms
     return failures
 
@@ -93,14 +95,19 @@ def network_failures(logs: JoinedLogs) -> list[LoggedFailure]:
                 failure.reached_from = fields[1]
             latest[fields] = failure
             failures.append(failure)
+        else:
+            failure.evidence.append(entry)
     return failures
 
 
 def accompanies_node(failure: LoggedFailure, nodes: FailureIndex) -> bool:
     """Return whether a failure was noticed while a node left or was away, and so may only be an effect of that."""
+    noticed_ms = failure.noticed_ms
+    if failure.kind is IncidentPartKind.WITNESS:
+        noticed_ms = failure.first_signs[-1].time_ms  # A witness that keeps failing is more than an effect.
     for absence in nodes.latest_of_each(failure.noticed_ms + MINUTE_MS):
         latest_ms = min(_latest_effect_ms(absence), absence.states[0][0] + _USUAL_ABSENCE_MS)
-        if failure.noticed_ms <= latest_ms + MINUTE_MS:
+        if noticed_ms <= latest_ms + MINUTE_MS:
             return True
     return False
 

@@ -1,7 +1,7 @@
 """Follows every VM through the logs, and gives each failure the VMs that it has hit.
 
 A VM on a node that ends logs no stop. It's known to be hit from the events 1681 and 1674, or from where it was last
-seen. A stop outside any failure is no outage, because no event says who asked for it.
+seen. A stop outside any failure is only a change, because no event says who asked for it.
 """
 
 from __future__ import annotations
@@ -9,23 +9,29 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import WindowsLog
-from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
+from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, Symptom, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign, leading_number
+from hvgui.lab.incidents.from_logs.forms import Sign, is_orphaned
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, OpenInterruptions
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.node_failures import move_target
 from hvgui.lab.incidents.from_logs.shared_failures import is_logged_outside
 from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
+from hvgui.lab.incidents.from_logs.vm_stops import VmStops
+from hvgui.lab.incidents.from_logs.wording import guest_stop_code
 
 _EFFECT_MS = 2 * MINUTE_MS
 _PREPARATION_MS = 5 * MINUTE_MS
 """A VM that is stopped this shortly before its node, and soon runs again, is taken to be stopped for that."""
 _ADOPTION_MS = 5 * SECOND_MS
 _SAVED, _TURNED_OFF = 18510, 18502
+OF_WORKER = (
+    *(Sign.VM_STARTED, Sign.VM_RESET, Sign.VM_CONTINUED, Sign.GUEST_RESTARTED, Sign.VM_STOPPED),
+    *(Sign.VM_TIMED_OUT, Sign.VM_PAUSED_CRITICAL, Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
+)
+"""The events of Hyper-V that have a VM's name and ID."""
 _Handlers = dict[Sign, Callable[[LogEntry], None]]
 
 
@@ -33,7 +39,7 @@ class VmTracer:
     """Goes through the entries once, in the order of time."""
 
     def __init__(
-        self, logs: JoinedLogs, cluster: Cluster | None, nodes: list[LoggedFailure], volumes: list[LoggedFailure]
+        self, logs: JoinedLogs, vms: LoggedVms, nodes: list[LoggedFailure], volumes: list[LoggedFailure]
     ) -> None:
         self._logs = logs
         self._coming = sorted(nodes, key=_left_ms, reverse=True)
@@ -43,8 +49,10 @@ class VmTracer:
         self._on_node: dict[str, dict[LoggedVm, None]] = defaultdict(dict)
         self._own_failures: list[LoggedFailure] = []
         self._failed_migrations = logs.of(Sign.MIGRATION_FAILED)
-        of_worker = self._worker_handlers()
-        self._vms = LoggedVms((entry for entry in logs.entries if entry.sign in of_worker), cluster)
+        self._vms = vms
+        self.stops = VmStops()
+        for start in logs.of(Sign.VM_STARTED):
+            vms.of_worker(start).last_start_ms = start.time_ms
 
     def trace(self) -> list[LoggedFailure]:
         """Add the interruptions to their failures. Returns the failures of VMs that nothing else explains."""
@@ -69,6 +77,7 @@ class VmTracer:
             Sign.VM_TIMED_OUT: self._take_stop,
             Sign.VM_PAUSED_CRITICAL: self._take_pause,
             Sign.GUEST_CRASHED: self._take_guest_crash,
+            Sign.WATCHDOG_RESET: self._take_guest_crash,
         }
 
     def _cluster_handlers(self) -> _Handlers:
@@ -77,7 +86,8 @@ class VmTracer:
             Sign.ROLE_STATE: self._take_role_state,
             Sign.ROLE_MOVED: self._take_move,
             Sign.RESOURCE_FAILED: self._take_failed_resource,
-            Sign.ROLE_GIVEN_UP: self._take_giving_up,
+            Sign.ROLE_FAILED: self._take_failed_role,
+            Sign.ROLE_GIVEN_UP: self._take_failed_role,
         }
 
     def _place(self, vm: LoggedVm, node: str) -> None:
@@ -112,7 +122,7 @@ class VmTracer:
         self._open.of_vm[vm].is_presumed = False
 
     def _take_unmonitored(self, entry: LogEntry) -> None:
-        for failure in self._losses_at(entry.time_ms):
+        for failure in self._nodes.losses_at(entry.time_ms, RECOVERY_MS):
             if failure.name != entry.named_node or failure.names_its_vms:
                 continue
             failure.names_its_vms = True
@@ -126,11 +136,10 @@ class VmTracer:
         return self._logs.coverage.covers(failure.name, WindowsLog.WORKER, vm.stop.time_ms, failure.began_ms)
 
     def _take_role_state(self, entry: LogEntry) -> None:
-        role, before, after = entry.event.fields[:3]
-        if after.casefold() != "orphaned" or before.casefold() != "online":
+        if not is_orphaned(entry.event):
             return
-        vm = self._vms.of_role(role)
-        losses = self._losses_at(entry.time_ms)
+        vm = self._vms.of_role(entry.event.fields[0])
+        losses = self._nodes.losses_at(entry.time_ms, RECOVERY_MS)
         # A node that is cut off takes the roles of all others for orphans.
         if vm is None or not losses or any(loss.name == entry.node for loss in losses):
             return
@@ -142,10 +151,6 @@ class VmTracer:
         self._open.cite(vm, entry)
         if not is_placed:
             self._open.of_vm[vm].ran_on = ""
-
-    def _losses_at(self, time_ms: int) -> list[LoggedFailure]:
-        recent = (loss for loss in self._nodes.latest_of_each(time_ms) if time_ms - loss.noticed_ms <= RECOVERY_MS)
-        return [loss for loss in recent if loss.lasts_until(time_ms) and loss.is_reported]
 
     # The cluster's events
 
@@ -160,31 +165,49 @@ class VmTracer:
             return
         self._open.end_if_stale(vm, entry.time_ms, is_retry=True)
         if vm not in self._open.of_vm:
-            if vm.stop is not None and entry.time_ms - vm.stop.time_ms > _EFFECT_MS:
-                return  # A VM that was off has failed to start.
             if vm.stop is None and self._has_failed_to_migrate(vm, entry.time_ms):
                 return  # It keeps running where it was.
             self._place(vm, entry.node)
-            self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
-            if vm.stop is not None:
-                self._open.enter(vm, vm.stop, SpanState.DOWN)
+            self._begin_failure(vm, entry)
         self._open.of_vm[vm].is_presumed = False
         self._open.cite(vm, entry)
 
+    def _begin_failure(self, vm: LoggedVm, entry: LogEntry) -> None:
+        if vm.stop is not None and entry.time_ms - vm.stop.time_ms > _EFFECT_MS:
+            # It was off on purpose, so its outage only begins with the attempt to start it.
+            failure = self._own_failure(vm, entry)
+            if self._open.has_all_starts(vm.stop.time_ms, entry.time_ms, failure):
+                failure.symptom = Symptom.START_FAILED
+            self._open.begin(vm, failure, entry.time_ms, SpanState.DOWN)
+            return
+        self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
+        if vm.stop is not None:
+            self._open.enter(vm, vm.stop, SpanState.DOWN)
+            self.stops.explain(vm.stop, self._open.of_vm[vm])
+
     def _has_failed_to_migrate(self, vm: LoggedVm, time_ms: int) -> bool:
         around = entries_between(self._failed_migrations, time_ms - MINUTE_MS, time_ms + MINUTE_MS)
-        return any(self._vms.of_role(entry.event.fields[0]) is vm for entry in around)
+        return any(self._vms.of_operation(entry) is vm for entry in around)
 
-    def _take_giving_up(self, entry: LogEntry) -> None:
+    def _take_failed_role(self, entry: LogEntry) -> None:
+        """Without the failure of the VM's own resource, this doesn't say that the VM has stopped."""
         vm = self._vms.of_role(entry.event.fields[0])
-        if vm is not None and vm in self._open.of_vm:
+        if vm is None or vm not in self._open.of_vm:
+            return
+        if entry.sign is Sign.ROLE_GIVEN_UP:
             self._open.of_vm[vm].recovery = VmRecovery.LEFT_OFF
-            self._open.cite(vm, entry)
+        self._open.cite(vm, entry)
 
     # Hyper-V's events
 
     def _take_start(self, entry: LogEntry) -> None:
         vm = self._vms.of_worker(entry)
+        if entry.sign in (Sign.VM_STARTED, Sign.VM_CONTINUED):
+            self.stops.end(vm, entry)
+        else:
+            self.stops.lose_track(vm)
+        if entry.sign is Sign.VM_RESET and vm not in self._open.of_vm:
+            self.stops.add(vm, entry)
         if vm in self._open.of_vm:
             self._open.recover(vm, entry)
         elif vm.stop is None and entry.sign is Sign.VM_STARTED:
@@ -207,6 +230,7 @@ class VmTracer:
             return
         vm = self._vm_in_memory(entry)
         vm.stop = entry
+        self.stops.add(vm, entry)
         if vm not in self._open.of_vm:
             failure = self._failure_behind_stop(vm, entry)
             if failure is None:
@@ -214,6 +238,7 @@ class VmTracer:
                 return
             self._begin(vm, failure, entry)
         interruption = self._open.of_vm[vm]
+        self.stops.explain(entry, interruption)
         lacks_its_pause = entry.sign is Sign.VM_TIMED_OUT and interruption.states[0][1] is SpanState.UNKNOWN
         self._open.enter(vm, entry, SpanState.DOWN)
         if lacks_its_pause:
@@ -224,6 +249,7 @@ class VmTracer:
         if coming is not None and coming.is_orderly and coming.began_ms >= entry.time_ms:
             interruption = self._open.begin(vm, coming, entry.time_ms, SpanState.DOWN)
             interruption.is_presumed = entry.event.number != _SAVED
+            self.stops.explain(entry, interruption)
             self._open.cite(vm, entry)
 
     def _is_of_abandoned_copy(self, entry: LogEntry) -> bool:
@@ -250,8 +276,9 @@ class VmTracer:
         if vm not in self._open.of_vm:
             failure = self._own_failure(vm, entry)
             failure.cause = IncidentCause.GUEST_CRASH
-            if entry.event.number in (18590, 18602) and len(entry.event.fields) > 2:
-                failure.stop_code = leading_number(entry.event.fields[2])
+            if entry.sign is Sign.WATCHDOG_RESET:
+                failure.cause = IncidentCause.WATCHDOG
+            failure.stop_code = guest_stop_code(entry.event)
             self._begin(vm, failure, entry)
         self._open.of_vm[vm].is_presumed = False
         self._open.cite(vm, entry)
@@ -279,7 +306,7 @@ class VmTracer:
         return None
 
     def _own_failure(self, vm: LoggedVm, entry: LogEntry) -> LoggedFailure:
-        self._own_failures.append(LoggedFailure(IncidentPartKind.VM, vm.name, entry.time_ms, [entry]))
+        self._own_failures.append(LoggedFailure(IncidentPartKind.VM, vm.name, entry.time_ms, [entry], vm=vm))
         return self._own_failures[-1]
 
 

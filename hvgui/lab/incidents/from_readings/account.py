@@ -28,6 +28,7 @@ from hvgui.lab.incidents.from_readings.matching import matched
 from hvgui.lab.incidents.from_readings.merging import merged_account, unseen_account
 from hvgui.lab.incidents.from_readings.outages import TOGETHER_NS, read_outages
 from hvgui.lab.incidents.from_readings.routine import CHANGE_SENTENCES, read_changes, read_drains
+from hvgui.lab.incidents.from_readings.vm_stops import read_vm_stops
 from hvgui.lab.incidents.from_readings.watch import ReadingsWatch
 
 
@@ -89,6 +90,7 @@ class ReadingsAccount:
         unfollowed = [gap.blind_spots[0] for gap in gaps]
         incidents = [self._with_blind_spots(told, unfollowed, now_ns) for told in self._merged(cluster, read_ns)]
         incidents += read_changes(watch, self.changes)
+        incidents += read_vm_stops(watch, logged.incidents)
         node_ids = {node.name.casefold(): node.id for node in cluster.nodes.values()}
         incidents = [_with_node_ids(told, node_ids) for told in incidents]
         # A time is only blind if neither the readings nor the logs have all of it.
@@ -103,7 +105,8 @@ class ReadingsAccount:
             incidents=tuple(sorted((*gaps, *incidents), key=lambda told: (told.began_ns, told.key))),
             sources=(EvidenceSource.READING, *logged.sources),
             blind_spots=tuple(sorted(blind_spots, key=lambda spot: spot.began_ns)),
-            uninterpreted=logged.uninterpreted,
+            events=logged.events,
+            unplaced=logged.unplaced,
         )
 
     def _merged(self, cluster: Cluster, read_ns: int) -> list[IncidentAccount]:
@@ -118,7 +121,7 @@ class ReadingsAccount:
             told = replace(merged_account(match), key=self._first_key(match.read, absorbed))
             # What was down at the very first reading may have been so for months, and on purpose.
             is_old_state = told.began_earlier and told.began_ns == self.watch.first_ns and not told.vms
-            if not is_old_state or told.kind is IncidentKind.DRAIN:
+            if not is_old_state or match.logged or told.kind is IncidentKind.DRAIN:
                 incidents.append(told)
         return incidents
 
@@ -131,6 +134,8 @@ class ReadingsAccount:
         return self._first_keys[read.key]
 
     def _with_blind_spots(self, told: IncidentAccount, unfollowed: Sequence[BlindSpot], now_ns: int) -> IncidentAccount:
+        if told.kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
+            return told
         until_ns = now_ns if told.ended_ns is None else told.ended_ns
         spots = [spot for spot in unfollowed if spot.began_ns < until_ns and told.began_ns <= spot.ended_ns]
         spots += told.blind_spots
@@ -140,6 +145,8 @@ class ReadingsAccount:
 
 
 def _with_node_ids(told: IncidentAccount, node_ids: Mapping[str, NodeId]) -> IncidentAccount:
+    if not told.nodes:
+        return told
     parts = []
     for part in told.parts:
         if part.kind is IncidentPartKind.NODE:

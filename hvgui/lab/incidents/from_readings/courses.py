@@ -84,6 +84,8 @@ class ReadVmStop(ReadCourse):
     last: VmSighting
     noticed_ns: int | None = None
     """The first reading in which its own state was that of an outage."""
+    last_running_ns: int | None = None
+    """The last reading before it, which is long ago after a gap."""
     changed_ns: int = 0
     """Since when it has been as in `last`."""
     seen_states: set[VmState] = field(default_factory=set)

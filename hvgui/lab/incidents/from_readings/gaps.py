@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, IncidentAccount, IncidentKind, WhatHappened
+from hvgui.cluster.results.logged_events import events_since, events_until
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.state_changes import MIN_GAP_MS
 from hvgui.lab.incidents.from_readings.courses import UnreadTime, read_at
@@ -70,6 +71,7 @@ def _gap(unread: UnreadTime, zero_ms: int, logged: WhatHappened, now_ns: int) ->
     if unread.started_vms:
         names = list_names(sorted(unread.started_vms), 5)
         evidence.append(read_at(until_ns, f"The uptime of {names} began meanwhile, with a start or a migration."))
+    events = events_until(events_since(logged.events, began_ns), until_ns)
     not_followed = BlindSpot(kind=BlindSpotKind.NOT_FOLLOWED, began_ns=began_ns, ended_ns=until_ns)
     return IncidentAccount(
         key=f"gap-{zero_ms + began_ns // NS_PER_MS}",
@@ -81,4 +83,5 @@ def _gap(unread: UnreadTime, zero_ms: int, logged: WhatHappened, now_ns: int) ->
         blind_spots=(not_followed, *unlogged(logged, began_ns, until_ns)),
         logs_were_read=_touches(logged, began_ns, until_ns),
         logged_outages=sum(began_ns <= outage.began_ns <= until_ns for outage in logged.outages),
+        logged_errors=sum(event.is_error_or_warning for event in events),
     )

@@ -45,6 +45,9 @@ def matched(
     index = _ReadSubjects(matches)
     unseen = []
     for account in logged:
+        if account.kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
+            unseen.append(account)  # The readings have no such outage or drain.
+            continue
         of_parts = [index.match_of(part, account) for part in account.parts]
         of_vms = [index.match_of(vm, account) for vm in account.vms]
         outside_drains = [match for match in of_vms if match and match.read.kind is not IncidentKind.DRAIN]
@@ -117,7 +120,7 @@ def _time_of(spans: Sequence[StateSpan], account: IncidentAccount) -> tuple[int,
 
 def _simultaneous(matches: Sequence[MatchedAccount], logged: IncidentAccount) -> MatchedAccount | None:
     """The logs may only name a volume or a network, and the readings only the VMs that it has stopped."""
-    if logged.kind is not IncidentKind.OUTAGE:
+    if logged.kind is not IncidentKind.OUTAGE or logged.is_only_of_roles:
         return None
     for match in matches:
         if match.read.kind is IncidentKind.OUTAGE and abs(match.read.began_ns - logged.began_ns) <= TOGETHER_NS:

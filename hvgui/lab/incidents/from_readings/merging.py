@@ -40,7 +40,9 @@ def merged_account(match: MatchedAccount) -> IncidentAccount:
         read,
         parts=parts,
         vms=_merged_vms(read, match.vms, parts),
+        roles=tuple(role for logged in match.logged for role in logged.roles),
         lost_quorum=read.lost_quorum or any(logged.lost_quorum for logged in match.logged),
+        stopped_seconds=next((logged.stopped_seconds for logged in match.logged if logged.stopped_seconds), None),
         evidence=tuple(sorted(dict.fromkeys(evidence), key=lambda line: line.time_ns)),
         blind_spots=tuple(dict.fromkeys(spot for logged in match.logged for spot in logged.blind_spots)),
     )
@@ -55,7 +57,7 @@ def merged_account(match: MatchedAccount) -> IncidentAccount:
 def unseen_account(logged: IncidentAccount, read_again_ns: int | None) -> IncidentAccount:
     """Return an incident that only the logs have. If they lack its end, the next reading shows that it's over."""
     account = replace(logged, vms=tuple(map(_seen_running, logged.vms)))
-    if read_again_ns is None:
+    if read_again_ns is None or account.is_only_of_roles:  # The readings don't have those roles.
         return account
     parts = []
     for part in account.parts:
@@ -64,7 +66,7 @@ def unseen_account(logged: IncidentAccount, read_again_ns: int | None) -> Incide
         else:
             parts.append(part)
     if account.ended_ns is None:
-        account = replace(account, ended_ns=read_again_ns)
+        account = replace(account, ended_ns=read_again_ns, is_end_known=False)
     return replace(account, parts=tuple(parts))
 
 
@@ -92,7 +94,7 @@ def _with_end(account: IncidentAccount) -> IncidentAccount:
 def _with_kind(account: IncidentAccount, logged: Sequence[IncidentAccount]) -> IncidentAccount:
     causes = {part.cause for part in account.parts if part.kind is IncidentPartKind.NODE}
     has_failed = not causes.isdisjoint((*_NODE_WAS_DEAD, *_NODE_KEPT_RUNNING))
-    if account.kind is IncidentKind.MAINTENANCE and (has_failed or account.vms):
+    if account.kind is IncidentKind.MAINTENANCE and (has_failed or account.vms or account.lost_quorum):
         return replace(account, kind=IncidentKind.OUTAGE, ending=None)
     if account.kind is IncidentKind.OUTAGE and not account.vms and not account.lost_quorum:
         is_logged_as_work = {told.kind for told in logged} == {IncidentKind.MAINTENANCE}

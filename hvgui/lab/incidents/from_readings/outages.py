@@ -124,6 +124,7 @@ def _account(together: _Together, zero_ms: int, vms: Mapping[str, VirtualMachine
         kind=IncidentKind.OUTAGE,
         began_ns=first.began_ns,
         ended_ns=_ended_ns(together, now_ns),
+        is_end_known=all(course.ended_ns is not None for course in together.vms or together.parts),
         parts=_parts(together.parts),
         vms=outages,
         has_all_vms=not first.began_earlier,

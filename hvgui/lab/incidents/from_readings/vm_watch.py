@@ -29,6 +29,7 @@ class VmStopWatch:
         self._parts = parts
         self._open: dict[str, ReadVmStop] = {}
         self._ended: dict[str, list[ReadVmStop]] = {}
+        self._plain_stops: list[ReadVmStop] = []
         self._last_left_ns: dict[str, int] = {}
         """When a VM last moved away from each node."""
 
@@ -36,6 +37,10 @@ class VmStopWatch:
         """Return those that may be more than an ordinary stop."""
         ended = [course for of_vm in self._ended.values() for course in of_vm]
         return [*ended, *filter(_may_be_outage, self._open.values())]
+
+    def plain_stops(self) -> list[ReadVmStop]:
+        """Return those that belong neither to a failure nor to a drain."""
+        return [*self._plain_stops, *(course for course in self._open.values() if not _may_be_outage(course))]
 
     def lose_sight(self, time_ns: int) -> None:
         """Note that nothing is known from a moment on."""
@@ -107,6 +112,7 @@ class VmStopWatch:
             if before.state is None and state is not SpanState.UNKNOWN and vm.state not in _FAILED:
                 return
             course = self._begin(before, began_earlier=moment.is_late)
+            course.last_running_ns = moment.before_ns
         self._continue(course, vm, state, moment)
 
     def remove(self, guid: str, moment: ReadMoment) -> None:
@@ -169,10 +175,15 @@ class VmStopWatch:
         drain = self._parts.last_drains.get(course.before.node)
         if _may_be_outage(course):
             self._ended.setdefault(course.before.vm, []).append(course)
-        elif drain is not None and course.has_moved:
-            drained_ns = drain.ended_ns or moment.time_ns
-            if drain.began_ns <= course.began_ns <= drained_ns:
-                drain.interrupted.append(course)
+        elif drain is not None and _was_stopped_for(drain, course, moment):
+            drain.interrupted.append(course)
+        elif VmState.OFF in course.seen_states:
+            self._plain_stops.append(course)
+
+
+def _was_stopped_for(drain: ReadDrain, course: ReadVmStop, moment: ReadMoment) -> bool:
+    drained_ns = drain.ended_ns or moment.time_ns
+    return course.has_moved and drain.began_ns <= course.began_ns <= drained_ns
 
 
 def _may_be_outage(course: ReadVmStop) -> bool:

@@ -16,7 +16,7 @@ from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
 from hvgui.gui.features.history.incidents.chart import IncidentChartView
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
-from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
+from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -69,8 +69,9 @@ class IncidentDetail(Panel):
         self._evidence = EvidenceList(view, content)
         hint = tr("Outages and drains appear here. To see one, right-click a node and simulate its failure.")
         self._hint = WrappedLabel(hint, content, role="muted")
+        self._earlier = WrappedLabel("", content, name="earlier than the lab", role="muted")
         # The evidence comes last, because it can have any length and would push the advice out of sight.
-        parts = (self._answer, self._hint, self.chart, self.replay, self._evidence)
+        parts = (self._answer, self._earlier, self._hint, self.chart, self.replay, self._evidence)
         content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8))
         self._area.setWidget(content)
         content.setAutoFillBackground(False)
@@ -93,13 +94,21 @@ class IncidentDetail(Panel):
         self._key = entry.key
         self.account = entry.account
         self._answer.show_texts(texts)
-        self._hint.setVisible(self._view.bridge.following is None and not self._view.what_happened().incidents)
+        is_empty_lab = self._view.bridge.following is None and not self._view.what_happened().incidents
+        self._hint.setVisible(is_empty_lab and not entry.unplaced)
+        self._earlier.setText(reading_remark(self._view))
+        self._earlier.setVisible(self._is_before_lab(entry))
         self._forecast.look_for_change()
         self._forecast.watch(is_wanted=self._has_forecast())
         self.chart.show_incident(self.account, self._drawn_until_ns(), clock_of(self._view))
         self._evidence.show_entry(entry)
         self.replay.show_incident(self.account)
         self._show_go_to()
+
+    def _is_before_lab(self, entry: HappenedEntry) -> bool:
+        if self._view.what_happened().logged_until_ns is None:
+            return False
+        return bool(entry.unplaced) or (entry.account is not None and not entry.account.is_simulated)
 
     def follow_clock(self) -> None:
         """Let the chart grow."""
@@ -122,7 +131,7 @@ class IncidentDetail(Panel):
     # Go to
 
     def _show_go_to(self) -> None:
-        self.go_to.setVisible(self.account is not None)
+        self.go_to.setVisible(self.account is not None and self._earlier.isHidden())
         if self.account is None:
             return
         self.go_to.setText(tr("Go to {time}", time=clock_of(self._view).short(self.account.visible_ns)))

@@ -2,34 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from hvgui.cluster.results.evidence_text import full_tally_text, quiet_rating, quiet_sentence, unplaced_title
 from hvgui.cluster.results.incident import (
     BlindSpot,
     BlindSpotKind,
     IncidentAccount,
     IncidentEvidence,
     IncidentKind,
+    IncidentPartKind,
+    SpanState,
     WhatHappened,
 )
-from hvgui.cluster.results.incident_text import (
-    MomentText,
-    incident_line,
-    incident_rating,
-    incident_sentence,
-    incident_title,
-    quiet_rating,
-    quiet_sentence,
-    tally_text,
-)
-from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.cluster.results.incident_series import IncidentSeries, condensed, series_of
+from hvgui.cluster.results.incident_text import MomentText
+from hvgui.cluster.values.calendar import MINUTE_NS, format_time_of_day
 from hvgui.gui.cards.panels import TONE_ICONS
-from hvgui.gui.features.history.incidents.moments import moments_of
+from hvgui.gui.features.history.incidents.moments import age_at_reading, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import counted, tr
 
 QUIET = "quiet time"
+UNPLACED = "unplaced errors"
 _ABSENCE_NS = 60 * MINUTE_NS
 """After a shorter time, it's no news that nothing has failed meanwhile."""
 _ICONS = {IncidentKind.DRAIN: "tool", IncidentKind.MAINTENANCE: "tool", IncidentKind.CHANGES: "adjustments"}
@@ -46,19 +44,21 @@ class EntryTexts(NamedTuple):
 
 
 class HappenedEntry(NamedTuple):
-    """An incident, or a remark on the whole time."""
+    """An incident with its repeats, or a remark on the whole time."""
 
     key: str
-    subject: IncidentAccount | EntryTexts
-    evidence: tuple[IncidentEvidence, ...] = ()
+    subject: IncidentSeries | EntryTexts
+    unplaced: tuple[IncidentEvidence, ...] = ()
     blind_spots: tuple[BlindSpot, ...] = ()
     is_new: bool = False
+    age: str = ""
+    """What has to be said with its time."""
 
     @property
     def account(self) -> IncidentAccount | None:
-        """None for a remark."""
-        if isinstance(self.subject, IncidentAccount):
-            return self.subject
+        """The latest of its incidents. None for a remark."""
+        if isinstance(self.subject, IncidentSeries):
+            return self.subject.latest
         return None
 
     @property
@@ -66,37 +66,66 @@ class HappenedEntry(NamedTuple):
         """Whether it deserves the first look."""
         return self.is_new and self.account is not None and self.account.kind is IncidentKind.OUTAGE
 
+    @property
+    def spans_days(self) -> bool:
+        """Whether the times of its evidence need their dates."""
+        return not isinstance(self.subject, IncidentSeries) or self.subject.spans_days
+
+    def has_key(self, key: str) -> bool:
+        """Return whether that is its own key, or that of one of its incidents."""
+        if isinstance(self.subject, IncidentSeries):
+            return any(incident.key == key for incident in self.subject.incidents)
+        return key == self.key
+
+    def evidence(self, moment: MomentText) -> Sequence[IncidentEvidence]:
+        """Return its evidence, with repeats as one line."""
+        if isinstance(self.subject, IncidentSeries):
+            return self.subject.evidence(moment)
+        return condensed(self.unplaced, moment)[::-1]
+
     def texts(self, moment: MomentText) -> EntryTexts:
         """Word it. That goes through all of its VMs, so it's only done for the entries in sight."""
         if isinstance(self.subject, EntryTexts):
             return self.subject
-        account = self.subject
-        tone = incident_rating(account).value
-        return EntryTexts(
-            title=incident_title(account),
-            line=incident_line(account, moment),
-            sentence=incident_sentence(account, moment),
-            tone=tone,
-            icon=_ICONS.get(account.kind, TONE_ICONS[tone]),
-        )
+        series = self.subject
+        tone = series.rating().value
+        icon = _ICONS.get(series.latest.kind, TONE_ICONS[tone])
+        if series.latest.has_vm_stops:
+            icon = "power"
+        line = series.line(moment)
+        if self.age and series.is_repeated:
+            line = f"{line}, {self.age}"
+        elif self.age:
+            line = series.line(lambda time_ns: f"{format_time_of_day(time_ns)}, {self.age}")
+        return EntryTexts(series.title(), line, series.sentence(moment), tone, icon)
 
 
 def entries_of(view: ClusterView) -> list[HappenedEntry]:
     """Return at least one entry, the newest first."""
     happened = view.what_happened()
-    entries = [
-        HappenedEntry(account.key, account, account.evidence, account.blind_spots, view.last_look.is_new(account))
-        for account in reversed(happened.incidents)
-    ]
+    moment = moments_of(view)
+    entries = [_incident_entry(view, series) for series in reversed(series_of(happened.incidents))]
     meanwhile = happened
     looked_ns = view.last_look.time_ns
     read_until_ns = happened.logged_until_ns or happened.ended_ns
     if looked_ns is not None and read_until_ns - looked_ns >= _ABSENCE_NS:
         meanwhile = happened.since(looked_ns)
     has_new_outage = any(entry.is_new_outage for entry in entries)
-    if not (meanwhile.outages or has_new_outage or _is_still_broken(happened)):
-        entries.insert(0, _quiet_entry(meanwhile, moments_of(view)))
-    return [*entries, *_remarks(happened)]
+    is_quiet = not (meanwhile.has_failures or has_new_outage or _is_still_broken(happened))
+    # Errors that are all the news take the place of the quiet entry.
+    if is_quiet and meanwhile.unplaced:
+        return [_unplaced_entry(happened, moment), *entries, *_remark_on_logs(happened)]
+    if is_quiet:
+        entries.insert(0, _quiet_entry(meanwhile, moment))
+    if happened.unplaced:
+        entries.append(_unplaced_entry(happened, moment))
+    return [*entries, *_remark_on_logs(happened)]
+
+
+def _incident_entry(view: ClusterView, series: IncidentSeries) -> HappenedEntry:
+    latest = series.latest
+    is_new = view.last_look.is_new(latest)
+    return HappenedEntry(series.key, series, (), latest.blind_spots, is_new, age_at_reading(view, latest))
 
 
 def news_line(view: ClusterView) -> str:
@@ -104,22 +133,29 @@ def news_line(view: ClusterView) -> str:
     happened = view.what_happened()
     moment = moments_of(view)
     looked_ns = view.last_look.time_ns
-    if happened.is_unread and not happened.incidents:
+    if happened.is_unread and not happened.incidents and not happened.unplaced:
         return tr("It isn't known what happened.")
     # In the past, and after an undo, the last look lies ahead.
     if looked_ns is None or looked_ns > happened.ended_ns:
-        tally = tally_text(happened.incidents) or tr("no incident found")
+        tally = full_tally_text(happened) or tr("no incident found")
         return tr("Since {time}: {tally}.", time=moment(happened.began_ns), tally=tally)
-    news = filter(view.last_look.is_new, happened.incidents)
-    tally = tally_text(map(view.last_look.unseen_part, news)) or tr("nothing new found")
+    news = map(view.last_look.unseen_part, filter(view.last_look.is_new, happened.incidents))
+    unplaced = tuple(line for line in happened.unplaced if line.last_ns > looked_ns)
+    tally = full_tally_text(replace(happened, incidents=tuple(news), unplaced=unplaced)) or tr("nothing new found")
     if happened.logged_until_ns is not None:  # The lab's clock and that of its logs differ.
         return tr("Since you last looked: {tally}.", tally=tally)
     return tr("Since you last looked, at {time}: {tally}.", time=moment(looked_ns), tally=tally)
 
 
 def _is_still_broken(happened: WhatHappened) -> bool:
-    parts = (part for outage in happened.outages for part in outage.parts)
-    return any(part.spans[-1].ended_ns is None for part in parts if part.spans)
+    """Of other parts than nodes, the logs often don't tell the return. That alone doesn't count."""
+    for outage in happened.outages:
+        for part in outage.parts:
+            if not part.spans or part.spans[-1].ended_ns is not None:
+                continue
+            if part.kind is IncidentPartKind.NODE or part.spans[-1].state is not SpanState.UNKNOWN:
+                return True
+    return False
 
 
 def _quiet_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
@@ -132,14 +168,26 @@ def _quiet_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
     return HappenedEntry(QUIET, texts)
 
 
-def _remarks(happened: WhatHappened) -> Iterator[HappenedEntry]:
+def _remark_on_logs(happened: WhatHappened) -> Iterator[HappenedEntry]:
     # A time that wasn't followed is an entry of its own.
     unread = tuple(spot for spot in happened.blind_spots if spot.kind is not BlindSpotKind.NOT_FOLLOWED)
-    if unread and happened.incidents:
+    if unread and (happened.incidents or happened.unplaced):
         sentence = tr("Windows' logs don't cover the whole time, so more may have happened than is listed.")
         texts = EntryTexts(tr("Logs are incomplete"), tr("More may have happened"), sentence)
         yield HappenedEntry("incomplete logs", texts, blind_spots=unread)
-    if events := happened.uninterpreted:
-        title = counted(len(events), "{count} event of unknown form", "{count} events of unknown form")
-        sentence = tr("hvgui draws no conclusion from events whose fields it doesn't know. Read them in Event Viewer.")
-        yield HappenedEntry("unknown events", EntryTexts(title, tr("Not interpreted"), sentence), events)
+
+
+def _unplaced_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
+    count = sum(len(line.events) for line in happened.unplaced)
+    last = moment(max(line.last_ns for line in happened.unplaced))
+    texts = EntryTexts(
+        title=tr("Errors that hvgui can't place"),
+        line=counted(count, "{count} event at {time}", "{count} events until {time}", time=last),
+        sentence=tr(
+            "Windows logged {events}. Something may have failed that isn't told as an incident.",
+            events=unplaced_title(happened.unplaced),
+        ),
+        tone="warning",
+        icon=TONE_ICONS["warning"],
+    )
+    return HappenedEntry(UNPLACED, texts, happened.unplaced)

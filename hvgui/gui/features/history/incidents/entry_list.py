@@ -104,7 +104,7 @@ class HappenedList(QListView):
 
     def select(self, key: str) -> None:
         """Select the entry with this key, or else the first."""
-        rows = (row for row, entry in enumerate(self.rows.entries) if entry.key == key)
+        rows = (row for row, entry in enumerate(self.rows.entries) if entry.has_key(key))
         self.setCurrentIndex(self.rows.index(next(rows, 0)))
 
     def small_font(self) -> QFont:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.results.evidence_text import blind_spot_sentences, evidence_label
 from hvgui.cluster.results.incident import IncidentEvidence, IncidentKind
-from hvgui.cluster.results.incident_text import blind_spot_sentences, evidence_label
 from hvgui.gui.cards.panels import TOP
 from hvgui.gui.features.history.incidents.entries import HappenedEntry
 from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
@@ -74,17 +74,18 @@ class EvidenceList(QWidget):
         self._entry = entry
         moment = moments_of(self._view)
         time_text = moment
-        if entry.account is not None:
+        if not entry.spans_days:
             time_text = clock_of(self._view).exact
         self._heading.setText(_heading_of(entry))
-        causes = [line for line in entry.evidence[self._limit :] if line.event_number in _CAUSE_EVENTS]
-        shown = [*entry.evidence[: self._limit], *causes[:1]]
+        lines = entry.evidence(moment)
+        causes = [line for line in lines[self._limit :] if line.event_number in _CAUSE_EVENTS]
+        shown = [*lines[: self._limit], *causes[:1]]
         for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
             line.show_evidence(evidence, time_text(evidence.time_ns))
         unread = blind_spot_sentences(entry.blind_spots, moment)
         self._unread.setText("\n".join(unread[: self._limit]))
         self._unread.setVisible(bool(unread))
-        hidden = len(entry.evidence) - len(shown) + len(unread[self._limit :])
+        hidden = len(lines) - len(shown) + len(unread[self._limit :])
         self._more.setText(tr("Show more ({count})", count=f"{hidden:,}"))
         self._more.setVisible(hidden > 0)
         self.setVisible(bool(shown or unread))

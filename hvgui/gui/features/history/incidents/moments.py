@@ -2,25 +2,57 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from functools import partial
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.incident import WhatHappened
+from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.results.incident_text import MomentText
-from hvgui.exchange.reports.incident_clock import IncidentClock
+from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.exchange.reports.incident_clock import IncidentClock, utc_offset_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.terms import local_ns
+from hvgui.gui.style.translate import tr
 
 
 def clock_of(view: ClusterView) -> IncidentClock:
     """Return the clock of the open lab or cluster."""
-    return IncidentClock(view.cluster.calendar, local_ns)
+    following = view.bridge.following
+    utc_offset = utc_offset_of(view.cluster.collected)
+    if following is not None:
+        utc_offset = timedelta(minutes=following.local_time.utc_offset_minutes)
+    return IncidentClock(view.cluster.calendar, local_ns, utc_offset)
 
 
 def moments_of(view: ClusterView) -> MomentText:
     """Return a function that names moments, with their date unless they are of today."""
-    return partial(clock_of(view).seen_from, view.time_ns)
+    clock = clock_of(view)
+    if view.bridge.following is None and view.bridge.account.has_windows_logs():
+        return clock.dated  # Its logs go beyond the lab's clock.
+    return partial(clock.seen_from, view.time_ns)
+
+
+def age_at_reading(view: ClusterView, account: IncidentAccount) -> str:
+    """Return `4 h before the reading` for what an imported lab's logs tell. Empty for anything else.
+
+    Such a lab's clock begins at the midnight before its reading, so last night's times would seem to lie ahead.
+    """
+    until_ns = view.what_happened().logged_until_ns
+    if until_ns is None or account.is_simulated or account.began_ns < view.time_ns:
+        return ""
+    minutes = max(1, (until_ns - account.began_ns) // MINUTE_NS)
+    if minutes < 90:
+        return tr("{minutes} min before the reading", minutes=minutes)
+    return tr("{hours} h before the reading", hours=round(minutes / 60))
+
+
+def reading_remark(view: ClusterView) -> str:
+    """Return a sentence on the clock of an imported lab's logs, which isn't the lab's. Empty for anything else."""
+    until_ns = view.what_happened().logged_until_ns
+    if until_ns is None:
+        return ""
+    return tr("Logged before this lab began: the cluster was read at {time}.", time=clock_of(view).dated(until_ns))
 
 
 def happened_so_far(view: ClusterView) -> WhatHappened:

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.gui.cards.panels import Panel, page_color
 from hvgui.gui.features.history.incidents.detail import IncidentDetail
-from hvgui.gui.features.history.incidents.entries import QUIET, HappenedEntry, entries_of
+from hvgui.gui.features.history.incidents.entries import QUIET, UNPLACED, HappenedEntry, entries_of
 from hvgui.gui.features.history.incidents.entry_list import HappenedList
 from hvgui.gui.features.history.incidents.moments import moments_of
 from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView
@@ -102,8 +102,8 @@ class WhatHappenedPage(QWidget):
             if self._key != QUIET:
                 is_on_newest = all(entry.account is None for entry in self._entries_above())
                 news = [entry for entry in news if entry.is_new_outage and is_on_newest]
-        elif not news and entries[0].key == QUIET:
-            return QUIET
+        elif not news and entries[0].key in (QUIET, UNPLACED):
+            return entries[0].key
         if not news:
             return self._key
         return max(news, key=lambda entry: entry.is_new_outage).key

@@ -8,7 +8,7 @@ from functools import partial
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.history.incidents.moments import happened_so_far
+from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.terms import local_time
 from hvgui.gui.style.translate import tr
@@ -21,7 +21,10 @@ def ask_report_file(context: CommandContext) -> None:
     if view is None:
         return
     happened = happened_so_far(view)
-    chunks = incidents_html(happened, view.cluster.name, view.cluster.calendar, local_time().at)
+    following = view.bridge.following
+    is_practice = following is not None and following.is_practice
+    clock = clock_of(view)._replace(local_ns=local_time().at)
+    chunks = incidents_html(happened, view.cluster.name, clock, is_practice=is_practice)
     save = partial(_save, context, chunks)
     ask_new_file(context.parent, tr("Save report"), (tr("Web page (*.html)"),), save, proposed="incidents")
 

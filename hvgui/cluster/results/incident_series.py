@@ -1,0 +1,164 @@
+"""Gathers what repeats itself, so that a guest in a crash loop doesn't bury the one failure of a node."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Sequence
+from itertools import chain
+from operator import attrgetter
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.incident import (
+    IncidentAccount,
+    IncidentEvidence,
+    IncidentKind,
+    IncidentPartKind,
+)
+from hvgui.cluster.results.incident_text import (
+    MomentText,
+    incident_line,
+    incident_rating,
+    incident_sentence,
+    incident_title,
+    plain_title,
+)
+from hvgui.cluster.results.rating import Rating, worst_rating
+from hvgui.cluster.values.calendar import DAY_NS
+
+_MIN_REPEATS = 3
+_MIN_REPEATS_OF_A_NODE = 5
+"""Each loss of a node deserves its own chart, until there are too many to read."""
+_MIN_EQUAL_LINES = 6
+_MAX_LINES_OF_AN_ID = 40
+_BY_TIME = attrgetter("time_ns")
+
+
+class IncidentSeries(NamedTuple):
+    """One entry of a list: a single incident, or the same one many times."""
+
+    incidents: tuple[IncidentAccount, ...]
+    """Oldest first."""
+
+    @property
+    def key(self) -> str:
+        """Return a key that stays the same while it grows."""
+        return self.incidents[0].key
+
+    @property
+    def latest(self) -> IncidentAccount:
+        """Return the incident that is shown in detail."""
+        return self.incidents[-1]
+
+    @property
+    def is_repeated(self) -> bool:
+        """Return whether it stands for several incidents."""
+        return len(self.incidents) > 1
+
+    @property
+    def spans_days(self) -> bool:
+        """Return whether the times of its evidence need their dates."""
+        last_ns = max((line.time_ns for line in self.latest.evidence), default=self.latest.began_ns)
+        return last_ns - self.incidents[0].began_ns > DAY_NS // 2
+
+    def title(self) -> str:
+        """Return the heading, such as `The guest of ERP crashed 1,000 times`."""
+        if not self.is_repeated:
+            return incident_title(self.latest)
+        times = sum(incident.parts[0].times for incident in self.incidents)
+        return f"{plain_title(self.latest)} {times:,} times"
+
+    def line(self, moment: MomentText) -> str:
+        """Return the short line below the heading."""
+        if not self.is_repeated:
+            return incident_line(self.latest, moment)
+        return f"From {moment(self.incidents[0].began_ns)} to {moment(self.latest.began_ns)}"
+
+    def sentence(self, moment: MomentText) -> str:
+        """Return the answer."""
+        sentence = incident_sentence(self.latest, moment)
+        if not self.is_repeated:
+            return sentence
+        return f"{self.title()}, beginning at {moment(self.incidents[0].began_ns)}. The last time: {sentence}"
+
+    def rating(self) -> Rating:
+        """Return that of the worst incident."""
+        if not self.is_repeated:
+            return incident_rating(self.latest)
+        return worst_rating(*set(map(incident_rating, self.incidents)))
+
+    def evidence(self, moment: MomentText) -> Sequence[IncidentEvidence]:
+        """Return the evidence of all its incidents, with repeats as one line."""
+        return condensed([line for incident in self.incidents for line in incident.evidence], moment)
+
+
+def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
+    """Return each incident in one series. A series has the place of its latest incident."""
+    alike: dict[Hashable, list[IncidentAccount]] = {}
+    for number, incident in enumerate(incidents):
+        alike.setdefault(_likeness(incident) or number, []).append(incident)
+    repeated: dict[int, list[IncidentAccount]] = {}
+    for members in alike.values():
+        least = _MIN_REPEATS
+        if members[0].nodes:
+            least = _MIN_REPEATS_OF_A_NODE
+        if len(members) >= least:
+            repeated.update(dict.fromkeys(map(id, members), members))
+    series = []
+    for incident in incidents:
+        members = repeated.get(id(incident), [incident])
+        if incident is members[-1]:
+            series.append(IncidentSeries(tuple(members)))
+    return series
+
+
+def _likeness(incident: IncidentAccount) -> tuple[Hashable, ...] | None:
+    """Return what its repeats have in common. None: it always stands alone, as what a user has done in a lab does."""
+    if not incident.parts or not (incident.is_failure or incident.has_vm_stops) or incident.is_simulated:
+        return None
+    parts = []
+    for part in incident.parts:
+        # A broken guest crashes with changing codes, but those of a node are worth a look each.
+        code = part.stop_code * (part.kind is IncidentPartKind.NODE)
+        was_quarantined = part.quarantine is not None
+        parts.append((part.kind, part.name, part.cause, part.symptom, part.reached_from, code, was_quarantined))
+    names = frozenset([outage.name for outage in (*incident.vms, *incident.roles)])
+    return incident.kind is IncidentKind.OUTAGE, tuple(parts), names, incident.lost_quorum
+
+
+def condensed(lines: Sequence[IncidentEvidence], moment: MomentText) -> Sequence[IncidentEvidence]:
+    """Return lines with the repeats of Windows' events as one. Each event still belongs to exactly one line."""
+    if len(lines) < _MIN_EQUAL_LINES:
+        return lines
+    equal: dict[tuple[int, str], list[IncidentEvidence]] = {}
+    kept = []
+    for line in lines:
+        if line.events:
+            equal.setdefault((line.event_number, line.sentence), []).append(line)
+        else:
+            kept.append(line)
+    listed: Counter[int] = Counter()
+    surplus: dict[int, list[IncidentEvidence]] = {}
+    for (number, sentence), repeats in equal.items():
+        if listed[number] >= _MAX_LINES_OF_AN_ID:
+            surplus.setdefault(number, []).extend(repeats)
+        elif len(repeats) < _MIN_EQUAL_LINES:
+            kept += repeats
+            listed[number] += len(repeats)
+        else:
+            line = _as_one(repeats)
+            count = f"Logged {len(line.events):,} times until {moment(line.last_ns)}."
+            kept.append(replace(line, sentence=f"{sentence.removesuffix('.')}. {count}"))
+            listed[number] += 1
+    for line in map(_as_one, surplus.values()):
+        count = f"Further events with this ID until {moment(line.last_ns)}: {len(line.events):,}."
+        kept.append(replace(line, sentence=count))
+    return sorted(kept, key=_BY_TIME)
+
+
+def _as_one(lines: Iterable[IncidentEvidence]) -> IncidentEvidence:
+    in_order = sorted(lines, key=_BY_TIME)
+    events = sorted(chain.from_iterable(line.events for line in in_order), key=_BY_TIME)
+    nodes = sorted({event.node for event in events})
+    return replace(in_order[0], events=tuple(events), logged_on=tuple(nodes))

@@ -1,0 +1,69 @@
+"""Windows' events as an account has them: each once, with its node, and on the account's clock."""
+
+from __future__ import annotations
+
+import enum
+from bisect import bisect_left, bisect_right
+from operator import attrgetter
+
+import msgspec
+
+from hvgui.cluster.records.windows_events import WindowsLog
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+
+_BY_TIME = attrgetter("time_ns")
+
+
+class WindowsLevel(enum.IntEnum):
+    """How serious an event is. The more serious one is greater."""
+
+    INFORMATION = enum.auto()
+    UNKNOWN = enum.auto()
+    """It wasn't read, and hvgui doesn't know the event. So it may be an error."""
+    WARNING = enum.auto()
+    ERROR = enum.auto()
+    CRITICAL = enum.auto()
+
+    @property
+    def label(self) -> str:
+        """Return its name in Event Viewer."""
+        return self.name.capitalize()
+
+
+class EventSubjects(msgspec.Struct, frozen=True, gc=False):
+    """The objects of the cluster that an event is about. The node that logged it is one of them."""
+
+    nodes: tuple[NodeId, ...] = ()
+    vms: tuple[VmId, ...] = ()
+    volumes: tuple[VolumeId, ...] = ()
+
+
+class LoggedEvent(msgspec.Struct, frozen=True, gc=False):
+    """One entry of a node's log."""
+
+    time_ns: int
+    """Corrected for that node's clock."""
+    node: str
+    log: WindowsLog
+    provider: str
+    number: int
+    version: int
+    record_id: int
+    level: WindowsLevel
+    fields: tuple[str, ...]
+    subjects: EventSubjects
+
+    @property
+    def is_error_or_warning(self) -> bool:
+        """Return whether an account has to explain it, or else to list it."""
+        return self.level is not WindowsLevel.INFORMATION
+
+
+def events_since(events: tuple[LoggedEvent, ...], time_ns: int) -> tuple[LoggedEvent, ...]:
+    """Return the sorted events from a moment on."""
+    return events[bisect_left(events, time_ns, key=_BY_TIME) :]
+
+
+def events_until(events: tuple[LoggedEvent, ...], time_ns: int) -> tuple[LoggedEvent, ...]:
+    """Return the sorted events up to a moment."""
+    return events[: bisect_right(events, time_ns, key=_BY_TIME)]

@@ -1,0 +1,66 @@
+"""The tab All events: Windows' events if its logs were read, and those of the lab or of the readings."""
+
+from __future__ import annotations
+
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QRadioButton, QWidget
+
+from hvgui.gui.features.history.event_log import EventArea
+from hvgui.gui.features.history.event_model import EventModel
+from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.widgets.controls import hbox, spring, vbox
+
+
+class AllEventsPage(QWidget):
+    """The two lists have other clocks and other columns, so one is shown at a time."""
+
+    def __init__(self, view: ClusterView, model: EventModel, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._view = view
+        self._choice = QWidget(self)
+        self.of_windows = QRadioButton(tr("Windows' logs"), self._choice)
+        self.of_windows.setObjectName("events of windows")
+        self.of_windows.setChecked(True)
+        self.of_hvgui = QRadioButton(self._choice)
+        self.of_hvgui.setObjectName("events of hvgui")
+        self._choice.setLayout(hbox(self.of_windows, self.of_hvgui, spring(), margins=(16, 8, 16, 2), spacing=16))
+        self.windows_events = WindowsEventList(view, self)
+        self.area = EventArea(view.bridge, self, model)
+        self.setLayout(vbox(self._choice, (self.windows_events, 1), (self.area, 1), margins=0, spacing=0))
+        self.of_windows.toggled.connect(self._arrange)
+        view.happened_changed.connect(self._arrange_if_shown)
+        self._arrange()
+
+    @property
+    def table(self) -> TableView:
+        """The list that is shown."""
+        if self.area.isHidden():
+            return self.windows_events.table
+        return self.area.pane.view
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.area.dress()
+        self.windows_events.redraw()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        super().showEvent(event)
+        self._arrange()
+
+    def _arrange_if_shown(self) -> None:
+        if self.isVisible():
+            self._arrange()
+
+    def _arrange(self) -> None:
+        has_logs = self._view.bridge.account.has_windows_logs()
+        shows_logs = has_logs and self.of_windows.isChecked()
+        self.of_hvgui.setText(tr("Seen in the readings"))
+        if self._view.bridge.following is None:
+            self.of_hvgui.setText(tr("Simulated in this lab"))
+        self._choice.setVisible(has_logs)
+        self.windows_events.setVisible(shows_logs)
+        self.area.setVisible(not shows_logs)
+        self.setFocusProxy(self.table)

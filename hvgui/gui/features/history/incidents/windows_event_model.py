@@ -1,0 +1,138 @@
+"""The table of Windows' events. A row is only worded when it's painted, searched or exported."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from operator import attrgetter
+from typing import NamedTuple
+
+from PySide6.QtCore import QObject
+
+from hvgui.cluster.results.evidence_text import LOG_NAMES
+from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
+from hvgui.gui.features.history.incidents.moments import clock_of
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.gui.tables.table_view import NewestFirst
+from hvgui.gui.widgets.file_dialogs import Fields
+from hvgui.lab.incidents.from_logs.wording import event_sentence
+
+_EVENTS_PER_STEP = 200
+_MAX_CELL_CHARACTERS = 300
+_ICONS = {
+    WindowsLevel.INFORMATION: ("info-circle", "accent"),
+    WindowsLevel.UNKNOWN: ("help", "muted"),
+    WindowsLevel.WARNING: ("alert-triangle", "warning"),
+    WindowsLevel.ERROR: ("circle-x", "bad"),
+    WindowsLevel.CRITICAL: ("circle-x", "bad"),
+}
+_SUBJECTS = {Kind.VM: attrgetter("vms"), Kind.NODE: attrgetter("nodes"), Kind.VOLUME: attrgetter("volumes")}
+
+
+def fields_text(event: LoggedEvent) -> str:
+    """Return all fields in one line."""
+    return " | ".join(" ".join(field.split()) for field in event.fields)
+
+
+def time_text(view: ClusterView, event: LoggedEvent) -> str:
+    """Return `20 Oct 03:12:20`."""
+    return clock_of(view).day_and_second(event.time_ns)
+
+
+WINDOWS_EVENT_TABLE = TableKind(
+    id="windows events",
+    rows="Windows' events",
+    columns=(
+        Column("time", "Time", time_text, 16),
+        Column("level", "Level", lambda _, event: tr(event.level.label), 14, icon=lambda _, event: _ICONS[event.level]),
+        Column("node", "Node", lambda _, event: event.node, 12, is_name=True),
+        Number("id", "ID", lambda _, event: event.number, 7),
+        Column("event", "Event", lambda _, event: event_sentence(event), 50, takes_rest=True),
+        Column("fields", "Fields", lambda _, event: fields_text(event)[:_MAX_CELL_CHARACTERS], 30, min_width=14),
+        Column("log", "Log", lambda _, event: LOG_NAMES[event.log], 18, shown=False),
+    ),
+    sorted_by=None,
+    can_sort=False,
+    empty="No such events were read.",
+    unmatched="No events match the filter.",
+    key=attrgetter("time_ns", "node", "number", "record_id"),
+)
+EXPORTED_FIELDS: Fields = {
+    "time": lambda view, event: clock_of(view).iso(event.time_ns),
+    "level": lambda _, event: event.level.label,
+    "node": lambda _, event: event.node,
+    "log": lambda _, event: event.log.value,
+    "provider": lambda _, event: str(event.provider),
+    "id": lambda _, event: str(event.number),
+    "event": lambda _, event: event_sentence(event),
+    "fields": lambda _, event: fields_text(event),
+}
+
+
+class WindowsEventFilter(NamedTuple):
+    """Which events are listed."""
+
+    least_level: WindowsLevel = WindowsLevel.INFORMATION
+    text: str = ""
+    """An ID, or a part of the node, the sentence or the fields. In lower case."""
+    subject: Ref | None = None
+    """A VM, a node or a volume. None: any."""
+
+    def matching(self, events: Sequence[LoggedEvent], matches: list[LoggedEvent]) -> Iterator[None]:
+        """Add the events that pass to `matches`, the newest first, in short steps."""
+        # Most events repeat others, and wording them takes the longest.
+        has_text: dict[tuple[object, ...], bool] = {}
+        for end in range(len(events), 0, -_EVENTS_PER_STEP):
+            batch = self._of_level_and_subject(events[max(0, end - _EVENTS_PER_STEP) : end])
+            for event in reversed(batch):
+                content = (event.node, event.provider, event.number, event.fields)
+                if self.text and content not in has_text:
+                    has_text[content] = self._has_text(event)
+                if not self.text or has_text[content]:
+                    matches.append(event)
+            yield
+
+    def _of_level_and_subject(self, events: Sequence[LoggedEvent]) -> list[LoggedEvent]:
+        passing = [event for event in events if event.level >= self.least_level]
+        if self.subject is None:
+            return passing
+        ids_in = _SUBJECTS[self.subject.kind]
+        return [event for event in passing if self.subject.number in ids_in(event.subjects)]
+
+    def _has_text(self, event: LoggedEvent) -> bool:
+        if self.text == str(event.number):
+            return True
+        return self.text in f"{event.node}\n{event_sentence(event)}\n{fields_text(event)}".casefold()
+
+
+class WindowsEventModel(NewestFirst):
+    """Gets its rows filtered, because filtering 100,000 of them has to be done in slices."""
+
+    def __init__(self, view: ClusterView, parent: QObject) -> None:
+        super().__init__(WINDOWS_EVENT_TABLE, view, parent)
+        self._matches: list[LoggedEvent] = []
+        self._used_filter = WindowsEventFilter()
+
+    def newest(self) -> Iterable[LoggedEvent]:
+        return self._matches
+
+    @property
+    def nothing(self) -> str:
+        if self._used_filter.text or self._used_filter.least_level is not WindowsLevel.INFORMATION:
+            return tr(self.kind.unmatched)
+        return self.empty
+
+    def show_matches(self, matches: list[LoggedEvent], used_filter: WindowsEventFilter) -> None:
+        """Show the result of a filter. If the logs have only grown, the selection and the position stay."""
+        new_count = len(matches) - len(self._matches)
+        has_grown = used_filter == self._used_filter and bool(self._matches) and new_count >= 0
+        self._matches = matches
+        self._used_filter = used_filter
+        if not has_grown:
+            self.reset()
+        elif self.is_held:
+            self.note_new(new_count)
+        elif new_count:
+            self.rearrange()

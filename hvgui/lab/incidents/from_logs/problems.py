@@ -1,0 +1,89 @@
+"""Finds what failed while the VMs kept running: migrations, merges, and a node's direct access to a volume."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable
+
+from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
+from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
+from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.interruptions import RETRY_MS
+from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
+from hvgui.lab.incidents.from_logs.shared_failures import accompanies_node
+from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
+
+_SYMPTOMS = {Sign.MIGRATION_FAILED: Symptom.MIGRATION_FAILED, Sign.MERGE_FAILED: Symptom.MERGE_FAILED}
+
+
+def failed_operations(logs: JoinedLogs, vms: LoggedVms) -> list[LoggedFailure]:
+    """Return the failed migrations and merges, each with its retries."""
+    failures = []
+    latest: dict[tuple[LoggedVm, Sign], LoggedFailure] = {}
+    for entry in logs.of(*_SYMPTOMS, Sign.MERGE_FINISHED):
+        vm = vms.of_operation(entry)
+        if entry.sign is Sign.MERGE_FINISHED:
+            if (merge := latest.pop((vm, Sign.MERGE_FAILED), None)) is not None:
+                merge.evidence.append(entry)
+                merge.ended_ms = entry.time_ms
+            continue
+        failure = latest.get((vm, entry.sign))
+        if failure is None or entry.time_ms - failure.evidence[-1].time_ms > RETRY_MS:
+            failure = LoggedFailure(IncidentPartKind.VM, vm.name, entry.time_ms, [entry], vm=vm)
+            failure.symptom = _SYMPTOMS[entry.sign]
+            latest[vm, entry.sign] = failure
+            failures.append(failure)
+        failure.evidence.append(entry)
+        if entry.sign is Sign.MIGRATION_FAILED:
+            failure.ended_ms = entry.time_ms  # Unlike a merge, it leaves nothing undone.
+    return failures
+
+
+def redirections(logs: JoinedLogs, nodes: FailureIndex, volumes: FailureIndex) -> list[LoggedFailure]:
+    """Return each time that a node reached a volume only through another node."""
+    failures = []
+    latest: dict[tuple[str, str], LoggedFailure] = {}
+    for entry in logs.of(Sign.REDIRECTED, Sign.DIRECT):
+        key = (entry.event.fields[0], entry.node)
+        failure = latest.get(key)
+        if entry.sign is Sign.DIRECT:
+            if failure is not None:
+                failure.evidence.append(entry)
+                failure.ended_ms = entry.time_ms
+                del latest[key]
+        elif failure is not None and entry.time_ms - failure.evidence[-1].time_ms <= RETRY_MS:
+            failure.evidence.append(entry)
+        else:
+            failure = _redirection(entry, logs.node_names[entry.node])
+            if not accompanies_node(failure, nodes) and not _is_paused(volumes, failure):
+                latest[key] = failure
+                failures.append(failure)
+    return failures
+
+
+def _redirection(entry: LogEntry, node: str) -> LoggedFailure:
+    failure = LoggedFailure(IncidentPartKind.VOLUME, entry.event.fields[0], entry.time_ms, [entry], evidence=[entry])
+    failure.symptom = Symptom.REDIRECTED
+    failure.reached_from = node
+    failure.states = [(entry.time_ms, SpanState.REDIRECTED)]
+    return failure
+
+
+def _is_paused(volumes: FailureIndex, redirection: LoggedFailure) -> bool:
+    pause = volumes.latest(redirection.name, redirection.began_ms + MINUTE_MS)
+    return pause is not None and pause.lasts_until(redirection.began_ms)
+
+
+def add_errors_of_vms(failures: Iterable[LoggedFailure], errors: Iterable[LogEntry], vms: LoggedVms) -> None:
+    """Let other errors that name a VM be evidence of its failure at that time. They often have the error code."""
+    of_vms = FailureIndex(failure for failure in failures if failure.vm is not None)
+    additions = defaultdict(list)
+    for entry in errors:
+        for vm in vms.named_by(entry):
+            failure = of_vms.latest(vm.name, entry.time_ms + MINUTE_MS)
+            if failure is not None and entry.time_ms <= failure.last_sign_ms + MINUTE_MS:
+                additions[failure].append(entry)
+    # They are only added now, so that one error doesn't draw in the next.
+    for failure, entries in additions.items():
+        failure.evidence = sorted((*failure.evidence, *entries), key=BY_TIME)

@@ -1,0 +1,112 @@
+"""Says in a sentence what one of Windows' events tells, with the meaning of its error code."""
+
+from __future__ import annotations
+
+import re
+
+from hvgui.cluster.records.windows_events import EventProvider
+from hvgui.cluster.results.logged_events import LoggedEvent
+from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
+from hvgui.lab.incidents.from_logs.forms import AnyEvent, Sign, form_of, leading_number
+
+_MAX_FIELD_CHARACTERS = 120
+_MAX_LISTED_FIELDS = 7
+_WHOLE_CODE = re.compile(r"(?:%%)?(-?[0-9]{1,10})|0x([0-9a-f]{1,8})", re.IGNORECASE)
+_STATUS = re.compile(r"\(([89c][0-9a-f]{7})\)|\(([0-9]{1,5})\)|^(c[0-9a-f]{7})$", re.IGNORECASE)
+_RESULT_IN_TEXT = re.compile(r"\b0x([8c][0-9a-f]{7})\b|%%([0-9]{10})\b", re.IGNORECASE)
+_FIRST_CODE_OF_RESOURCE = 3
+_WITH_STOP_CODES = (Sign.GUEST_CRASHED, Sign.UNCLEAN_END, Sign.STOP_ERROR)
+
+
+def event_sentence(event: LoggedEvent) -> str:
+    """Return what a single event tells."""
+    return sentence_of(event, event.node, first_field(event))
+
+
+def sentence_of(event: AnyEvent, node: str, names: str) -> str:
+    """Return the sentence for an event of a node. `names` stands for the first fields of all that it's said of."""
+    form = form_of(event)
+    fields = [_shortened(field) for field in event.fields[:_MAX_LISTED_FIELDS]]
+    if form.sign in (Sign.UNCLEAN_END, Sign.STOP_ERROR) and leading_number(fields[0]):
+        return f"{node} started again after stop error 0x{leading_number(fields[0]):X}."
+    if form.sign is Sign.UNCLEAN_END and leading_number(fields[6]):
+        return f"{node} had been turned off with its power button."
+    if form.sign is Sign.ROLE_STATE and fields[2].casefold() == "orphaned":
+        return f"The cluster had no owner for {names}."
+    if form.sign is Sign.UNKNOWN_FORM:
+        content = " | ".join(fields) or "no fields"
+        sentence = f"{_shortened(event.provider)}, version {event.version}: {content}"
+    else:
+        sentence = form.sentence.format(*fields, node=node, names=names)
+    if addition := _addition(event, form.sign, fields):
+        return f"{sentence.removesuffix('.')}. {addition}"
+    return sentence
+
+
+def _addition(event: AnyEvent, sign: Sign, fields: list[str]) -> str:
+    if sign is Sign.STOP_REQUESTED and fields[5]:
+        return f"Comment: {fields[5]}"
+    if sign in (Sign.QUARANTINED, Sign.KEPT_IN_QUARANTINE) and fields[-1]:
+        return f"It was to last until {fields[-1]}."
+    if code := guest_stop_code(event):
+        return f"Its stop code was 0x{code:X}."
+    code = error_code(event)
+    if error_meaning(code) or (code and sign is Sign.RESOURCE_FAILED):
+        return error_sentence(code)
+    return ""
+
+
+def first_field(event: AnyEvent) -> str:
+    """Return the name of what most events are about, fit for a sentence."""
+    if not event.fields:
+        return ""
+    return _shortened(event.fields[0])
+
+
+def guest_stop_code(event: AnyEvent) -> int:
+    """Return the code that a crashed guest has reported, or 0."""
+    has_code = event.provider == EventProvider.WORKER and event.number in (18590, 18602, 18604)
+    if has_code and len(event.fields) > 2:
+        return leading_number(event.fields[2])
+    return 0
+
+
+def error_code(event: AnyEvent) -> int:
+    """Return the error code in an event's fields, or 0. Of several, one with a known meaning is preferred."""
+    sign = form_of(event).sign
+    if sign in _WITH_STOP_CODES or event.provider == EventProvider.USER32:
+        return 0  # Their codes only look like errors.
+    if sign in (Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
+        return _status_in(event.fields[2])
+    codes: list[int] = []
+    if sign is Sign.RESOURCE_FAILED:
+        codes += map(_whole_code, event.fields[_FIRST_CODE_OF_RESOURCE:])
+    for field in event.fields:
+        for hexadecimal, decimal in _RESULT_IN_TEXT.findall(field):
+            codes.append(_whole_code(decimal or f"0x{hexadecimal}"))
+    return max(filter(None, codes), key=lambda code: bool(error_meaning(code)), default=0)
+
+
+def _whole_code(field: str) -> int:
+    match = _WHOLE_CODE.fullmatch(field)
+    if match is None:
+        return 0
+    if match[1]:
+        return int(match[1]) & 0xFFFF_FFFF
+    return int(match[2], 16)
+
+
+def _status_in(field: str) -> int:
+    match = _STATUS.search(field)
+    if match is None:
+        return _whole_code(field)
+    if match[2]:
+        return int(match[2])
+    return int(match[1] or match[3], 16)
+
+
+def _shortened(field: str) -> str:
+    line = " ".join(field.split())
+    if len(line) > _MAX_FIELD_CHARACTERS:
+        return f"{line[:_MAX_FIELD_CHARACTERS]}..."
+    return line

@@ -1,0 +1,138 @@
+"""The morning after a bad night: an administrator reads the cluster, and looks through Windows' events."""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import Qt
+from pytestqt.qtbot import QtBot
+
+from followed_failures import FailingCluster
+from followed_window import FollowedWindow
+from hvgui import Lab
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
+from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.shipped import shipped_file
+from stepped_source import SteppedSource
+from user_actions import label_text, select_object
+
+EVENTS = Ref(Kind.EVENTS)
+
+
+@pytest.fixture(scope="module")
+def bad_night() -> ClusterRecord:
+    return Lab.inventory(shipped_file(f"samples/{BAD_NIGHT_FILE}")).world.cluster.record()
+
+
+@pytest.fixture
+def app(furnished: Callable[[ClusterRecord], Application], bad_night: ClusterRecord) -> Application:
+    return furnished(bad_night)
+
+
+def ids_in(events: WindowsEventList) -> set[int]:
+    return {event.number for event in events.model.rows}
+
+
+def test_all_events_lists_what_windows_logged(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+    panes = app.window.panes
+    panes.show_tab(EVENTS, "events")
+    page = panes.details.shown_tab
+    events = page.windows_events
+    qtbot.waitUntil(lambda: events.model.rowCount() == len(panes.cluster_view.what_happened().events))
+    assert panes.list_in_sight(None) is events.table
+    titles, newest, *_ = events.table.written()
+    assert titles == ["Time", "Level", "Node", "ID", "Event", "Fields"]
+    assert newest[:5] == ["22 Oct 06:55:00", "Error", "LARK-HV4", "21024", "The migration of PAYROLL failed."]
+    assert newest[5].startswith("PAYROLL | ")
+
+    events.level.setCurrentText("Errors")
+    qtbot.waitUntil(lambda: ids_in(events) == {41, 1135, 1196, 18590, 19100, 21024})
+    qtbot.keyClicks(events.tools.search, "in use")
+    qtbot.waitUntil(lambda: ids_in(events) == {19100})
+    events.table.setCurrentIndex(events.model.index(0, 0))
+    assert "a file is in use by another process" in label_text(events, "windows event")
+    events.export_to(str(tmp_path / "events.csv"))
+    with (tmp_path / "events.csv").open(encoding="utf-8-sig", newline="") as file:
+        exported = list(csv.DictReader(file))
+    assert (len(exported), exported[0]["time"]) == (8, "2026-10-21T23:35:00+02:00")
+
+    page.of_hvgui.click()
+    assert panes.list_in_sight(None) is page.area.pane.view
+    page.of_windows.click()
+    qtbot.keyClick(events.table, Qt.Key.Key_Return)
+    assert panes.cluster_view.cluster.vms[panes.details.ref.vm].name == "FILES2"
+
+
+@pytest.mark.thorough
+def test_vm_node_and_volume_show_their_own_events(qtbot: QtBot, app: Application, bad_night: ClusterRecord) -> None:
+    panes = app.window.panes
+    vms = {vm.name: vm_ref(vm.id) for vm in bad_night.vms}
+    for ref, ids in (
+        (vms["BUILD2"], {18514, 18590}),
+        (vms["DC1"], {1681, 18500}),
+        (node_ref(NodeId(2)), {12, 41, 1062, 1135, 1673, 1680, 1681, 18500}),
+        (Ref(Kind.VOLUME, 0), set()),
+    ):
+        panes.show_tab(ref, "own events")
+        events = panes.details.shown_tab
+        assert isinstance(events, WindowsEventList)
+        qtbot.waitUntil(lambda events=events, ids=ids: ids_in(events) == ids)
+
+
+@pytest.mark.thorough
+def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application) -> None:
+    select_object(app, EVENTS)
+    panes = app.window.panes
+    page = panes.details.shown_tab
+    texts = [page.list.rows.texts(row) for row in range(page.list.rows.rowCount())]
+    assert [entry.title for entry in texts] == [
+        "The migration of PAYROLL failed",
+        "LARK-HV3 crashed",
+        "The guest of BUILD2 crashed 24 times",
+        "The disk merge of FILES2 failed 8 times",
+        "TEST2 was turned off",
+        "Errors that hvgui can't place",
+    ]
+    # The lab's clock shows 00:00 of that day.
+    assert texts[1].line.startswith("03:12, 4 h before the reading.")
+    assert label_text(page, "incident sentence").startswith("LARK-HV3 crashed at 03:12 on Thu 22 Oct.")
+    assert "before this lab began" in label_text(page, "earlier than the lab")
+    assert not page.detail.go_to.isVisible()
+    page.select(panes.cluster_view.what_happened().outages[5].key)
+    assert "24 times" in label_text(page, "incident sentence")
+
+
+@pytest.mark.thorough
+def test_events_of_a_followed_cluster_arrive_and_leave_the_selection(
+    qtbot: QtBot, follow: Callable[..., FollowedWindow]
+) -> None:
+    followed = follow(SteppedSource(FailingCluster()))
+
+    def read_logs() -> None:
+        followed.source.deliver(followed.simulated.log_reading())
+        followed.read(120, every=20)
+
+    followed.simulated.apply(TurnOffVm(min(followed.simulated.world.cluster.vms_on(0))))
+    read_logs()
+    followed.panes.show_tab(EVENTS, "events")
+    events = followed.panes.details.shown_tab.windows_events
+    qtbot.waitUntil(lambda: ids_in(events) == {18502})
+    events.table.setCurrentIndex(events.model.index(0, 0))
+    followed.simulated.apply(CrashNode(NodeId(2)))
+    followed.read(60, every=20)
+    read_logs()
+    qtbot.waitUntil(lambda: 1135 in ids_in(events))
+    assert [event.number for event in events.table.chosen_rows()] == [18502]
+    followed.panes.show_tab(node_ref(followed.node("NODE3")), "own events")
+    own = followed.panes.details.shown_tab
+    qtbot.waitUntil(lambda: 1135 in ids_in(own))
+    assert 18502 not in ids_in(own)
