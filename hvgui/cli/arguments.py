@@ -31,8 +31,8 @@ COMMANDS = {
     ),
     "compare-measured": CommandEntry(
         "compare_measured:add_compare_measured_arguments",
-        "FILE.csv [--json]",
-        "compare the live migration model with measurements",
+        "[FILE.csv] [--json]",
+        "compare the model with measurements",
     ),
     "collect": CommandEntry(
         "inventory:add_collect_arguments",

@@ -1,4 +1,4 @@
-"""`hvgui compare-measured`: compares the model of live migration with measured migrations."""
+"""`hvgui compare-measured`: compares the model with published times of Hyper-V, or with measured migrations."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import argparse
 import textwrap
 from pathlib import Path
 
+from hvgui.cli.commands.compare_published import print_published_comparison
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -30,15 +31,14 @@ from hvgui.lab.batch.measured_migrations import (
     read_measured,
     summarize_comparison,
 )
+from hvgui.lab.batch.published_rows import has_published_rows, read_published
 
 _HEADINGS = ("Run", "Converges", "Total", "Model", "Error", "Range", "Sent", "Model", "Blackout", "Model", "Passes", "")
 
 
 def add_compare_measured_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui compare-measured`."""
-    parser.description = (
-        "Runs the live migration model on each row of a file with measurements, and compares the results."
-    )
+    parser.description = "Runs the model on each row of a file with measurements, and compares the results."
     parser.epilog = (
         textwrap.dedent(
             """\
@@ -51,12 +51,17 @@ def add_compare_measured_arguments(parser: argparse.ArgumentParser) -> None:
                 median, p95, greatest
             A lottery is a run whose result depends on the phase of the guest's writes. Its measured time must be
             in total_seconds_range. The columns of the file are those of measured_migrations.csv: see the guide.
+            For published times of Hyper-V:
+              rows: list of id, job, quantity, unit, measured, forecast, ratio, counted, fitted, not_run, source
+              summary: counted, within (a factor of 1.5), not_fitted, not_fitted_within, holds
 
             """
         )
         + EXIT_CODES
     )
-    parser.add_argument("file", type=Path, metavar="FILE.csv", help="the measurements, one run per row")
+    parser.add_argument(
+        "file", type=Path, nargs="?", metavar="FILE.csv", help="the measurements (default: published times of Hyper-V)"
+    )
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument(
         "--strict", action="store_true", help="exit with 1 unless the results are within the tolerances"
@@ -67,15 +72,22 @@ def add_compare_measured_arguments(parser: argparse.ArgumentParser) -> None:
 def run_compare_measured(options: argparse.Namespace) -> int:
     """Compare every row. Returns 1 with `--strict` if a difference is too large."""
     try:
-        runs = read_measured(options.file)
+        if options.file is None or has_published_rows(options.file):
+            holds = print_published_comparison(read_published(options.file), as_json=options.json)
+        else:
+            holds = _print_comparison(read_measured(options.file), as_json=options.json)
     except MeasuredError as error:
         raise BadInputError(str(error)) from None
+    return SUCCESS if holds or not options.strict else FAILURE
+
+
+def _print_comparison(runs: tuple[MeasuredRun, ...], *, as_json: bool) -> bool:
     comparison = summarize_comparison(runs, _compare_runs(runs))
-    if options.json:
+    if as_json:
         print_json(comparison)
     else:
         print_lines(_text_lines(comparison))
-    return SUCCESS if comparison.summary.holds or not options.strict else FAILURE
+    return comparison.summary.holds
 
 
 def _compare_runs(runs: tuple[MeasuredRun, ...]) -> list[ComparedRow]:

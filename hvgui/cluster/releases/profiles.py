@@ -251,13 +251,13 @@ class FailureRules(msgspec.Struct, frozen=True):
     regroup_seconds: float = 0.0
     """After an isolation: the time until the other nodes have agreed on the new membership."""
     storage_pause_seconds: float = 60.0
-    """How long a VM that has lost its disks stays paused before it fails."""
+    """How long a VM that has lost its disks stays paused before it fails. For 2008 R2, an estimate."""
     starts_at_once: int = 0
     """Maximum simultaneous VM starts per node. 0: no limit, and starts don't slow each other down."""
     boot_processors: float = 1.0
-    """Processors that a VM keeps busy while it boots. An estimate, like the next."""
+    """Processors that a VM keeps busy while it boots. An estimate."""
     boot_iops: float = 200.0
-    """Disk operations per second that a VM needs while it boots."""
+    """Disk operations per second that a VM needs while it boots. An estimate."""
     preempts: bool = False
     """Where a VM of higher priority lacks memory after a failure, VMs of lower priority make room."""
     dynamic_witness: bool = False
@@ -276,11 +276,11 @@ class FailureRules(msgspec.Struct, frozen=True):
     """Before the cluster service of a node stops, its VMs are live migrated as in a drain (`DrainOnShutdown`); False:
     they are quick migrated."""
     quarantined_share: float = 0.25
-    """Part of the nodes that can be quarantined at a time; one always can. An estimate, like the next two."""
+    """Part of the nodes that can be quarantined at a time; one always can. An estimate."""
     witness_retry_seconds: float = 900.0
-    """How often a cluster tries to bring a failed witness back (`WitnessRestartInterval`)."""
+    """How often a cluster tries to bring a failed witness back (`WitnessRestartInterval`). An estimate."""
     service_restart_seconds: float = 60.0
-    """The delay before Windows restarts a crashed Cluster service."""
+    """The delay before Windows restarts a crashed Cluster service. An estimate."""
     hard_affinity_rules: bool = True
     """After a failure, a VM stays off rather than breaking an affinity rule. Not known for certain."""
 
@@ -295,9 +295,9 @@ class Profile(msgspec.Struct, frozen=True):
     timings: MigrationTimings = MigrationTimings()
     live_migrations_per_node: int = 1
     tcp_timeout_seconds: float = 20.0
-    """A blackout beyond this breaks TCP connections."""
+    """A blackout beyond this breaks TCP connections. Microsoft says about 20 s (TechNet dn440540)."""
     guest_cluster_timeout_seconds: float = 5.0
-    """A blackout beyond this breaks the heartbeat of a cluster made of VMs."""
+    """A blackout beyond this breaks the heartbeat of a cluster made of VMs. Microsoft's figure, from the same page."""
     transport: Transport = Transport.TCP_IP
     """What live migrations use unless the cluster's settings say otherwise."""
     move_type_threshold: int = 0

@@ -10,7 +10,9 @@ from hvgui.cluster.records.past_nights import NightStep, PastNight
 from hvgui.cluster.releases.profiles import Profile
 
 USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS = 600.0, 480.0
+"""Estimates, for updates of Windows alone."""
 MIN_RESTART_SECONDS, MAX_STEP_SECONDS = 60.0, 86_400.0
+"""What a plan accepts. Our own choice."""
 _DELL = "Dell measured 45 minutes for a node's whole turn with drivers and firmware"
 _INSTALL_ESTIMATES = {
     9: (2400.0, "administrators report 30 minutes and more (heise online, February 2019)"),
@@ -18,6 +20,7 @@ _INSTALL_ESTIMATES = {
 }
 """By functional level: Windows Server 2016 and 2019."""
 _ROUNDED_SECONDS = 30
+"""Measured times are rounded to this."""
 
 
 class PatchTime(NamedTuple):

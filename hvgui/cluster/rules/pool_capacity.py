@@ -40,6 +40,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB, nanoseconds
 
 METADATA_SHARE = 0.01
+"""What the pool keeps of its drives for itself. An estimate."""
 MAX_RESERVE_DRIVES = 4
 POOL_FROM, NESTED_FROM, REPAIR_SPEED_FROM, FOUR_COPIES_FROM = 9, 10, 11, 12
 """The functional levels of Windows Server 2016, 2019, 2022 and 2025."""
@@ -68,6 +69,7 @@ SPEEDS = {
     Media.HDD: DriveSpeed(150e6, 150.0, 0.008, 20e6),
 }
 _CACHED_HDD_IOPS = 16_000.0
+"""Of an HDD behind a cache. An estimate."""
 _READS_PER_WRITE = 8.0
 """A write to a mirror takes as much of the pool as this many reads."""
 READ_SHARE = Load().disk_read_share

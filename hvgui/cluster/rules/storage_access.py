@@ -43,12 +43,16 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
 
 USUAL_LATENCY_SECONDS = 0.02
+"""Above this latency, jobs and guests are slowed. An estimate."""
 OUTSTANDING = 32
-"""Operations that a guest or a copy has in progress at a time."""
+"""Operations that a guest or a copy has in progress at a time. An estimate."""
 COPIED_BYTES = MIB
 """The size of one operation of a copy or a save."""
 HANDOVER_OPERATIONS = 4
-"""The sequential operations with which a live migration flushes, closes and opens the disks during its blackout."""
+"""The sequential operations with which a live migration flushes, closes and opens the disks during its blackout.
+
+An estimate.
+"""
 _DIRECT = VolumeState.DIRECT
 """Reading a member from its enum is slow in Python 3.11."""
 

@@ -46,7 +46,7 @@ _MEASURED_OVER_TCP, _MEASURED_OVER_SMB = 10 * GIGABIT, 20 * GIGABIT
 _UNREAD_LINK_FASTER = 10.0
 """A link that is assumed to have 1 Gbit/s often has 10."""
 _SAME_SHARE, _SAME_SECONDS = 0.15, 2.0
-"""A narrower range is one time."""
+"""A narrower range is one time. Our own choice."""
 
 
 class WorkKind(enum.Enum):

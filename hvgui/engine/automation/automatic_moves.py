@@ -45,6 +45,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 NETWORK_CHECK_SECONDS = 60
+"""How often protected networks are checked. An estimate."""
 
 
 # Protected networks

@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 RETRY_SECONDS = 60.0
-"""The delay before a VM that was busy, or whose node was, is tried again."""
+"""The delay before a VM that was busy, or whose node was, is tried again. An estimate."""
 _HOUR_SECONDS = 3600
 _DAY_SECONDS = 24 * _HOUR_SECONDS
 

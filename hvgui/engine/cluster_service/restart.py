@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MEMORY_CHECK_SECONDS = 120.0
-"""How often a VM that is waiting for memory checks whether it can still get any."""
+"""How often a VM that is waiting for memory checks whether it can still get any. An estimate."""
 
 
 class FailoverStep(enum.Enum):

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 FOLLOWS_AFTER_SECONDS = 60.0
+"""How long a VM runs away from its storage before it follows. An estimate."""
 WAITS_FOR_NODE = -1
 """In place of a time: no node of that site can host the VM, so it has no timer until one accepts VMs again."""
 

@@ -19,9 +19,9 @@ Column = NDArray[np.float64]
 Rows = NDArray[np.int64]
 
 BAND_SHARE, BAND_BYTES = 0.05, 16.0 * MIB
-"""A fluctuating demand moves memory only if the target differs by more than the larger of these two."""
+"""A fluctuating demand moves memory only if the target differs by more than the larger of these two. An estimate."""
 AVERAGED_SHARE = 0.05
-"""The weight of one second in the moving average of a fluctuating demand."""
+"""The weight of one second in the moving average of a fluctuating demand. An estimate."""
 
 
 def water_fill(need: Column, weight: Column, room: float) -> Column:

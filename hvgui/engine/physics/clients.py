@@ -23,7 +23,7 @@ from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.units import NANOSECONDS
 
 RESUME_SHARE = 0.25
-"""The share of the buffer at which a stalled player resumes."""
+"""The share of the buffer at which a stalled player resumes. An estimate."""
 
 CLIENT_EXTRA_SECONDS = 0.04
 """The interruption that a client sees in addition to the blackout: the middle of the measured 6 to 75 ms."""

@@ -28,7 +28,9 @@ from hvgui.engine.physics.balloon import water_fill
 from hvgui.engine.physics.randomness import RandomStream, uniform_at, uniform_rows
 
 OVERHEAD_WITH_SLAT = 0.02
+"""Of the processors' time, as in the article and Microsoft's material on R2."""
 OVERHEAD_WITHOUT_SLAT = 0.10
+"""The same with shadow page tables, also Microsoft's figure."""
 _ROUNDING = 1e-9
 
 

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 BOOKED_EVERY_SECONDS = 60
+"""How often the growth of disks is added to their volumes. Our own choice."""
 FEW_VMS = 1_000
 """In larger labs, a tenth of the VMs is updated each minute, for ten minutes at once.
 

@@ -39,7 +39,10 @@ _READ_SHARE = Load().disk_read_share
 FOLLOWED_WITHIN = 0.02
 """A redirected flow is updated once its guests' demand differs by more than this share."""
 POOL_FOLLOWED_SECONDS = 60
-"""A pool's traffic is on every link, and is the sum of all guests. Following it each second would triple a night."""
+"""A pool's traffic is on every link, and is the sum of all guests. Following it each second would triple a night.
+
+Our own choice.
+"""
 
 
 def tick(world: World) -> None:

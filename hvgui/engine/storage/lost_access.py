@@ -60,6 +60,7 @@ MAX_AT_ONCE = 500
 _Home = tuple[NodeId, VolumeId | None, LunId | None]
 
 REATTACH_SECONDS = 600.0
+"""How often a detached shared disk is looked for, as published for 2016."""
 
 
 def reevaluate(world: World) -> None:

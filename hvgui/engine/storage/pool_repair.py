@@ -59,9 +59,12 @@ if TYPE_CHECKING:
 REPAIR = "repair-volume"
 """The name of a repair among the cluster's operations."""
 COUNT_SHARE, MIN_COUNT_SECONDS = 0.25, 60.0
-"""A repair's bytes are counted after this share of its remaining time, for checks, which have no clock."""
+"""A repair's bytes are counted after this share of its remaining time, for checks, which have no clock.
+
+Our own choice.
+"""
 WRITES_SAMPLED_SECONDS = 300.0
-"""How often the guests are sampled: what they write without a node, and what they leave to a repair."""
+"""How often the guests are sampled: what they write without a node, and what they leave to a repair. Our own choice."""
 MIN_RESYNC_BYTES = float(SLAB_BYTES)
 """What a node misses of a volume even if no guest writes: an estimate for the file system's own changes."""
 UNWRITTEN_CACHE_SHARE = 0.1

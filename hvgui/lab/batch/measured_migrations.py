@@ -144,10 +144,11 @@ class MeasuredRun(msgspec.Struct, frozen=True):
 
 def read_measured(path: Path) -> tuple[MeasuredRun, ...]:
     """Return all rows of a file. Raises MeasuredError."""
-    return tuple(_runs(path, _read_text(path)))
+    return tuple(_runs(path, read_measurement_text(path)))
 
 
-def _read_text(path: Path) -> str:
+def read_measurement_text(path: Path) -> str:
+    """Return the text of a file with measurements. Raises MeasuredError."""
     try:
         if path.is_dir():
             raise MeasuredError(f"{path} is a folder, not a measurement file.")

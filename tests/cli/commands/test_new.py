@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from hvgui import cli
+from hvgui import Lab, cli
 from hvgui.cli.arguments import parse
 from hvgui.cli.commands.new import plan_of
 from hvgui.cli.terminal import BAD_INPUT
@@ -151,3 +151,12 @@ def test_bad_input_gives_a_clear_error_and_nothing_is_written(
     assert says in output.err
     assert (output.out, output.err.count("\n")) == ("", 1)
     assert list(tmp_path.iterdir()) == []
+
+
+def test_new_lab_gets_its_file_system_and_odx_if_its_release_has_them(tmp_path: Path) -> None:
+    path = tmp_path / "lab.hvlab"
+    arguments = ["new", str(path), "--file-system", "refs", "--odx"]
+    assert cli.main(arguments) == 2
+    assert cli.main([*arguments, "--profile", "2022"]) == 0
+    lab = Lab.open(path)
+    assert (lab.volumes[0].file_system.value, lab.sans[0].odx) == ("ReFS", True)

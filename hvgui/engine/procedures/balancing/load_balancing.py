@@ -70,9 +70,9 @@ if TYPE_CHECKING:
 _RESOURCES = tuple(WatchedResource)
 
 MEAN_SECONDS, SAMPLES = 300, 10
-"""Processor load is averaged over this period, from this many samples."""
+"""Processor load is averaged over this period, from this many samples. The period is Microsoft's."""
 _JOIN_CHECK_SECONDS = 10
-"""The interval for checking whether a node has joined."""
+"""The interval for checking whether a node has joined. Our own choice."""
 _WATCHED = ("processors", "memory")
 _NO_LIMIT = 1e9
 _ROUNDING = 1e-9

@@ -69,9 +69,9 @@ _STANDARD_ERRORS_TO_TURN_OFF = 2.0
 _MOVES_VMS = (TaskKind.START, TaskKind.FAILOVER, TaskKind.SAVE, TaskKind.SHUT_DOWN, TaskKind.MEMORY_RESTART)
 
 AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0
-"""How far ahead the load is forecast: the time until a node has booted and received its first VMs."""
+"""How far ahead the load is forecast: the time until a node has booted and received its first VMs. An estimate."""
 COVER_SECONDS = 300
-"""The interval for checking N-1 capacity if nothing has happened in the meantime."""
+"""The interval for checking N-1 capacity if nothing has happened in the meantime. Our own choice."""
 _RECENT = WINDOW_SAMPLES // 3
 _STANDARD_ERRORS_TO_TURN_ON = 6.0
 """Standard errors subtracted from a slope, because it is tested thousands of times a night."""

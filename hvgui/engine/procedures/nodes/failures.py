@@ -43,7 +43,10 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 HANG_SECONDS = 60.0
-"""`ClusSvcHangTimeout`: the kernel stops the node if the Cluster service doesn't respond for this long."""
+"""`ClusSvcHangTimeout`: the kernel stops the node if the Cluster service doesn't respond for this long.
+
+Its default is an estimate.
+"""
 
 
 def crash_node(world: World, node: NodeId) -> None:

@@ -56,7 +56,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MAX_WAIT_SECONDS = 120.0
-"""A start is abandoned if no VM releases memory for it within this time."""
+"""A start is abandoned if no VM releases memory for it within this time. An estimate."""
 
 
 def start(world: World, vm_id: VmId) -> TaskId:

@@ -41,11 +41,11 @@ _NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver")
 def answer_of(job: MemoryJob) -> Brief:
     """Return the answer for the job's phase."""
     if job.phase is JobPhase.DRAFTING:
-        return _while_drafting(job.outlook)
+        return _with_slow_balloon(_while_drafting(job.outlook), job.outlook)
     if job.phase.is_active:
         return _while_active(job)
     if job.phase is JobPhase.DONE:
-        return _when_done(job)
+        return _with_slow_balloon(_when_done(job), job.outlook)
     return _worst_first(_mishaps(job) or [Remark(Rating.WARNING, tr("It isn't known how the change has ended."))])
 
 
@@ -92,9 +92,14 @@ def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
         reasons += remarks_of(blockers(preview.refusals), preview.consequences)
         details.append(rests_on(preview.consequences))
     reasons += _doubts(outlook)
-    if _takes_memory_back(outlook):
-        reasons.append(Remark(Rating.IN_PROGRESS, tr(_SLOW_TO_TAKE_BACK)))
     return extended(Brief(shown.text, shown.rating, code=shown.code), reasons, details)
+
+
+def _with_slow_balloon(brief: Brief, outlook: MemoryOutlook) -> Brief:
+    """The lab's balloon takes seconds, so the gray line says that a real one may not."""
+    if not _takes_memory_back(outlook):
+        return brief
+    return replace(brief, outcome=f"{brief.outcome} {tr(_SLOW_TO_TAKE_BACK)}".strip())
 
 
 def _takes_memory_back(outlook: MemoryOutlook) -> bool:

@@ -1,0 +1,120 @@
+"""Reads published measurements of Hyper-V from a CSV file, such as the one that ships with hvgui.
+
+A row needs `id`, `job`, `quantity` and `measured`. The other columns of the shipped file may be missing or empty. A
+`note` may begin with facts that have no column, as in `[vcpus=4 simultaneous=20]`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import msgspec
+
+from hvgui.exchange.files.csv_files import CsvRow, NotCsvError, NumberStyle, heading_key, read_csv
+from hvgui.lab.batch.measured_migrations import MeasuredError, read_measurement_text
+from hvgui.shipped import shipped_file
+
+SHIPPED_ROWS = "measurements/published_hyper_v.csv"
+_NEEDED = ("id", "job", "quantity", "measured")
+_NUMBERS = ("measured", "link_gbit", "links", "vm_count", "memory_gb", "used_memory_gb", "disk_gb")
+_TEXTS = ("release", "transport", "activity", "file_system", "storage", "unit", "tuned_on", "storage_decides")
+_COLUMNS = {heading_key(name): name for name in (*_NEEDED, *_NUMBERS, *_TEXTS, "source", "note")}
+_MAX_NUMBER = 1e9
+_FACTS = re.compile(r"\[(.*?)\]")
+
+
+class PublishedRow(msgspec.Struct, frozen=True, kw_only=True):
+    """One measurement. A number that its source doesn't state is 0, and a text is empty."""
+
+    id: str
+    job: str
+    quantity: str
+    measured: float
+    unit: str = ""
+    release: str = ""
+    transport: str = ""
+    link_gbit: float = 0.0
+    links: float = 0.0
+    vm_count: float = 0.0
+    memory_gb: float = 0.0
+    used_memory_gb: float = 0.0
+    activity: str = ""
+    disk_gb: float = 0.0
+    file_system: str = ""
+    storage: str = ""
+    tuned_on: str = ""
+    """`yes`: the model was fitted to it."""
+    storage_decides: str = ""
+    """`yes`: it depends on a speed of the storage that the source doesn't state."""
+    source: str = ""
+    note: str = ""
+
+    @property
+    def facts(self) -> dict[str, str]:
+        """Return the facts at the beginning of the note."""
+        match = _FACTS.match(self.note)
+        pairs = (word.partition("=") for word in (match[1].split() if match else ()))
+        return {key: value for key, _, value in pairs}
+
+
+def has_published_rows(path: Path) -> bool:
+    """Return whether a file has these columns, rather than those of QEMU's runs. Raises MeasuredError."""
+    try:
+        rows = read_csv(read_measurement_text(path)).rows
+    except NotCsvError:
+        return False
+    return bool(rows) and {"job", "quantity"} <= {heading_key(cell) for cell in rows[0].cells}
+
+
+def read_published(path: Path | None = None) -> tuple[PublishedRow, ...]:
+    """Return the rows of a file that `has_published_rows`, or else the shipped ones. Raises MeasuredError."""
+    shipped = tuple(_rows(shipped_file(SHIPPED_ROWS)))
+    if path is None:
+        return shipped
+    # Another copy of a row may be from before the model was fitted to it.
+    fitted = {(row.id, row.measured) for row in shipped if row.tuned_on == "yes"}
+    rows = _rows(path)
+    return tuple(
+        msgspec.structs.replace(row, tuned_on="yes") if (row.id, row.measured) in fitted else row for row in rows
+    )
+
+
+def _rows(path: Path) -> Iterator[PublishedRow]:
+    table = read_csv(read_measurement_text(path))
+    heading, *rows = table.rows
+    columns = [_COLUMNS.get(heading_key(cell), "") for cell in heading.cells]
+    for needed in _NEEDED:
+        if needed not in columns:
+            raise MeasuredError(f"{path}, line {heading.line}: the column '{needed}' is missing.")
+    if not rows:
+        raise MeasuredError(f"{path} has column names but no measurements.")
+    numbers = (cell for row in rows for column, cell in zip(columns, row.cells, strict=False) if column in _NUMBERS)
+    style = NumberStyle(numbers, table.separator)
+    for row in rows:
+        yield _row(f"{path}, line {row.line}", columns, row, style)
+
+
+def _row(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> PublishedRow:
+    if len(row.cells) != len(columns):
+        raise MeasuredError(f"{place}: there are {len(row.cells)} values for {len(columns)} columns.")
+    cells = {column: cell.strip() for column, cell in zip(columns, row.cells, strict=True) if column and cell.strip()}
+    for needed in _NEEDED:
+        if needed not in cells:
+            raise MeasuredError(f"{place}: '{needed}' is empty.")
+    values: dict[str, str | float] = dict(cells)
+    for column in _NUMBERS:
+        if column in cells:
+            values[column] = _number(place, column, cells[column], style)
+    return msgspec.convert(values, PublishedRow)
+
+
+def _number(place: str, column: str, text: str, style: NumberStyle) -> float:
+    try:
+        number = style.number(text)
+    except ValueError as error:
+        raise MeasuredError(f"{place}: '{text[:40]}' in '{column}' {error}.") from None
+    if not 0 < number <= _MAX_NUMBER:
+        raise MeasuredError(f"{place}: '{column}' must be more than 0, and at most {_MAX_NUMBER:,.0f}.")
+    return number

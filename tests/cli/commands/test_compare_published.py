@@ -1,0 +1,82 @@
+"""`hvgui compare-measured` with published times of Hyper-V, and the figures that the guide and the README give."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hvgui import cli
+
+TOP = Path(__file__).parents[3]
+HEADS = "id,job,quantity,measured,release,memory_gb,link_gbit,note"
+
+
+def compared(tmp_path: Path, capsys, *rows: str, options: tuple[str, ...] = ()):
+    path = tmp_path / "rows.csv"
+    path.write_text("\n".join((HEADS, *rows)), encoding="utf-8")
+    return cli.main(["compare-measured", str(path), *options]), capsys.readouterr()
+
+
+@pytest.mark.thorough
+def test_shipped_rows_give_the_figures_of_the_guide_and_the_readme(capsys) -> None:
+    assert cli.main(["compare-measured", "--json", "--strict"]) == 0
+    output = json.loads(capsys.readouterr().out)
+    rows, summary = {row["id"]: row for row in output["rows"]}, output["summary"]
+    assert all(abs(rows[f"L{number}"]["ratio"] - 1) <= 0.25 for number in range(1, 7))
+    assert 0.5 <= rows["P4"]["ratio"] <= 2
+    readme = (TOP / "README.md").read_text(encoding="utf-8")
+    assert f"{summary['within']} of {summary['counted']} published times" in readme
+    assert f"fitted to {summary['counted'] - summary['not_fitted']} of them" in readme
+
+    guide = (TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md").read_text(encoding="utf-8")
+    listed = {}
+    for cells in (line.strip("| ").split(" | ") for line in guide.splitlines()):
+        names = cells[0].split(", ")
+        if names[0] in rows:
+            measured, forecast = (cell.rpartition(" ")[0].split(", ") for cell in cells[2:4])
+            listed |= {name: (*values, cells[4]) for name, *values in zip(names, measured, forecast, strict=True)}
+    assert listed == {
+        name: (f"{row['measured']:.0f}", f"{row['forecast']:.0f}", "yes" if row["fitted"] else "no")
+        for name, row in rows.items()
+        if row["counted"]
+    }
+
+
+def test_row_that_is_off_fails_only_with_strict(tmp_path: Path, capsys) -> None:
+    row = "X1,live migration,duration,700,2019,8,10,"
+    code, printed = compared(tmp_path, capsys, row)
+    assert (code, "OFF" in printed.out, "0 of 1 counted rows" in printed.out) == (0, True, True)
+    assert compared(tmp_path, capsys, row, options=("--strict",))[0] == 1
+
+
+@pytest.mark.parametrize(
+    ("row", "why"),
+    [
+        ("X1,backup,duration,5,,,,", "no trial for this job"),
+        ("X1,live migration,duration,5,2019,,10,", "lacks memory_gb"),
+        ("X1,save,duration,5,2019,8,,[vcpus=many]", "'vcpus' in its note isn't a number"),
+        ("X1,save,duration,5,1999,8,,", "1999"),
+    ],
+)
+def test_row_that_cannot_be_run_says_why(tmp_path: Path, capsys, row: str, why: str) -> None:
+    code, printed = compared(tmp_path, capsys, row)
+    assert code == 0
+    assert why in printed.out.partition("X1 wasn't run.")[2]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "row",
+    ["X1,save,duration,9,2019,4,,", "X1,restore,duration,9,2019,4,,", "X1,boot,duration,45,2019,4,,"],
+)
+def test_jobs_without_a_shipped_row_are_run_too(tmp_path: Path, capsys, row: str) -> None:
+    assert compared(tmp_path, capsys, row, options=("--strict",))[0] == 0
+
+
+@pytest.mark.parametrize("row", ["X1,save,duration,long,,,,", "X1,save,duration,0,,,,", "X1,save,,5,,,,", "X1,save"])
+def test_bad_row_is_refused_with_its_line(tmp_path: Path, capsys, row: str) -> None:
+    code, printed = compared(tmp_path, capsys, row)
+    assert (code, printed.out) == (2, "")
+    assert "rows.csv, line 2: " in printed.err
