@@ -284,7 +284,9 @@ def _dynamic_memory(row: PublishedRow) -> float:
     """Return the time from the start until the VM first gains memory, or first loses some."""
     _need(row, "memory_gb")
     limits = {key: _size(_fact(row, key)) for key in ("minimum", "maximum") if key in row.facts}
-    lab = _lab(row, state="off", memory={"startup": _size(row.memory_gb), "dynamic": True, **limits})
+    memory: dict[str, object] = {"startup": _size(row.memory_gb), "dynamic": True}
+    memory.update(limits)
+    lab = _lab(row, state="off", memory=memory)
     lab.ask("start", vm=_VM)
     startup_bytes = lab.vms[0].memory.settings.startup_bytes
     gains = row.quantity == "start to first add"
@@ -302,7 +304,7 @@ def _failover(row: PublishedRow) -> float:
     lab = Lab.new(nodes=round(_fact(row, "nodes", 2)), vms=round(row.vm_count), platform=release)
     lab.ask("crash-node", node=lab.nodes[-1].name)
     lab.run(minutes=20)
-    downtimes = [vm.down_seconds for incident in lab.incidents() for vm in incident.vms]
+    downtimes = [vm.down_seconds for incident in lab.incidents() for vm in incident.vms if vm.down_seconds]
     if not downtimes:
         raise _NotRunError("None of its VMs fails over in the lab.")
     return max(downtimes)
