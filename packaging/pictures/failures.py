@@ -38,9 +38,6 @@ class FailureScene(Scene):
         panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.owner == node.id)))
         self._take_failover_settings()
 
-        # The list of tasks stays closed, so that the cards keep their room.
-        panes.activity.note_task()
-        panes.activity.toggle()
         panes.show_tab(cluster, panes.details.overview.objectName())
         bridge.session.submit(CrashNode(node=node.id)).result()
         self._skip_to(260)
@@ -86,8 +83,6 @@ class PoolScene(Scene):
     def play(self) -> None:
         """Take the picture."""
         panes, bridge = self.open_sample("hyperconverged-2")
-        panes.activity.note_task()
-        panes.activity.toggle()
         bridge.session.submit(FailDrive(node=min(bridge.cluster.nodes), drive=3)).result()
         self._skip_to(1200)
         panes.reveal(san_ref(bridge.cluster, min(bridge.cluster.sans)))
@@ -104,8 +99,6 @@ class IncidentScene(Scene):
         """Take the picture."""
         panes, bridge = self.open_sample("medium-business")
         nodes = {node.name: node.id for node in bridge.cluster.nodes.values()}
-        panes.activity.note_task()
-        panes.activity.toggle()
         for seconds, request in (
             (60, DrainNode(nodes["HOST1"])),
             (1_500, ResumeNode(nodes["HOST1"])),

@@ -33,9 +33,6 @@ class OverviewScene(Scene):
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
         panes, bridge = self.open_sample("medium-business-3")
-        # The list of tasks stays closed, so that the cards and graphs keep their room.
-        panes.activity.note_task()
-        panes.activity.toggle()
         bridge.session.set_speed(20.0)
         bridge.session.play()
         self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history

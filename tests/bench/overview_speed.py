@@ -102,8 +102,6 @@ def main() -> int:
     with Opened(sized("todays-maximum", "todays-business")) as app:
         app.window.resize(1280, 800)
         panes, session = app.window.panes, app.bridge.session
-        panes.activity.note_task()
-        panes.activity.toggle()
         tab = panes.details.overview
         cards = tab.cards
         app.wait(3.0)

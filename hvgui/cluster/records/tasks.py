@@ -47,6 +47,11 @@ class TaskKind(enum.Enum):
         """Return whether the task moves the VM to another owner."""
         return self is TaskKind.LIVE_MIGRATION or self is TaskKind.QUICK_MIGRATION or self is TaskKind.MOVE
 
+    @property
+    def creates_vm(self) -> bool:
+        """Return whether the task adds a VM, which may then be started as a part of the same job."""
+        return self in (TaskKind.IMPORT, TaskKind.CLONE, TaskKind.CREATE)
+
 
 class TaskState(enum.Enum):
     """Whether a task is waiting or running, or how it finished."""
@@ -208,6 +213,8 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     origin: ImportOrigin | None = None
     storage_work: tuple[StorageWork, ...] = ()
     """Only that whose speed is a guess. In a made-up lab there is none."""
+    moving_in: tuple[tuple[VolumeId, int], ...] = ()
+    """The bytes that a storage migration has reserved on each volume."""
 
     @property
     def is_start(self) -> bool:

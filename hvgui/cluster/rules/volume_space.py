@@ -131,6 +131,8 @@ class VmSpace(NamedTuple):
     """How much more its disks can take."""
     shared_disks: tuple[VirtualDisk, ...] = ()
     """Those of its disks that other VMs may count too."""
+    arriving_bytes: int = 0
+    """The part of `disk_bytes` that is still being written."""
 
     @property
     def total_bytes(self) -> int:
@@ -190,6 +192,22 @@ class SpaceUse(NamedTuple):
     vms: list[VmSpace]
     detached_bytes: int
     """Virtual disks that aren't attached to a VM."""
+    arriving: tuple[tuple[VmId, int], ...] = ()
+    """The bytes of each VM's files that are still being written here. Its record doesn't have them yet."""
+
+
+def arriving_files(cluster: Cluster, volume: VolumeId | None) -> Iterator[tuple[VmId, int]]:
+    """Yield each VM for which a task has reserved space on a volume, with the bytes."""
+    if volume is None:
+        return
+    for task in cluster.tasks.values():
+        size_bytes = dict(task.moving_in).get(volume, 0)
+        added = task.added_disks
+        if added is not None and added.attached_ns is None:
+            written = [disk for disk in added.created if disk.kind is DiskKind.FIXED and disk.volume == volume]
+            size_bytes += sum(disk.file_bytes for disk in written)
+        if size_bytes and task.vm in cluster.vms:
+            yield task.vm, size_bytes
 
 
 class SpaceLedger:
@@ -205,7 +223,8 @@ class SpaceLedger:
         """Return what takes the space now."""
         detached_disks = (detached.disk for detached in cluster.detached_disks.values())
         detached_bytes = sum(disk.file_bytes for disk in detached_disks if self.place.holds(disk))
-        return SpaceUse(place_size(cluster, self.place), list(self._vm_spaces(cluster)), detached_bytes)
+        arriving = tuple(arriving_files(cluster, self.place.volume))
+        return SpaceUse(place_size(cluster, self.place), list(self._vm_spaces(cluster)), detached_bytes, arriving)
 
     def _vm_spaces(self, cluster: Cluster) -> Iterator[VmSpace]:
         shared_files: set[DiskKey] = set()

@@ -46,8 +46,12 @@ class GraphCard(QAbstractButton):
         inks = self._inks = current_style(self._inks, self.font())
         whole = QRectF(self.rect())
         row = QRectF(10, 6, whole.width() - 20, inks.line)
-        title_area = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
         line_area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)
+        is_one_row = whole.height() < 2 * inks.line + 8
+        if is_one_row:
+            row.moveCenter(whole.center())
+            line_area = self._line_area_in_row(row, inks)
+        title_area = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
         title = self.title
         if text_width(inks.small, title) > title_area.width():
             title = self.short_title()
@@ -58,10 +62,17 @@ class GraphCard(QAbstractButton):
                 box(painter, whole, 6, None, inks.accent, 2)
             write(painter, row, self.figure, inks.bold, inks.text, RIGHT)
             write(painter, title_area, title, inks.small, inks.muted, LEFT)
+            if line_area.width() < inks.line:
+                return
             if len(self._points) > 1:
                 self._paint_line(painter, line_area, self.line_color(inks))
-            else:
+            elif text_width(inks.small, self.when_empty) <= line_area.width() or not is_one_row:
                 write(painter, line_area, self.when_empty, inks.small, inks.muted, LEFT)
+
+    def _line_area_in_row(self, row: QRectF, inks: CardStyle) -> QRectF:
+        """Return the room between title and value. It changes in steps, so that new values don't move the line."""
+        figure_width = math.ceil(text_width(inks.bold, self.figure) / inks.line) * inks.line
+        return row.adjusted(text_width(inks.small, self.title) + 10, -1, -max(figure_width, 3 * inks.line) - 8, 1)
 
     def _paint_line(self, painter: QPainter, area: QRectF, color: QColor) -> None:
         left, bottom, width, height = area.left(), area.bottom(), area.width(), area.height()

@@ -29,12 +29,14 @@ _MIN_PITCH, _MAX_PITCH = 3, 18
 _MIN_WELL = 0.3
 """The smallest node gets at least this share of the area of the largest one."""
 _SAME_WIDTH, _SAME_HEIGHT = 1.3, 2.0
-"""Rows are packed again when the width or height of the memory has changed by more than these factors. Bands and panes
-that open change the height by less."""
+"""Rows are packed again when the width or height of the memory has changed by more than these factors. A pane
+that opens changes the height by less."""
 _MAX_KEPT_HEIGHT = 1.5
 """Tiles keep their size while their card shrinks by up to this factor, unless that hides half of its free memory."""
 _GAUGE_WIDTH = 3
 _AROUND_NAME = 10
+_ROW_FILL = 0.5
+"""The share of a row that names fill. Tiles of different sizes don't share a row."""
 
 NameWidth = Callable[[str], int]
 """Returns the width of a name on a tile."""
@@ -87,6 +89,8 @@ class CardsLayout(msgspec.Struct, frozen=True):
     """Set if there are so many volumes that each is only a gauge."""
     min_height: int = 0
     """With less height than this, the parts don't fit."""
+    named_height: int = 0
+    """With less height than this, tiles lose their names."""
 
     def card_at(self, point: QPointF) -> PlacedCard | None:
         """Return the card at a point."""
@@ -203,6 +207,7 @@ def lay_out(
         tuple((volume, rect.translated(down)) for volume, rect in volumes),
         None if volumes_heading is None else volumes_heading.translated(down),
         math.ceil(taken + len(rows) * least),
+        math.ceil(taken + len(rows) * max(least, placer.named_height)),
     )
 
 
@@ -280,6 +285,7 @@ class _Placer:
         self, cards: tuple[NodeCard, ...], size: QSizeF, line: int, is_small: bool, before: CardsLayout | None
     ) -> None:
         self._size, self._line, self._is_small = size, line, is_small
+        self._cards = cards
         self.name_width: NameWidth | None = None
         self.is_to_scale = False
         is_alike = before is not None and (before.is_small, before.line) == (is_small, line)
@@ -322,6 +328,20 @@ class _Placer:
         ):
             return replace(old, card=card, rect=rect)
         return self._small(card, rect, well, old) if self._is_small else self._large(card, rect, well, old)
+
+    @property
+    def named_height(self) -> float:
+        """The height of a card in which each tile has a row that is high and wide enough for its name."""
+        if self._is_small or self.name_width is None:
+            return 0.0
+        width = self._size.width() - 2 * PADDING
+        needed = 0.0
+        for card in self._cards:
+            names_width = sum(self.name_width(tile.name) + _AROUND_NAME for tile in card.tiles)
+            rows = min(len(card.tiles), math.ceil(names_width / (_ROW_FILL * width)))
+            share = max(_MIN_WELL, card.capacity_bytes / self._largest_bytes)
+            needed = max(needed, (rows + 1) * (self._line + 2) / share)
+        return self._size.height() - self._well_height + needed
 
     def _well(self, card: NodeCard) -> QRectF:
         """Return the area for a node's memory.

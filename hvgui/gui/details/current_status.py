@@ -11,38 +11,52 @@ from hvgui.cluster.records.balancing import TipState
 from hvgui.cluster.records.failover import ends_by_itself
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import Volume, VolumeState
-from hvgui.cluster.records.storage_pool import Health
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import is_noticed
-from hvgui.cluster.rules.pool_health import health, present_outage
+from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status, weak_drives_status
-from hvgui.gui.details.status import ALERT, ONLY_SHOW, Status, StatusAction, joined, listed, notes, sentence
+from hvgui.gui.details.status import (
+    ALERT,
+    FIX,
+    ONLY_SHOW,
+    SHOW_OBJECT,
+    Status,
+    StatusAction,
+    joined,
+    listed,
+    sentence,
+    skip_way,
+    span,
+    time_until,
+)
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS, has_job
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.balancing import RESOURCES, move_text
 from hvgui.gui.model.labels.failover import following_text
-from hvgui.gui.model.labels.following import is_unanswered
+from hvgui.gui.model.labels.following import is_unanswered, trouble_text
 from hvgui.gui.model.labels.nodes import is_joining
+from hvgui.gui.model.labels.running_jobs import job_name, seconds_left, share_of_time, time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
 from hvgui.gui.model.labels.storage import lun_text, volume_text
-from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text, rough_time_left
+from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text
 from hvgui.gui.model.migration import steps_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.terms import clock_text
+from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.incident_log import is_restarting
 from hvgui.lab.messages.frames import CommandMark
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip
-from hvgui.requests.checks.storage_checks import lost_disk
+from hvgui.requests.checks.storage_checks import full_place, full_storage, lost_disk
 from hvgui.requests.nodes.membership import why_node_waits
 from hvgui.requests.nodes.pause_and_drain import drained_vms
+from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
 
 _CLUSTER = Ref(Kind.CLUSTER)
 _REAL_STEPS = ("vm.start", "node.resume", "node.fail-back", "task.cancel")
@@ -52,35 +66,39 @@ _REPAIRS = ("restore-", "heal-", "power-on-", "start-cluster", "clear-quarantine
 
 
 def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) -> Status | None:
-    """Return what is happening to an object, or else a failure elsewhere in the cluster. None: there is nothing to
-    report. `ended`: a task of the VM that has ended while it was selected."""
+    """Return what is happening to an object, or None if nothing is. `ended`: a task of the VM that has ended while it
+    was selected."""
     status = _status(cluster_view, ref, ended)
-    if status is not None and status.result_of and (told := cluster_view.bridge.account.of(status.result_of)):
+    if status is None:
+        return None
+    if status.result_of and (told := cluster_view.bridge.account.of(status.result_of)):
         status = replace(status, incident_key=told.account.key)
-    if status is None or cluster_view.bridge.following is None:
+    return with_offered_ways(cluster_view, status)
+
+
+def with_offered_ways(cluster_view: ClusterView, status: Status) -> Status:
+    """Leave out the buttons that a followed cluster doesn't offer."""
+    if cluster_view.bridge.following is None:
         return status
-    offered = (*ONLY_SHOW, *(_REAL_STEPS if cluster_view.bridge.gate is not None else ()))
+    offered = {*ONLY_SHOW, FIX}
+    if cluster_view.bridge.gate is not None:
+        offered.update(_REAL_STEPS)
     return replace(status, ways=tuple(way for way in status.ways if way.command in offered))
 
 
 def _status(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
-    own = _about(cluster_view, ref, ended)
+    bridge = cluster_view.bridge
+    trouble = None
+    if bridge.following is not None and not bridge.is_in_past and (words := trouble_text(bridge.following)):
+        trouble = Status(words, "", "warning", ALERT)
+    if trouble is not None and bridge.is_cut_off:
+        return trouble  # The present state of no object is known.
+    if ref.kind is Kind.EVENTS:
+        # Its page tells the results itself.
+        return outage_in_progress(cluster_view, _CLUSTER) or maintenance_in_progress(cluster_view, _CLUSTER)
     if ref.kind is Kind.CLUSTER:
-        return own
-    is_over = own is None or own.ended_ns is not None
-    failure = outage_in_progress(cluster_view, _CLUSTER)
-    if failure is not None and (own is None or is_over):
-        return failure
-    if own is not None and not is_over:
-        # The object's own task or problem keeps its buttons.
-        is_news = failure is not None and failure.title != own.title
-        news = notes(failure.title, rating=Rating(failure.tone)) if failure is not None and is_news else ()
-        return replace(own, findings=(*news, *own.findings)) if news else own
-    failure = _unless_superseded(cluster_view, outage_result(cluster_view, _CLUSTER))
-    if own is None:
-        return failure or _lost_drive(cluster_view)
-    is_newer = failure is not None and (failure.ended_ns or 0) >= (own.ended_ns or 0)
-    return failure if is_newer and own.result_of is not cluster_view.incidents.log.outage else own
+        return _about(cluster_view, ref, ended) or trouble
+    return _about(cluster_view, ref, ended)
 
 
 def _unless_superseded(cluster_view: ClusterView, result: Status | None) -> Status | None:
@@ -95,14 +113,6 @@ def _unless_superseded(cluster_view: ClusterView, result: Status | None) -> Stat
 
 def _is_done(mark: CommandMark) -> bool:
     return mark.on_line and not mark.undone
-
-
-def _lost_drive(cluster_view: ClusterView) -> Status | None:
-    """Report the failure of a drive of the pool until the volumes are healthy again."""
-    if all(drive.failed_ns is None for drive in cluster_view.cluster.pool.drives):
-        return None
-    is_healthy = all(state is Health.HEALTHY for state in cluster_view.of_hardware(health).values())
-    return None if is_healthy else pool_status(cluster_view)
 
 
 def _about(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
@@ -151,10 +161,12 @@ def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
         case Kind.NODE:
             cluster = cluster_view.cluster
             own = _unanswered(cluster, cluster.nodes[ref.node]) or in_storage_maintenance(cluster, ref.node)
-            own = own or _of_node(cluster, ref)
+            own = own or _starting(cluster_view, cluster.nodes[ref.node]) or _of_node(cluster, ref)
             return own or _tasks_on(cluster_view, ref) or pool_status(cluster_view)
         case Kind.CLUSTER:
-            return _tasks_on(cluster_view, ref) or pool_status(cluster_view)
+            return pool_status(cluster_view)
+        case Kind.SERVICES:
+            return _tasks_on(cluster_view, ref)
         case Kind.VOLUME | Kind.LUN | Kind.SAN:
             return _of_storage(cluster_view.cluster, ref)
         case Kind.LINK:
@@ -182,15 +194,8 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     if task is not None:
         return task_status(cluster_view, task)
-    me = (vm_ref(vm.id),)
     if vm.is_failed:
-        return Status(
-            tr("{name} has failed", name=vm.name),
-            vm.pending or tr("The cluster has stopped trying to start it."),
-            "bad",
-            "circle-x",
-            ways=(StatusAction(tr("Start"), "vm.start", me, tr("Starts it on its node."), is_main=True),),
-        )
+        return _failed(cluster, vm)
     if is_pending(vm):
         text = tr("{why} The cluster starts it as soon as a node can host it.", why=sentence(vm.pending))
         return Status(tr("{name} is waiting to start", name=vm.name), text, "warning", "hourglass")
@@ -203,13 +208,46 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     return Status(tr("{name} isn't in the same site as its storage", name=vm.name), away) if away else None
 
 
+def _failed(cluster: Cluster, vm: VirtualMachine) -> Status:
+    """Describe a VM that the cluster has given up. What stood in its way then may be gone by now."""
+    title = tr("{name} has failed", name=vm.name)
+    start = StatusAction(tr("Start"), "vm.start", (vm_ref(vm.id),), is_main=True, tip=tr("Starts it on its node."))
+    given_up = tr("The cluster has stopped trying to start it.")
+    if not is_simulated():
+        return Status(title, vm.pending or given_up, "bad", "circle-x", ways=(start,))
+    if refusals := StartVm(vm.id).refusals(cluster):
+        return Status(title, str(refusals[0]), "bad", "circle-x")
+    return Status(title, joined(given_up, tr("You can start it now.")), "bad", "circle-x", ways=(start,))
+
+
+def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
+    title = tr("{name} is paused", name=vm.name)
+    place = full_place(cluster, vm)
+    if place:
+        then = tr("Make room there, then resume it.")
+        if not vm.lacks_room:
+            then = tr("It continues as soon as there is room.")
+        text = joined(sentence(full_storage(cluster, vm)), then)
+        return Status(title, text, "bad", "circle-x", ways=_ways_to_make_room(cluster, vm, place))
+    if refusals := ResumeVm(vm.id).refusals(cluster):
+        return Status(title, str(refusals[0]), "bad", "circle-x")
+    resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), is_main=True)
+    return Status(title, tr("Its disks have room to grow again, so it can resume."), "warning", ALERT, ways=(resume,))
+
+
+def _ways_to_make_room(cluster: Cluster, vm: VirtualMachine, place: str) -> tuple[StatusAction, ...]:
+    for disk in vm.disks:
+        if disk.volume is not None and cluster.volumes[disk.volume].name == place:
+            volume = (Ref(Kind.VOLUME, disk.volume),)
+            extend = StatusAction(tr("Extend {name}...", name=place), "volume.extend", volume, is_main=True)
+            return extend, StatusAction(tr("Show {name}", name=place), SHOW_OBJECT, volume)
+    return ()
+
+
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
     """Describe a VM that has failed or is paused because of its storage."""
-    if vm.lacks_room:
-        tip = tr("Available as soon as there is free space.")
-        resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), tip, is_main=True)
-        text = tr("There isn't enough space for its disks to grow. Free some space, then resume it.")
-        return Status(tr("{name} is paused", name=vm.name), text, "bad", "circle-x", ways=(resume,))
+    if vm.lacks_room or (vm.state is VmState.PAUSED_CRITICAL and full_place(cluster, vm)):
+        return _paused_for_space(cluster, vm)
     text = _why_unavailable(cluster, vm)
     return Status(tr("{name} is unavailable", name=vm.name), text, "bad", "circle-x")
 
@@ -224,20 +262,25 @@ def _why_unavailable(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def task_status(cluster_view: ClusterView, task: Task) -> Status:
     """Describe a task that is queued or running."""
-    cluster = cluster_view.cluster
-    progress = cluster_view.progress.get(task.id)
-    ways: list[StatusAction] = []
+    left_seconds = seconds_left(cluster_view, task)
+    done_share = None
+    if left_seconds is not None:
+        began_ns = cluster_view.bridge.task_log.first_of_job(task).asked_ns
+        done_share = share_of_time(cluster_view, began_ns, left_seconds)
+    ways = [skip_way()]
     if has_job(cluster_view.bridge, task):
         ways.append(StatusAction(tr("Show graph"), "vm.show-job", (vm_ref(task.vm),)))
     if task.can_cancel and (cluster_view.bridge.following is None or task.kind is TaskKind.LIVE_MIGRATION):
         ways.append(StatusAction(tr("Cancel"), "task.cancel", (vm_ref(task.vm),)))
     return Status(
-        _running_title(cluster, task),
+        _running_title(cluster_view, task),
         _task_text(cluster_view, task),
         icon="hourglass" if task.state is TaskState.QUEUED else "transfer" if task.kind.is_migration else "clock",
-        aside=rough_time_left(progress),
+        aside=time_left_text(cluster_view, task),
         steps=steps_of(cluster_view, task),
         ways=tuple(ways),
+        next_ns=job_clock_of(cluster_view.bridge).end_ns([task.id]),
+        done_share=done_share,
     )
 
 
@@ -303,10 +346,14 @@ def _task_title(cluster: Cluster, task: Task) -> str:
     )
 
 
-def _running_title(cluster: Cluster, task: Task) -> str:
+def _running_title(cluster_view: ClusterView, task: Task) -> str:
+    cluster = cluster_view.cluster
     if task.kind not in _RUNNING_TITLES or task.vm not in cluster.vms:
         return _task_title(cluster, task)
-    return tr(_RUNNING_TITLES[task.kind], vm=cluster.vms[task.vm].name, node=node_name(cluster, task.target))
+    title = tr(_RUNNING_TITLES[task.kind], vm=cluster.vms[task.vm].name, node=node_name(cluster, task.target))
+    if task.kind is TaskKind.MEMORY_RESTART or cluster_view.bridge.task_log.first_of_job(task) is not task:
+        return f"{job_name(cluster_view.bridge, task)}: {title}"
+    return title
 
 
 def _task_text(cluster_view: ClusterView, task: Task) -> str:
@@ -346,9 +393,20 @@ def _outside(cluster: Cluster, node: Node) -> Status:
     """Describe a node whose Cluster service is running, but that isn't in the cluster yet."""
     if is_joining(cluster, node):
         text = tr("It can communicate with the other nodes, so this only takes a few seconds.")
-        return Status(tr("{name} is joining the cluster", name=node.name), text, icon="server-bolt")
+        return Status(tr("{name} is joining the cluster", name=node.name), text, icon="server-bolt", ways=(skip_way(),))
     text = why_node_waits(cluster, node.id)
     return Status(tr("{name} is waiting to join", name=node.name), text, "warning", "server-off")
+
+
+def _starting(cluster_view: ClusterView, node: Node) -> Status | None:
+    if not node.is_starting or node.quarantined_until_ns is not None or not is_simulated():
+        return None
+    up_ns = cluster_view.incidents.milestones().nodes.get(("node-up", node.id))
+    text = ""
+    if up_ns is not None:
+        text = tr("It joins the cluster in {span}.", span=span(up_ns - cluster_view.time_ns))
+    title = tr("{name} is starting", name=node.name)
+    return Status(title, text, icon="server-bolt", ways=(skip_way(),), next_ns=up_ns)
 
 
 def _unanswered(cluster: Cluster, node: Node) -> Status | None:
@@ -411,10 +469,9 @@ def _of_node(cluster: Cluster, ref: Ref) -> Status | None:
 def _tasks_on(cluster_view: ClusterView, ref: Ref) -> Status | None:
     """Describe the tasks on a node or in the cluster. Several tasks take one line with their number."""
     cluster = cluster_view.cluster
-    tasks = cluster.tasks.values() if ref.kind is Kind.CLUSTER else cluster.tasks_on(ref.node)
+    tasks = cluster.tasks_on(ref.node) if ref.kind is Kind.NODE else cluster.tasks.values()
     present = [task for task in tasks if not task.state.has_ended]
-    # The overview shows a migration itself, and a band would push its cards away from under the pointer.
-    if not present or (ref.kind is Kind.CLUSTER and len(present) == 1 and present[0].kind.is_migration):
+    if not present:
         return None
     if len(present) == 1 and present[0].vm in cluster.vms:
         only = task_status(cluster_view, present[0])
@@ -425,11 +482,14 @@ def _tasks_on(cluster_view: ClusterView, ref: Ref) -> Status | None:
     names = listed([cluster.vms[task.vm].name for task in present if task.vm in cluster.vms])
     waits = len(present) - running
     more = counted(waits, "{count} is queued.", "{count} are queued.") if waits else ""
-    ways = [StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
+    ways = [skip_way(), StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
     migrations = tuple(vm_ref(task.vm) for task in present if task.kind.is_migration and task.can_cancel)
     if migrations and cluster_view.bridge.following is None:
         ways.append(StatusAction(tr("Cancel all"), "task.cancel", migrations))
-    return Status(title, f"{names}. {more}".strip(), icon="list-check", ways=tuple(ways))
+    end_ns = job_clock_of(cluster_view.bridge).end_ns(task.id for task in present)
+    text = f"{names}. {more}".strip()
+    aside = time_until(cluster_view, end_ns)
+    return Status(title, text, icon="list-check", aside=aside, ways=tuple(ways), next_ns=end_ns)
 
 
 # Storage and networks

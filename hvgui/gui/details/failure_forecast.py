@@ -1,4 +1,4 @@
-"""The card on the page of a VM or a node that says what the failure of that node would do."""
+"""What the failure of a node would do to it or to one of its VMs, for the status line."""
 
 from __future__ import annotations
 
@@ -7,9 +7,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import NamedTuple
 
-from PySide6.QtCore import QEvent, Qt
-from PySide6.QtGui import QHideEvent
-from PySide6.QtWidgets import QFrame, QLabel, QWidget
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
@@ -21,16 +19,13 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.gaps import gap_remedy
-from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.standing_question import StandingQuestion
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
 from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failure_text import (
@@ -43,7 +38,6 @@ _REST_MS = 500
 """Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
 _OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
 """Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
-_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
 
 
 class FailureText(NamedTuple):
@@ -132,75 +126,51 @@ def _unknown(node: str, why: str) -> FailureText:
     return FailureText("muted", tr("If {node} fails: unknown", node=node), why)
 
 
-class FailureForecast(QFrame):
+class FailureForecast(QObject):
     """One trial serves a node and all its VMs. Its result is dropped as soon as a request is made, or a node or VM
     changes its state."""
 
-    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+    changed = Signal()
+    """Emitted when a result has arrived or was dropped."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QObject) -> None:
         super().__init__(parent)
-        self.setObjectName("failure forecast")
-        self.setProperty("role", "card")
         self._view = cluster_view
-        self._ref: Ref | None = None
         self._node = NodeId(0)
         self._result: WhatIfOutcome | str | None = None
         """The outcome, why there is none, or None while it is awaited."""
         self.said = FailureText("muted", "", "")
-        self._sign = QLabel(self)
-        self._verdict, self._why = WrappedLabel(role="section", name="verdict"), WrappedLabel(role="muted", name="why")
-        row = hbox(self._sign, (vbox(self._verdict, self._why, spacing=2), 1), spacing=12, margins=(12, 8, 12, 8))
-        row.setAlignment(self._sign, Qt.AlignmentFlag.AlignVCenter)
-        self.setLayout(row)
+        """What was last asked for."""
         self._question = StandingQuestion(
             "ask about a failure", cluster_view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._states
         )
         self._question.outdated.connect(self._forget)
-        self._question.answered.connect(self._show_result)
-        self._question.failed.connect(self._show_failure)
-        cluster_view.health.changed.connect(self._show_again)
+        self._question.answered.connect(self._keep_result)
+        self._question.failed.connect(self._keep_failure)
 
-    def show_ref(self, ref: Ref | None) -> None:
-        """Show the forecast of a VM or a node as the lab is now. Any other object hides it."""
-        self._ref, cluster = ref, self._view.cluster
-        vm = cluster.vms.get(ref.vm) if ref is not None and ref.kind is Kind.VM else None
-        node = cluster.nodes.get(ref.node) if ref is not None and ref.kind is Kind.NODE else None
-        self.setVisible(vm is not None or (node is not None and node.is_up))
-        if vm is not None and not vm.state.holds_memory:
-            self._question.watch(is_wanted=False)
-            why = tr(
-                "A forecast for the failure of {node} is shown while the VM runs.", node=node_name(cluster, vm.owner)
-            )
-            self._show(
-                FailureText("muted", tr("{name} is {state}", name=vm.name, state=vm_state_words(cluster, vm)), why)
-            )
-        elif vm is not None:
-            self._show_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
-        elif node is not None and node.is_up:
-            self._show_trial(node.id, partial(node_forecast_of, cluster))
+    def of(self, ref: Ref) -> FailureText:
+        """Return the forecast of a running VM or node as the lab is now, and keep it up to date until `stop`."""
+        cluster = self._view.cluster
+        if ref.kind is Kind.VM:
+            vm = cluster.vms[ref.vm]
+            self.said = self._of_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
+        else:
+            self.said = self._of_trial(ref.node, partial(node_forecast_of, cluster))
+        return self.said
 
-    def _show_trial(self, node: NodeId, describe: Callable[[WhatIfOutcome], FailureText]) -> None:
+    def stop(self) -> None:
+        """Stop a trial whose result wouldn't be shown."""
+        self._question.watch(is_wanted=False)
+
+    def _of_trial(self, node: NodeId, describe: Callable[[WhatIfOutcome], FailureText]) -> FailureText:
         self._renew(node)
         name = node_name(self._view.cluster, node)
         if self._result is None:
-            waiting = tr("Simulating on a copy of the lab.")
-            self._show(FailureText("muted", tr("If {node} fails: ...", node=name), waiting))
-        elif isinstance(self._result, str):
-            self._show(_unknown(name, self._result))
-        else:
-            said = describe(self._result)
-            self._show(said._replace(why=f"{said.why} {self._view.health.caveat}".strip()))
-
-    def hideEvent(self, event: QHideEvent) -> None:
-        """Stop a trial whose result wouldn't be shown."""
-        super().hideEvent(event)
-        if not event.spontaneous():
-            self._question.watch(is_wanted=False)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Draw the icon in the colors of a new scheme."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange and self.layout() is not None:
-            self._draw()
+            return FailureText("muted", tr("If {node} fails: ...", node=name), tr("Simulating on a copy of the lab."))
+        if isinstance(self._result, str):
+            return _unknown(name, self._result)
+        said = describe(self._result)
+        return said._replace(why=f"{said.why} {self._view.health.caveat}".strip())
 
     def _renew(self, node: NodeId) -> None:
         self._node = node
@@ -222,28 +192,14 @@ class FailureForecast(QFrame):
     def _forget(self) -> None:
         had_result, self._result = self._result is not None, None
         if had_result:
-            self._show_again()
-
-    def _show_again(self) -> None:
-        if self.isVisible():
-            self.show_ref(self._ref)
+            self.changed.emit()
 
     def _ask(self) -> Future[WhatIfOutcome]:
         return self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (self._node,)))
 
-    def _show_result(self, result: WhatIfOutcome | str) -> None:
+    def _keep_result(self, result: WhatIfOutcome | str) -> None:
         self._result = result
-        self.show_ref(self._ref)
+        self.changed.emit()
 
-    def _show_failure(self, why: str) -> None:
-        self._show_result(tr("No answer: {why}.", why=why))
-
-    def _show(self, said: FailureText) -> None:
-        if said != self.said:
-            self.said = said
-            self._verdict.setText(said.verdict)
-            self._why.setText(said.why)
-            self._draw()
-
-    def _draw(self) -> None:
-        self._sign.setPixmap(pixmap(_ICONS[self.said.tone], self.said.tone, 24))
+    def _keep_failure(self, why: str) -> None:
+        self._keep_result(tr("No answer: {why}.", why=why))

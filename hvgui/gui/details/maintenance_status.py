@@ -1,4 +1,4 @@
-"""Describes a drain or rolling maintenance for the status band: progress, remaining time and result."""
+"""Describes a drain or rolling maintenance for the status line: progress, remaining time and result."""
 
 from __future__ import annotations
 
@@ -33,9 +33,12 @@ from hvgui.gui.details.status import (
     sentence,
     skip_way,
     span,
+    time_until,
 )
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.nodes import what_was_interrupted
+from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -123,8 +126,10 @@ def _lost(tasks: Iterable[Task]) -> int:
     return sum(task.result.connections_lost for task in tasks if task.result is not None)
 
 
-def _time_left(view: ClusterView, end_ns: int | None) -> str:
-    return "" if end_ns is None else tr("About {span} left", span=span(max(1, end_ns - view.time_ns)))
+def _end_of_work_on(view: ClusterView, nodes: list[NodeId]) -> int | None:
+    """Return when the jobs on these nodes end. A shutdown goes on after its drain."""
+    running = view.cluster.operations.running
+    return job_clock_of(view.bridge).end_ns(operation.id for operation in running if operation.node in nodes)
 
 
 def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
@@ -160,8 +165,8 @@ def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
         _are_moving(cluster, tasks),
     )
     title = tr("VMs are failing back to {node}.", node=node_name(cluster, node))
-    end_ns = view.incidents.milestones().nodes.get(("failed-back", node))
-    return Status(title, text, icon="tool", aside=_time_left(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
+    end_ns = _end_of_work_on(view, [node])
+    return Status(title, text, icon="tool", aside=time_until(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
 
 
 def shut_down(view: ClusterView) -> Status | None:
@@ -201,13 +206,14 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
         tone, icon, way = "bad", "lock", StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
     elif len(nodes) == 1 and drain is not None and drain.saves_power:
         title = tr("Power optimization is draining {name}.", name=names)
-    aside, steps = _time_left(view, progress.end_ns), one_bar(progress.share)
+    end_ns = _end_of_work_on(view, [node.id for node in nodes]) or progress.end_ns
+    aside, steps = time_until(view, end_ns), one_bar(progress.share)
     measured = view.bridge.session.measured_work.drain(nodes[0].id) if len(nodes) == 1 else None
     if measured is not None and measured.forecast is not None:
         so_far_ns, whole_ns = view.time_ns - measured.operation.asked_ns, nanoseconds(measured.forecast.seconds)
         aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(whole_ns))
     ways = (skip_way(), way, *_drain_graphs(view, nodes))
-    return Status(title, "", tone, icon, aside, steps, ways, progress.end_ns, findings=findings)
+    return Status(title, "", tone, icon, aside, steps, ways, end_ns, findings=findings)
 
 
 def _drain_graphs(view: ClusterView, nodes: list[Node]) -> list[StatusAction]:
@@ -276,7 +282,9 @@ def _plan(view: ClusterView, node: Node) -> Status:
             tip=tr("Resumes the current node as it is, and ends the plan."),
         ),
     )
-    return Status(title, "", icon="tool", steps=steps, ways=ways, next_ns=end_ns, findings=findings)
+    plans = [operation.id for operation in cluster.operations.running if operation.request in PLAN_REQUESTS]
+    aside = time_until(view, job_clock_of(view.bridge).end_ns(plans))
+    return Status(title, "", icon="tool", aside=aside, steps=steps, ways=ways, next_ns=end_ns, findings=findings)
 
 
 def _moves_so_far(view: ClusterView) -> str:

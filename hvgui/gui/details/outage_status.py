@@ -1,4 +1,4 @@
-"""An outage in the status band: its account, and what only the present tells, such as what happens next."""
+"""An outage in the status line: its account, and what only the present tells, such as what happens next."""
 
 from __future__ import annotations
 
@@ -173,20 +173,21 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     words = _words(view, outage, ref, affected)
     if has_quorum:
         status = _with_quorum(view, repairs, words, waits, affected)
+        status = _with_summary(view, ref, status, affected, waits)
     else:
         status = _without_quorum(view, repairs, words, waits)
     return replace(status, ways=(*status.ways, *_undo(view, outage)), incident_key=words.key)
 
 
 class _OutageWords(msgspec.Struct, frozen=True):
-    """What the band takes from the account of an outage in progress."""
+    """What the line takes from the account of an outage in progress."""
 
     key: str = ""
     latest_failure: str = ""
     earlier_failures: str = ""
     effect: str = ""
     recovered_share: float | None = None
-    """None: the band is about one VM."""
+    """None: the line is about one VM."""
 
 
 def _may_go_on(view: ClusterView, outage: Outage) -> bool:
@@ -228,8 +229,7 @@ def _with_quorum(
     is_timed = bool(affected.restarting) or any(until_ns is not None for _, until_ns in waits)
     is_waiting = is_timed or any(node.is_starting or _is_in_doubt(node) for node in view.cluster.nodes.values())
     rating, icon = Rating.WARNING, ALERT
-    is_stuck = bool(affected.unavailable) and not is_waiting
-    if affected.pending or affected.made_room or affected.fail_at_ns or is_stuck:
+    if affected.unavailable or affected.pending or affected.made_room or affected.fail_at_ns:
         rating, icon = Rating.BAD, "circle-x"
     ways = repairs.ways[:_MAX_REPAIRS]
     if is_waiting:
@@ -247,6 +247,23 @@ def _with_quorum(
     if affected.restarting and words.recovered_share is not None:
         return replace(status, steps=one_bar(words.recovered_share))
     return status
+
+
+def _with_summary(view: ClusterView, ref: Ref, status: Status, affected: AffectedVms, waits: list[_Wait]) -> Status:
+    """Put what happens next in the line. If all VMs will run again, that is the moment to skip to."""
+    all_run_ns = view.incidents.milestones().all_run_ns
+    are_all_down = 0 < affected.unavailable == len(affected.vms)
+    if are_all_down and all_run_ns is not None and all_run_ns > view.time_ns:
+        left = span(all_run_ns - view.time_ns)
+        one, many = "1 VM will run again in about {span}.", "{count} VMs will run again in about {span}."
+        outlook = counted(affected.unavailable, one, many, span=left)
+        if ref.kind is Kind.VM:
+            outlook = tr("{vm} will run again within {span}.", vm=view.cluster.vms[ref.vm].name, span=left)
+        return replace(status, summary=joined(sentence(status.title), outlook), next_ns=all_run_ns)
+    coming = [words for words, _ in waits if words]
+    if not coming:
+        return status
+    return replace(status, summary=joined(sentence(status.title), _present_text(affected), *coming))
 
 
 def _concerns(cluster: Cluster, ref: Ref, refs: frozenset[Ref]) -> bool:

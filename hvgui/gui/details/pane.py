@@ -14,6 +14,7 @@ from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.rules.quorum import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.features.capacity.tab import CapacityTab
@@ -60,7 +61,6 @@ from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-    from hvgui.gui.details.failure_forecast import FailureForecast
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.failover.quorum.tab import QuorumTab
@@ -69,6 +69,7 @@ if TYPE_CHECKING:
     from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
     from hvgui.gui.features.network.map_tab import NetworkMapTab
     from hvgui.gui.features.overview.tab import OverviewTab
+    from hvgui.gui.features.overview.top_line import ClusterVerdict
     from hvgui.gui.features.storage.pool.tab import PoolTab
     from hvgui.gui.features.storage.volume.tab import VolumeTab
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
@@ -91,10 +92,8 @@ class DetailsPane(QWidget):
     tip_asked = Signal(str, int)
     """Forwards `asked` of the tips tab."""
     tab_wanted = Signal(object, str)
-    """See OverviewTab.tab_wanted."""
+    """Emitted with an object and the name of its tab to show."""
     what_if_wanted = Signal()
-    command_wanted = Signal(str)
-    """Emitted with the ID of a command for the object that is shown."""
     source_chosen = Signal(object)
     """See SummaryTab.source_chosen."""
     time_wanted = Signal(object)
@@ -120,14 +119,13 @@ class DetailsPane(QWidget):
         self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         home = self._home = self.tabs.findChild(QStackedWidget) or self
+        self._above_page = PageGround(home)
         self._models: dict[str, RecordTable] = {}
         self.tables: dict[str, TableView] = {}
         self.overview = OverviewTab(cluster_view, home)
         self.overview.hide()
-        self._node_verdict: FailureForecast | None = None
-        self.overview.tab_wanted.connect(self.tab_wanted)
-        self.overview.what_if_wanted.connect(self.what_if_wanted)
-        self.overview.finding_wanted.connect(self.show_finding)
+        self.tabs.setCornerWidget(self.overview.colours)
+        self.overview.colours.hide()
         self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), home)
         self.health.hide()
         self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), home)
@@ -227,6 +225,23 @@ class DetailsPane(QWidget):
         self.tab_wanted.emit(Ref(Kind.CLUSTER), self.health.objectName())
         self.health.page.select(key)
 
+    def follow_verdict(self, verdict: ClusterVerdict) -> None:
+        """Open the place that explains a verdict on the cluster."""
+        if verdict.finding:
+            self.show_finding(verdict.finding)
+        elif verdict.tab == "what if":
+            self.what_if_wanted.emit()
+        else:
+            self.tab_wanted.emit(verdict.ref, verdict.tab)
+
+    def put_below_tabs(self, line: QWidget) -> None:
+        """Show a widget between the titles of the tabs and whichever tab is open."""
+        holder = self._above_page
+        holder.setLayout(vbox(line, margins=(16, 8, 16, 8)))
+        stack = self._home.layout()
+        if stack is not None:
+            stack.setMenuBar(holder)  # Unlike a widget of the stack, it's always shown.
+
     def show_incident(self, key: str) -> None:
         """Open What happened at an incident."""
         self.tab_wanted.emit(Ref(Kind.EVENTS), self.happened.objectName())
@@ -237,8 +252,6 @@ class DetailsPane(QWidget):
         if not exists(self._cluster_view.cluster, self._ref):
             self.show_ref(Ref(Kind.CLUSTER))
             return
-        if self.overview.isVisible() and refresh:
-            self._show_node_verdict()
         if self._summary.isVisible() and refresh:
             self.summary.show_ref(self._cluster_view, self._ref)
         if self._map is not None and self._map.isVisible() and refresh:
@@ -358,16 +371,6 @@ class DetailsPane(QWidget):
         if page.events:
             yield self.happened, tr("What happened")
             yield self._events, tr("All events")
-
-    def _show_node_verdict(self) -> None:
-        """Say above a node's card what its failure would do."""
-        if self._node_verdict is None and self._ref.kind is Kind.NODE:
-            from hvgui.gui.details.failure_forecast import FailureForecast  # noqa: PLC0415  a lab opens without it
-
-            self._node_verdict = FailureForecast(self._cluster_view, self.overview)
-            self.overview.add_above(self._node_verdict)
-        if self._node_verdict is not None:
-            self._node_verdict.show_ref(self._ref)
 
     def _show_badge(self) -> None:
         """Show the number of the most serious findings beside the title of the Health tab."""
@@ -514,10 +517,8 @@ class DetailsPane(QWidget):
         if self.volume is None:
             from hvgui.gui.features.storage.volume.tab import VolumeTab  # noqa: PLC0415  not before it is wanted
 
-            self.volume = VolumeTab(self._context, self._cluster_view, self._home)
+            self.volume = VolumeTab(self._cluster_view, self._home)
             self._forward_selection(self.volume)
-            self.volume.finding_wanted.connect(self.show_finding)
-            self.volume.command_wanted.connect(self.command_wanted)
             self.volume.graphs.clicked.connect(self._open_graphs)
         return self.volume
 
@@ -581,6 +582,8 @@ class DetailsPane(QWidget):
         if self._error_cover is not None:
             return
         current = self.tabs.currentWidget()
+        with_panels = (self.overview, self.health, self.capacity, self.pool, self.volume, self.happened)
+        self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView))
         # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
         is_imported = bool(self._cluster_view.cluster.readings.by_date)
         page = PAGES[self._ref.kind]
@@ -590,8 +593,6 @@ class DetailsPane(QWidget):
             self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
         if current is self._summary:
             self.summary.show_ref(self._cluster_view, self._ref)
-        elif current is self.overview:
-            self._show_node_verdict()
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()
         elif self._map is not None and current is self._map:

@@ -1,4 +1,4 @@
-"""The status band for Storage Spaces Direct: a repair in progress, or what the pool lacks and how to fix it."""
+"""The status line for Storage Spaces Direct: a repair in progress, or what the pool lacks and how to fix it."""
 
 from __future__ import annotations
 

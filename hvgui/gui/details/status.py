@@ -1,4 +1,4 @@
-"""The contents of the status band below an object's header, and the texts that all statuses share."""
+"""The contents of the status line below the tabs of a page, and the texts that all statuses share."""
 
 from __future__ import annotations
 
@@ -13,13 +13,16 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.cards.panels import TONE_ICONS
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage
 from hvgui.requests.core.request import Request
+from hvgui.requests.health.report import HealthFix
 from hvgui.requests.verdicts.assessment import placement_troubles
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
 
@@ -27,8 +30,22 @@ SKIP = "time.skip"
 """The command of the button that skips to `Status.next_ns`."""
 SHOW_DRAIN = "show drain"
 """The command of the button that opens the latest drain of a followed cluster's node."""
+SHOW_OBJECT = "show object"
+SHOW_FINDING = "show finding"
+FIX = "fix finding"
+"""The command of the button that carries out `StatusAction.fix`."""
 ALERT = "alert-triangle"
-ONLY_SHOW = frozenset({"vm.show-job", "cluster.compare", "cluster.maintenance-result", "view.tasks", SHOW_DRAIN})
+ONLY_SHOW = frozenset(
+    {
+        "vm.show-job",
+        "cluster.compare",
+        "cluster.maintenance-result",
+        "view.tasks",
+        SHOW_DRAIN,
+        SHOW_OBJECT,
+        SHOW_FINDING,
+    }
+)
 """Commands of buttons that change nothing."""
 _MAX_TROUBLES = 12
 
@@ -40,15 +57,17 @@ class StatusAction(msgspec.Struct, frozen=True):
     command: str
     refs: tuple[Ref, ...]
     explanation: str = ""
-    """What the command does, shown beside its button."""
+    """What the command does, shown beside its button in the details."""
     is_main: bool = False
     tip: str = ""
     requests: tuple[Request, ...] = ()
     """Sent instead of running the command, if the command would ask for its objects."""
+    finding_key: str = ""
+    fix: HealthFix | None = None
 
 
 class Status(msgspec.Struct, frozen=True):
-    """What the band below the header shows."""
+    """What the status line and its details show."""
 
     title: str
     text: str
@@ -56,7 +75,7 @@ class Status(msgspec.Struct, frozen=True):
     """`accent` for progress, `good`, `warning` or `bad`."""
     icon: str = "info-circle"
     aside: str = ""
-    """How long it takes, shown at the right of the title."""
+    """How long it takes, shown beside its progress."""
     steps: tuple[ProgressStep, ...] = ()
     ways: tuple[StatusAction, ...] = ()
     next_ns: int | None = None
@@ -64,11 +83,17 @@ class Status(msgspec.Struct, frozen=True):
     result_of: Incident | None = None
     """Set if this is the result of an incident, which stays until it's closed."""
     findings: tuple[Remark, ...] = ()
-    """What needs attention, the worst first, or what goes on. Three are listed, and the rest is behind a link."""
+    """What needs attention, the worst first, or what goes on."""
     task_ended_ns: int | None = None
     """Set if this is the result of a task."""
     incident_key: str = ""
     """The account that it tells, and links to."""
+    summary: str = ""
+    """What the line says, if `words` would be cut off before what matters most."""
+    done_share: float | None = None
+    """What the line's bar shows in place of the sum of `steps`."""
+    is_calm: bool = False
+    """Whether nothing is happening, so that the line only has a color for trouble."""
 
     @property
     def ended_ns(self) -> int | None:
@@ -84,6 +109,17 @@ class Status(msgspec.Struct, frozen=True):
     def words(self) -> str:
         """Everything that it says."""
         return joined(sentence(self.title), self.text, *(finding.text for finding in self.findings))
+
+
+def calm(
+    title: str,
+    text: str = "",
+    tone: str = "accent",
+    ways: tuple[StatusAction, ...] = (),
+    findings: tuple[Remark, ...] = (),
+) -> Status:
+    """Return the status of an object to which nothing is happening."""
+    return Status(title, text, tone, TONE_ICONS[tone], ways=ways, findings=findings, is_calm=True)
 
 
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
@@ -112,6 +148,13 @@ def span(duration_ns: int) -> str:
     """Return a duration in whole seconds. It's rounded up, so that a countdown shows 1 s until it's over."""
     seconds = max(0, math.ceil(round(in_seconds(duration_ns), 3)))
     return tr("{count} s", count=seconds) if seconds < 60 else format_seconds(seconds)
+
+
+def time_until(view: ClusterView, end_ns: int | None) -> str:
+    """Return `About 10 s left`, or an empty string if the end isn't known."""
+    if end_ns is None:
+        return ""
+    return tr("About {span} left", span=format_time_left(in_seconds(end_ns - view.time_ns)))
 
 
 def lost_connections(count: int, *, had_downtime: bool = False) -> str:

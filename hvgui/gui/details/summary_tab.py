@@ -1,4 +1,4 @@
-"""The Summary tab: what a node failure would do, the key values as tiles, and the properties."""
+"""The Summary tab: the key values as tiles, and the properties."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from PySide6.QtGui import QEnterEvent, QMouseEvent
 from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.records.sources import Input
-from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.vm_findings import VmFindings
 from hvgui.gui.details.vm_outages import VmOutagesCard
@@ -61,11 +60,10 @@ class SummaryTab(QScrollArea):
         self._kind: Kind | None = None
         self._building = Slices("build summary", self, steps=1)
         self._content = QWidget(self.viewport())
-        self._column = vbox(margins=(16, 12, 16, 12), spacing=12)
+        self._column = vbox(margins=(16, 0, 16, 12), spacing=12)
         self._column.addStretch()  # Keeps the rest at the top until there are cards.
         self._content.setLayout(self._column)
         self.setWidget(self._content)
-        self.failure_forecast: FailureForecast | None = None
         self.vm_findings: VmFindings | None = None
         self.vm_outages: VmOutagesCard | None = None
 
@@ -89,9 +87,6 @@ class SummaryTab(QScrollArea):
             # Below the graphs of a new page, hardly anyone sees that the cards come a moment later.
             if not (Pacing.is_on and has_graphs and is_other_kind):
                 self._building.finish()
-        if self.failure_forecast is not None:
-            # A node has its verdict on its overview.
-            self.failure_forecast.show_ref(ref if ref.kind is Kind.VM else None)
         if self.vm_findings is not None:
             self.vm_findings.show_ref(ref)
         if self.vm_outages is not None:
@@ -118,18 +113,17 @@ class SummaryTab(QScrollArea):
         if self._tiles is None:
             from hvgui.gui.details.tiles import TileRow  # noqa: PLC0415
 
-            self.failure_forecast, self._tiles = FailureForecast(cluster_view, self._content), TileRow(self._content)
+            self._tiles = TileRow(self._content)
             self._tiles.source_chosen.connect(self.source_chosen)
-            self._column.insertWidget(0, self.failure_forecast)
             self.vm_findings = VmFindings(cluster_view, self._content)
             self.vm_findings.finding_wanted.connect(self.finding_wanted)
-            self._column.insertWidget(1, self.vm_findings)
+            self._column.insertWidget(0, self.vm_findings)
             self.vm_outages = VmOutagesCard(cluster_view, self._content)
-            self._column.insertWidget(2, self.vm_outages)
-            self._column.insertWidget(3, self._tiles)
+            self._column.insertWidget(1, self.vm_outages)
+            self._column.insertWidget(2, self._tiles)
         if has_graphs and self._graphs is None:
             self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE, self._content)
-            self._column.insertWidget(4, self._graphs)
+            self._column.insertWidget(3, self._graphs)
         elif not has_graphs and self._graphs is not None:
             shiboken6.delete(self._graphs)
             self._graphs = None

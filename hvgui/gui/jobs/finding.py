@@ -43,7 +43,7 @@ def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
 
 def has_job(bridge: Bridge, task: Task) -> bool:
     """Return whether a task opens in a job's dialog. A start only does if it's a part of a job."""
-    return task.kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
+    return bridge.task_log.first_of_job(task).kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
 
 
 def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:

@@ -21,6 +21,7 @@ from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.venue import Venue
 from hvgui.gui.model.cancellations import cancellation_of
+from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
@@ -74,6 +75,7 @@ class Job(QObject, Generic[D]):
         self.forecast = LivePreview(bridge, self)
         self.venue = _venue_for(self)
         self.forecast.changed.connect(self.changed)
+        job_clock_of(bridge).changed.connect(self.changed)
         bridge.frame_arrived.connect(self._take_frame)
 
     @classmethod
@@ -348,8 +350,17 @@ class Job(QObject, Generic[D]):
             return None
         return preview.time_range
 
+    def running_tasks(self) -> list[Task]:
+        """Return its tasks that are queued or running."""
+        return [part.task for part in self.parts if part.task is not None and part.phase.is_active]
+
     def expected_end_ns(self) -> int | None:
-        """Return when the running job should end, if a forecast says so."""
+        """Return when the running job should end, as the whole window shows it."""
+        end_ns = job_clock_of(self.bridge).end_ns(task.id for task in self.running_tasks())
+        return end_ns or self.forecast_end_ns()
+
+    def forecast_end_ns(self) -> int | None:
+        """Return when the job should end according to its own forecast, which it has from the moment it's sent."""
         preview = self.forecast.preview
         if preview is None or preview.duration_seconds is None:
             return None
@@ -363,7 +374,7 @@ class Job(QObject, Generic[D]):
         if end_ns is None or end_ns <= self.bridge.time_ns:
             self.bridge.session.skip_to(None)
         else:
-            # The forecast was made a moment before the request, so the end may come a little later.
+            # Its own forecast was made a moment before the request, so the end may come a little later.
             self.bridge.session.skip_to(end_ns + NANOSECONDS)
 
 

@@ -5,14 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.style.translate import tr
 
 TRY_AGAIN = "Edit and try a&gain"
-_WORTH_SKIPPING_SECONDS = 10.0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,7 +54,7 @@ def _while_active(job: Job[Any]) -> Offers:
     return Offers(
         # It stays in view, so that no other button takes its place under the pointer.
         main=Offer(tr(job.again_text), why_not=tr("Wait until this has ended.")),
-        close=Offer(tr("Run in &background"), tip=tr("Closes this dialog. Double-click the task to return.")),
+        close=Offer(tr("Run in &background"), tip=tr("Closes this dialog. Click the job beside Tasks to return.")),
         cancel=cancel,
         skip=_skip_offer(job),
         hint=hint,
@@ -65,9 +63,6 @@ def _while_active(job: Job[Any]) -> Offers:
 
 def _skip_offer(job: Job[Any]) -> Offer | None:
     if not job.venue.is_simulated or job.why_frozen() or job.began_ns is None:
-        return None
-    end_ns = job.expected_end_ns()
-    if end_ns is not None and in_seconds(end_ns - job.began_ns) <= _WORTH_SKIPPING_SECONDS:
         return None
     return Offer(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
 

@@ -13,6 +13,7 @@ from hvgui.lab.messages.frames import Frame
 
 _MAX_ENDED = 20_000
 """Enough for a job on every VM of the largest cluster."""
+_CREATING_KINDS = tuple(kind for kind in TaskKind if kind.creates_vm)
 
 
 class TaskLog:
@@ -66,6 +67,14 @@ class TaskLog:
                 return running
         ended = [self._last_ended[vm_id, kind] for kind in kinds if (vm_id, kind) in self._last_ended]
         return max(ended, key=lambda task: task.id, default=None)
+
+    def first_of_job(self, task: Task) -> Task:
+        """Return the import or creation that a start completes, or else the task itself."""
+        if task.kind is TaskKind.START:
+            creation = self.latest(task.vm, _CREATING_KINDS)
+            if creation is not None and creation.ended_ns == task.asked_ns:
+                return creation
+        return task
 
     def vm_name_of(self, task: Task) -> str:
         """Return the name of a task's VM, even if that was deleted. Empty if it isn't known."""

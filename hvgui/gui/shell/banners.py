@@ -1,80 +1,71 @@
-"""Banners of the main window for conditions of the whole lab.
+"""Chips beside the clock for conditions of the whole lab: read-only, not saved, and random failures.
 
-Unlike a notice, the banner of a condition (read-only, not saved, random failures) stays as long as it lasts.
+Unlike a notice, each stays as long as its condition lasts. Unlike a row above the page, it moves nothing there.
 """
 
 from __future__ import annotations
 
-from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QSizePolicy, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QWidget
 
+from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.controls import Label, hbox, link_button
 
 
 class BandRow(QFrame):
-    """One condition: an icon, a sentence and command buttons."""
+    """One condition: an icon, a few words and command buttons. Its tooltip has the whole sentence."""
 
-    def __init__(self, name: str, tone: str, drawing: str, actions: tuple[QAction, ...], parent: QWidget) -> None:
+    def __init__(
+        self, name: str, title: str, tone: str, drawing: str, buttons: dict[str, QAction], parent: QWidget
+    ) -> None:
         super().__init__(parent)
         self.setObjectName(name)
-        self.setProperty("role", "band")
+        self.setProperty("role", "status line")
         self.setProperty("tone", tone)
         self._sign, self._drawing, self._tone = QLabel(self), drawing, tone
-        self._text = QLabel(self)
-        self._text.setObjectName(f"{name} text")
-        self._text.setWordWrap(True)
-        self._text.setTextFormat(Qt.TextFormat.PlainText)
-        self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self._text.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        row = hbox(self._sign, (self._text, 1), margins=(12, 5, 8, 5), spacing=10)
-        self.setLayout(row)
-        self.buttons = tuple(self._button(action) for action in actions)
-        for button in self.buttons:
-            row.addWidget(button)
+        self._text = ""
+        self.buttons = tuple(
+            link_button(words, f"band {action.objectName()}", action.trigger) for words, action in buttons.items()
+        )
+        keep_space(*self.buttons)
+        words = Label(title, self, name=f"{name} text")
+        self.setLayout(hbox(self._sign, words, *self.buttons, margins=(8, 1, 8, 1), spacing=8))
         self.hide()
 
     @property
     def text(self) -> str:
         """The text, or empty while hidden."""
-        return "" if self.isHidden() else self._text.text()
+        return "" if self.isHidden() else self._text
 
     def show_message(self, text: str) -> None:
         """Show the row with this text, or hide it if the text is empty."""
-        if text != self._text.text():
-            self._text.setText(text)
-            self.setAccessibleName(text)
+        self._text = text
+        self.setAccessibleName(text)
+        self.setToolTip(text)
         if text:
             self.dress()
         self.setVisible(bool(text))
 
     def dress(self) -> None:
         """Draw the icon in the colors of the scheme."""
-        self._sign.setPixmap(pixmap(self._drawing, self._tone, 20))
-
-    def _button(self, action: QAction) -> QPushButton:
-        button = QPushButton(action.text(), self)
-        button.setObjectName(f"band {action.objectName()}")
-        button.clicked.connect(action.trigger)
-        return button
+        self._sign.setPixmap(pixmap(self._drawing, self._tone, 16))
 
 
 class WindowBand(QWidget):
-    """All rows below the menu bar. Hidden if there are none."""
+    """All conditions side by side. Hidden if there are none."""
 
-    def __init__(self, keeping: tuple[QAction, ...], chaos: tuple[QAction, ...], parent: QWidget) -> None:
+    def __init__(self, save_as: QAction, stop_failures: QAction, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("band")
-        column = vbox(margins=(8, 4, 8, 4), spacing=4)
-        self.setLayout(column)
-        self.reading = BandRow("reading band", "accent", "lock", keeping, self)
-        self.failure = BandRow("keeping band", "bad", "alert-triangle", keeping, self)
-        self.chaos = BandRow("chaos band", "warning", "dice-5", chaos, self)
+        keeping = {tr("Save as..."): save_as}
+        stopping = {tr("Stop"): stop_failures}
+        self.reading = BandRow("reading band", tr("Read-only"), "accent", "lock", keeping, self)
+        self.failure = BandRow("keeping band", tr("Not saved"), "bad", "alert-triangle", keeping, self)
+        self.chaos = BandRow("chaos band", tr("Random failures"), "warning", "dice-5", stopping, self)
         self._rows = (self.reading, self.failure, self.chaos)
-        for row in self._rows:
-            column.addWidget(row)
+        self.setLayout(hbox(*self._rows, margins=(0, 2, 0, 2), spacing=6))
         self.hide()
 
     def show_read_only(self, is_read_only: bool) -> None:

@@ -40,7 +40,9 @@ def open_job(context: CommandContext, task: Task) -> bool:
     if context.bridge is None:
         return False
     finish_assemblies()
-    job = job_with_task(context.bridge, task) or _job_from_task(context.bridge, task)
+    job = job_with_task(context.bridge, task) or _job_from_task(
+        context.bridge, context.bridge.task_log.first_of_job(task)
+    )
     if job is None or job.has_lost_its_vms:
         return False
     _open(job, task.vm, context)

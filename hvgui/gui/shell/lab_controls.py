@@ -21,6 +21,7 @@ from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.shell.refusals import StandingRefusals
 from hvgui.gui.shell.time_row import TimeRow
 from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.shell.window_services import WindowServices
@@ -55,15 +56,17 @@ class LabControls(QObject):
         self.context = CommandContext(self.services, window)
         self.registry = CommandRegistry(self.context, window)
         actions = self.registry.actions
-        self.band = WindowBand((actions["file.save-as"],), (actions["cluster.chaos-stop"],), centre)
+        self.band = WindowBand(actions["file.save-as"], actions["cluster.chaos-stop"], centre)
         self.things_to_try = TryStrip(self.context, centre)
         self.things_to_try.command_wanted.connect(self._give_on)
         self._tour: TourStrip | None = None
         self.following: FollowingControls | None = None
         self.time_row = TimeRow(self.registry, centre)
+        self.time_row.add_conditions(self.band)
         self.time_row.speed_wanted.connect(self._set_speed)
         self._update_commands_soon = soon("update commands", self, self._update_commands)
         self._checked_pace = (False, 1.0)
+        self._refusals = StandingRefusals(window.notice)
 
     @property
     def tour(self) -> TourStrip:
@@ -128,6 +131,7 @@ class LabControls(QObject):
         panes.way_chosen.connect(self._take_way)
         panes.said.connect(self._window.show_message)
         panes.cluster_view.refreshed.connect(self._follow)
+        panes.cluster_view.incidents.changed.connect(self._update_commands_soon.start)
         bridge.frame_arrived.connect(self._show_frame)
         bridge.pace_changed.connect(self._show_pace)
         bridge.request_refused.connect(self._show_refusal)
@@ -158,6 +162,7 @@ class LabControls(QObject):
         if panes is None:
             return
         self._window.notice.stay_above(None)
+        self._refusals.withdraw_all()
         panes.keep_settings()
         close_lab_windows(self._window)
         self.time_row.end()
@@ -189,6 +194,7 @@ class LabControls(QObject):
             if bridge.session.notice:
                 self._window.show_message(bridge.session.notice, "warning")
             self.band.show_save_error("")
+            self._refusals.withdraw_outdated()
         if self._window.panes is not None:
             # The cluster's Summary tab shows the lab's file.
             self._window.panes.details.refresh()
@@ -243,6 +249,7 @@ class LabControls(QObject):
 
     def _update_commands(self) -> None:
         self.registry.refresh()
+        self._refusals.withdraw_outdated()
         self.things_to_try.refresh()
         if self._window.panes is not None:
             self._window.panes.page.update_commands_soon(self.context)
@@ -268,7 +275,8 @@ class LabControls(QObject):
         set_speed(self.context, speed)
 
     def _show_refusal(self, refusal: Refusal) -> None:
-        self._warn(f"{refusal.submission.title}: {' '.join(refusal.sentences)}")
+        if self.context.bridge is not None:
+            self._refusals.show_refused_request(self.context.bridge, refusal)
 
     def _note_sent(self, submission: Submission) -> None:
         self.context.sent_powershell.append(submission.powershell)
@@ -281,6 +289,7 @@ class LabControls(QObject):
                 self._window.engine_crashed.emit(event.message)
             elif event.level is Level.ERROR and event.code == "lab-file":
                 self.band.show_save_error(event.message)
+                self._refusals.show(event.message, lambda: bool(self.band.failure.text), "bad")
 
     def _show_past(self) -> None:
         """Show in the title and the time row whether the past is shown."""
@@ -311,7 +320,7 @@ class LabControls(QObject):
 
     def _ask_dropped(self, vms: tuple[VmId, ...], node: NodeId) -> None:
         if self.context.past_reason:
-            self._warn(self.context.past_reason)
+            self._refusals.show(self.context.past_reason, lambda: bool(self.context.past_reason))
             return
         self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
 
@@ -341,7 +350,7 @@ class LabControls(QObject):
         if said.enabled:
             self.registry.give(command, page)
         else:
-            self._window.show_message(said.reason, "warning")
+            self._refusals.show_unavailable_command(command, self.context.about(refs), said.reason)
         self.context.refs = before
         self._update_commands_soon.start()
 

@@ -157,7 +157,7 @@ class MainWindow(QMainWindow):
 
     @property
     def band(self) -> WindowBand:
-        """The banner for conditions of the whole lab."""
+        """The chips for conditions of the whole lab."""
         return self.controls.band
 
     @property
@@ -192,7 +192,6 @@ class MainWindow(QMainWindow):
         controls = self._controls = LabControls(self, self._centre, self._theme)
         controls.time_row.hide()
         self._column.insertWidget(0, controls.things_to_try)
-        self._column.insertWidget(1, controls.band)
         self._column.addWidget(controls.time_row)
         for menu in bar.findChildren(QMenu, options=Qt.FindChildOption.FindDirectChildrenOnly):
             bar.removeAction(menu.menuAction())

@@ -1,4 +1,4 @@
-"""The row at the bottom: pause, next event, clock, speed and timeline."""
+"""The row at the bottom: pause, skip ahead, clock, speed and timeline."""
 
 from __future__ import annotations
 
@@ -54,8 +54,8 @@ class TimeRow(QWidget):
         self._busy_tick.timeout.connect(self._update_controls)
         self._play = self._button("play")
         self._play.clicked.connect(registry.actions["time.play"].trigger)
-        self._step = self._button("step")
-        self._step.setDefaultAction(registry.actions["time.step"])
+        self._skip = self._button("skip")
+        self._skip.setDefaultAction(registry.actions["time.skip"])
         self._clock = QLabel(format_clock(0), self)
         self._clock.setObjectName("clock")
         self._clock.setProperty("role", "clock")
@@ -85,14 +85,18 @@ class TimeRow(QWidget):
         self.go_on.clicked.connect(registry.actions["time.go-on"].trigger)
         self.branch = self._button("timeline branch")
         self.branch.clicked.connect(registry.actions["time.branches"].trigger)
-        keep_space(self._play, self._step, self._speed, self.branch, self.cancel, self.back, self.go_on)
-        self._present = (self._play, self._step, self._clock, self._speed, self._reached)
+        keep_space(self._play, self._skip, self._speed, self.branch, self.cancel, self.back, self.go_on)
+        self._present = (self._play, self._skip, self._clock, self._speed, self._reached)
         self._other = (self._words, self.cancel, self.back, self.go_on)
         self._row = hbox(*self._present, self.paused, *self._other, self.branch, margins=(8, 4, 8, 4), spacing=6)
         self.setLayout(self._row)
         for widget in (self._reached, self.paused, *self._other):
             widget.hide()
         self.redraw()
+
+    def add_conditions(self, conditions: QWidget) -> None:
+        """Show the conditions of the whole lab before the timeline."""
+        self._row.insertWidget(self._row.indexOf(self.branch), conditions)
 
     # The present
 

@@ -250,13 +250,13 @@ class WindowServices(QObject):
         open_replay(self._window, lab)
 
     def can_skip_ahead(self) -> bool:
-        """Return whether the band shows a wait that can be skipped."""
-        return self._window.panes is not None and self._window.panes.page.band.can_skip
+        """Return whether there is a wait or a job that can be skipped."""
+        return self._window.panes is not None and self._window.panes.can_skip_ahead
 
     def skip_ahead(self) -> None:
         """Run the simulation to the end of that wait."""
         if self._window.panes is not None:
-            self._window.panes.page.band.skip()
+            self._window.panes.skip_ahead()
 
     def go_to_mark(self, *, forward: bool) -> None:
         """Show the next or previous mark on the timeline."""

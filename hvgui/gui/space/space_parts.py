@@ -89,6 +89,8 @@ def space_picture(
     min_share: float = 0.05,
 ) -> SpacePicture:
     """Return the parts. With a `focus`, all other VMs are gathered, and otherwise those below `min_share`."""
+    # A job draws its own files as new.
+    use = _with_arriving_files(use, drawn_apart=(focus or ()) if change.is_booked else ())
     file_bytes = sum(map(attrgetter("total_bytes"), use.vms)) + use.detached_bytes
     memory_bytes = sum(map(attrgetter("memory_bytes"), use.vms))
     growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
@@ -123,6 +125,23 @@ def space_picture(
     if use.size is not None:
         parts += _free_parts(use.size, used_bytes)
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes)
+
+
+def _with_arriving_files(use: SpaceUse, drawn_apart: Collection[VmId]) -> SpaceUse:
+    """Count the files that are being written for their VMs, as far as the used space includes them already."""
+    if not use.arriving or use.size is None:
+        return use
+    spaces = {space.vm: space for space in use.vms}
+    known_bytes = use.detached_bytes + sum(space.total_bytes - space.memory_bytes for space in use.vms)
+    unexplained_bytes = use.size.used_bytes - known_bytes
+    for vm, reserved_bytes in use.arriving:
+        size_bytes = min(reserved_bytes, unexplained_bytes)
+        if vm in drawn_apart or size_bytes <= 0:
+            continue
+        unexplained_bytes -= size_bytes
+        space = spaces.get(vm, VmSpace(vm, 0, 0, 0, 0))
+        spaces[vm] = space._replace(disk_bytes=space.disk_bytes + size_bytes, arriving_bytes=size_bytes)
+    return use._replace(vms=list(spaces.values()))
 
 
 def _fitted(part: SpacePart, excess_bytes: int) -> SpacePart:
@@ -207,6 +226,8 @@ def _free_parts(size: PlaceSize, taken_bytes: int) -> Iterator[SpacePart]:
 
 def _vm_note(space: VmSpace) -> str:
     sentences = []
+    if space.arriving_bytes:
+        sentences.append(tr("{size} of that is still being written.", size=format_bytes(space.arriving_bytes)))
     if space.memory_bytes:
         sentences.append(tr("That includes a memory file of {size}.", size=format_bytes(space.memory_bytes)))
     if space.growth_bytes:

@@ -166,7 +166,6 @@ QFrame[role="following"] QLabel, QFrame[role="following"] QLabel[role="new"] { c
 QFrame[role="following"] QPushButton { background: transparent; color: #ffffff; border-color: transparent;
     padding: 2px 8px; min-height: 0; }
 QFrame[role="following"] QPushButton:hover, QFrame[role="following"] QPushButton:focus { border-color: #ffffff; }
-QFrame[role="following trouble"] { background: $amber_band; border: none; border-bottom: 1px solid $warning; }
 QFrame[role="strip"] QPushButton, QPushButton[role="side"] { padding: 3px 14px; min-height: 0; }
 QLabel[role="strong"] { font-weight: 600; }
 QLabel[role="new"] { color: $accent; font-size: ${tag_points}pt; font-weight: 600; border: 1px solid $accent;
@@ -209,6 +208,14 @@ QFrame[role="object band"][unknown="true"] { background: $raised; border-color: 
 QFrame[role="object band"][tone="good"] { background: $green_band; border-color: $good; }
 QFrame[role="object band"][tone="warning"] { background: $amber_band; border-color: $warning; }
 QFrame[role="object band"][tone="bad"] { background: $red_band; border-color: $bad; }
+QFrame[role="status line"] { background: $card; border: 1px solid $border; border-radius: 6px; }
+QFrame[role="status line"][tone="accent"] { background: $blue_band; border-color: $accent; }
+QFrame[role="status line"][tone="good"] { background: $green_band; border-color: $good; }
+QFrame[role="status line"][tone="warning"] { background: $amber_band; border-color: $warning; }
+QFrame[role="status line"][tone="bad"] { background: $red_band; border-color: $bad; }
+QFrame[role="status line"] QPushButton[role="main"] { padding: 2px 15px; min-height: 0; min-width: 0; }
+QFrame[role="status line"] QToolButton { padding: 2px 4px; }
+QFrame[role="status details"] { background: $base; border: 1px solid $field_edge; border-radius: 0; }
 QToolButton[role="command"] { background: $raised; border: 1px solid $border; padding: 6px 3px 6px 11px; }
 QToolButton[role="command"][opens="true"] { padding: 6px 11px 6px 8px; }
 QToolButton[role="command"][drops="true"] { padding: 3px 26px 3px 9px; }
@@ -488,7 +495,8 @@ def style_sheet(colours: Colors, body_points: float = _BODY_POINTS) -> str:
     tick = shipped_file(f"icons/tick-on-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
     sizes = {name: f"{points * body_points / _BODY_POINTS:.1f}" for name, points in _SIZES.items()}
     dash = shipped_file(f"icons/dash-on-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
-    sheet = _SHEET.substitute(vars(colours), arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
+    card = colours.window if colours.is_dark else colours.base
+    sheet = _SHEET.substitute(vars(colours), card=card, arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
     return sheet + _CONTRAST.substitute(vars(colours)) if colours.name == "contrast" else sheet
 
 

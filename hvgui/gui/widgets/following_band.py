@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QSize, Qt
-from PySide6.QtWidgets import QFrame, QLabel, QSizePolicy, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QWidget
 
 from hvgui.gui.model.labels.following import following_text
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, vbox, with_name
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -19,7 +20,7 @@ _SIGN_PIXELS = 16
 
 
 class FollowingBand(QFrame):
-    """Lives as long as its bridge. Only the main window's band has room for the sentences on trouble."""
+    """Lives as long as its bridge. Its height never changes: the status line has all of a trouble's sentences."""
 
     def __init__(self, bridge: Bridge, parent: QWidget, *, is_in_dialog: bool = False) -> None:
         super().__init__(parent)
@@ -31,18 +32,11 @@ class FollowingBand(QFrame):
         strip.setProperty("practice", is_practice)
         self.kind = Label("", strip, role="strong", name="following kind")
         self.sentences = with_name(ElidedLabel(strip), "following text")
-        self.row = hbox(self.kind, (self.sentences, 1), margins=(12, 3, 12, 3), spacing=14)
+        self._sign = QLabel(strip)
+        self.row = hbox(self.kind, self._sign, (self.sentences, 1), margins=(12, 3, 12, 3), spacing=14)
         self.row.addStrut(self.fontMetrics().height() + 8)
         strip.setLayout(self.row)
-        self._trouble_row = QFrame(self)
-        self._trouble_row.setProperty("role", "following trouble")
-        self._sign = QLabel(self._trouble_row)
-        self.trouble = WrappedLabel("", self._trouble_row, name="following trouble")
-        self.trouble.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self.trouble.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        sign = (self._sign, 0, Qt.AlignmentFlag.AlignTop)
-        self._trouble_row.setLayout(hbox(sign, (self.trouble, 1), margins=(12, 5, 12, 5), spacing=8))
-        self.setLayout(vbox(strip, self._trouble_row, margins=0, spacing=0))
+        self.setLayout(vbox(strip, margins=0))
         bridge.frame_arrived.connect(self._refresh)
         bridge.steps_changed.connect(self._refresh)
         bridge.destroyed.connect(self.deleteLater)
@@ -52,22 +46,27 @@ class FollowingBand(QFrame):
     @property
     def text(self) -> str:
         """Everything that it says."""
-        return f"{self.kind.text()}: {self.sentences.whole_text()} {self.trouble.text()}".rstrip()
+        return f"{self.kind.text()}: {self.sentences.whole_text()}"
 
     def _refresh(self) -> None:
         if self.bridge.following is None:
             return
         kind, sentences, trouble = following_text(self.bridge, self.bridge.following)
-        if self._is_in_dialog:
-            sentences, trouble = f"{trouble} {sentences}" if self.bridge.is_cut_off else sentences, ""
+        if self._is_in_dialog and not self.bridge.is_cut_off:
+            trouble = ""
         self.kind.setText(kind)
-        self.sentences.show_message(sentences)
-        self.trouble.setText(trouble)
-        self._trouble_row.setVisible(bool(trouble))
+        if self.bridge.is_cut_off:
+            self.sentences.show_message(f"{trouble} {sentences}")
+        else:
+            self.sentences.show_message(f"{sentences} {trouble}".rstrip())
+        self._sign.setVisible(bool(trouble))
+        self._sign.setToolTip(trouble)
         self.setAccessibleName(tr("{kind}: {name}", kind=kind, name=self.bridge.name))
 
     def _draw_sign(self) -> None:
-        self._sign.setPixmap(pixmap("alert-triangle", "warning", _SIGN_PIXELS))
+        # The strip is dark in every scheme.
+        light = "text" if colors().is_dark else "base"
+        self._sign.setPixmap(pixmap("alert-triangle", light, _SIGN_PIXELS))
 
     def changeEvent(self, event: QEvent) -> None:
         """Redraw the icon when the color scheme changes."""

@@ -15,6 +15,7 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, ServiceState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
@@ -67,6 +68,7 @@ MAX_DESTINATION_SECONDS = 8.0
 _QUIET_SECONDS = 30.0
 """Simulated time without anything in progress, after which the remaining VMs are assumed to stay."""
 
+_MAX_FAILOVER_SECONDS = 1.5
 MAX_MILESTONE_SECONDS = 4.0
 """Processor time after which the forecast returns what it has found so far."""
 _CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery", "failed-back"})
@@ -376,9 +378,14 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
     restarts = has_restarts(fork)
     recovered_ns = None
     end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
-    while (draining or restarts or fork.returns or nodes_wait(fork)) and fork.now_ns < end_ns:
+    down = _vms_that_are_down(fork.cluster)
+    all_run_ns = None
+    while fork.now_ns < end_ns:
         used = time.process_time() - began
-        if used > MAX_MILESTONE_SECONDS:
+        is_waiting = draining or restarts or fork.returns or nodes_wait(fork)
+        # The failover may be minutes away. In a large cluster, the nearer milestones mustn't wait for it.
+        looks_further = down and used < _MAX_FAILOVER_SECONDS and _has_failover_ahead(fork)
+        if used > MAX_MILESTONE_SECONDS or not (is_waiting or looks_further):
             break
         on_progress(used / MAX_MILESTONE_SECONDS)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, notes)
@@ -387,7 +394,22 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
             notes.found.drained_ns[node] = fork.now_ns
         if restarts and not has_restarts(fork):
             restarts, recovered_ns = False, notes.last_failover_ns
-    return Milestones(notes.found.nodes, notes.found.drained_ns, recovered_ns)
+        if down and all(vm in fork.cluster.vms and fork.cluster.vms[vm].is_running for vm in down):
+            down = []
+            all_run_ns = fork.now_ns
+            if notes.last_failover_ns is not None and notes.last_failover_ns > fork.now_ns - NANOSECONDS:
+                all_run_ns = notes.last_failover_ns
+    return Milestones(notes.found.nodes, notes.found.drained_ns, recovered_ns, all_run_ns)
+
+
+def _vms_that_are_down(cluster: Cluster) -> list[VmId]:
+    restarting = {task.vm for task in cluster.tasks.values() if task.kind is TaskKind.FAILOVER}
+    stopped = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+    return [vm.id for vm in cluster.vms.values() if vm.state in stopped or vm.starts_again or vm.id in restarting]
+
+
+def _has_failover_ahead(world: World) -> bool:
+    return has_restarts(world) or any(node.is_losing_vms for node in world.cluster.nodes.values())
 
 
 def has_restarts(world: World) -> bool:

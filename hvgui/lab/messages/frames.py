@@ -17,7 +17,7 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.lab.messages.local_time import LocalTime
 from hvgui.requests.core.problems import Problem
 
@@ -321,6 +321,16 @@ class Milestones(msgspec.Struct, frozen=True):
     drained_ns: dict[NodeId, int]
     recovered_ns: int | None = None
     """When the last failover succeeds."""
+    all_run_ns: int | None = None
+    """When the last of the VMs that are down runs again. None also if one of them stays down."""
+
+
+class JobEnds(msgspec.Struct, frozen=True):
+    """When tasks and operations will end. An import ends with the start of its VM."""
+
+    ends_ns: dict[TaskId, int]
+    reached_ns: int
+    """How far the forecast has looked. What ends later is omitted."""
 
 
 class Span(msgspec.Struct, frozen=True):

@@ -35,7 +35,7 @@ from hvgui.lab.file.new_paths import free_path, labs_folder
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
-from hvgui.lab.messages.frames import Milestones
+from hvgui.lab.messages.frames import JobEnds, Milestones
 from hvgui.lab.running import worker_calls
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.lab.workers.progress import NewestOnly, RemoteCalculation
@@ -72,6 +72,7 @@ class QuestionsOnCopies(ABC):
         self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(pool, reader)
         self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
         self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
+        self._job_ends: LongQuestions[JobEnds] = LongQuestions(pool, reader)
         self._recoveries: LongQuestions[RecoveryForecast] = LongQuestions(pool, reader)
         self._first_looks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._healths: LongQuestions[HealthReport] = LongQuestions(pool, reader)
@@ -186,6 +187,10 @@ class QuestionsOnCopies(ABC):
         """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
         one."""
         return self._long(self._milestones, worker_calls.milestones)
+
+    def job_ends(self) -> Future[JobEnds]:
+        """Return when the running tasks and operations will end. A newer call cancels an older one."""
+        return self._long(self._job_ends, worker_calls.job_ends)
 
     def recovery(self, vms: Sequence[VmId]) -> Future[RecoveryForecast]:
         """Return when these VMs will start and run again. A newer call cancels an older one."""

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.values.ids import NodeId, VmId
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
-    from hvgui.lab.messages.frames import Milestones
+    from hvgui.lab.messages.frames import JobEnds, Milestones
     from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
     from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.workers.process_pool import ProgressCallback
@@ -147,6 +147,13 @@ def milestones(data: bytes, on_progress: ProgressCallback) -> Milestones:
     from hvgui.lab.forecasts.nodes import milestones_from
 
     return milestones_from(data, on_progress)
+
+
+def job_ends(data: bytes, on_progress: ProgressCallback) -> JobEnds:
+    """Return when the running tasks and operations will end."""
+    from hvgui.lab.forecasts.job_ends import job_ends_from_state
+
+    return job_ends_from_state(data, on_progress)
 
 
 def what_would_have_helped(

@@ -64,7 +64,7 @@ _WORDS = {
     StayCode.NOT_CLUSTERED: ("it isn't clustered", "Make it highly available."),
     StayCode.ONLY_NODE: ("{owner} is the only node of the cluster", "Add another node."),
     StayCode.ONLY_OWNER: ("{owner} is its only possible owner", "Select other possible owners for it."),
-    StayCode.DISKS_FULL: ("its disks have no room to grow", "Free some space, then resume it."),
+    StayCode.DISKS_FULL: ("it was paused for lack of space", "Resume it as soon as its disks have room to grow."),
     StayCode.NO_STORAGE: ("it can't access its storage", "Restore its storage."),
     StayCode.NOT_RUNNING: ("it is {state}, and only running virtual machines can be moved", ""),
     StayCode.MOVES_FAILED: ("all attempts to move it have failed", "See its events."),

@@ -65,6 +65,22 @@ def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
     return f"{place} has no room for its disks to grow" if place else ""
 
 
+def full_place(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the name of the volume, pool or LUN that is too full for a paused VM to run. Empty if there is none."""
+    if cluster.profile.failures.full_volume_pauses_all:
+        return _place_below(cluster, vm, CRITICAL_FREE_BYTES)
+    if vm.lacks_room:
+        return _place_below(cluster, vm, BLOCK_BYTES)
+    return ""
+
+
+def remedy_for_lack_of_room(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return what gets a VM running that was paused for lack of space. The space may be there by now."""
+    if without_room(cluster, vm):
+        return "Free some space, then resume the virtual machine."
+    return "There is enough space again. Resume the virtual machine."
+
+
 def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
     """Return the name of a volume or LUN with less than `least_bytes` free, where a disk of the VM can still grow."""
     for disk in vm.disks:

@@ -40,7 +40,7 @@ from hvgui.requests.checks.migration_checks import (
 )
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.start_checks import dvd_problems
-from hvgui.requests.checks.storage_checks import place_of, slow_storage_problems
+from hvgui.requests.checks.storage_checks import place_of, remedy_for_lack_of_room, slow_storage_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
@@ -63,6 +63,17 @@ class Relocation(msgspec.Struct, frozen=True):
     def size_bytes(self) -> int:
         """Return how much has to be copied. The new location needs as much free space."""
         return sum(file.file_bytes for _, file in self.files) + self.memory_bytes
+
+    @property
+    def bytes_by_volume(self) -> tuple[tuple[VolumeId, int], ...]:
+        """Return how much of it goes to each volume. Saved memory goes with the first file."""
+        sizes: dict[VolumeId, int] = {}
+        memory_bytes = self.memory_bytes
+        for _, file in self.files:
+            if file.volume is not None:
+                sizes[file.volume] = sizes.get(file.volume, 0) + file.file_bytes + memory_bytes
+            memory_bytes = 0
+        return tuple(sizes.items())
 
 
 class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
@@ -227,8 +238,10 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
 
 def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the action that gets a VM running again if it is neither running nor off."""
+    if vm.lacks_room:
+        return remedy_for_lack_of_room(cluster, vm)
     if vm.state is VmState.PAUSED_CRITICAL:
-        return "Free some space, then resume it." if vm.lacks_room else "Restore its storage first."
+        return "Restore its storage first."
     if is_lost_unnoticed(cluster, vm):
         return WAIT_FOR_ISOLATED_NODE
     return "Resume it first." if vm.state is VmState.PAUSED else "Start it first."

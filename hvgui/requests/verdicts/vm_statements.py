@@ -16,10 +16,13 @@ from hvgui.cluster.rules.quorum import (
     fault_domains,
 )
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds
+from hvgui.requests.checks.storage_checks import full_place
 from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
+
+_MAX_NAMED_PLACES = 3
 
 
 def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
@@ -33,14 +36,25 @@ def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
     ]
     if vms:
         names, are = vm_names(cluster, [vm.id for vm in vms]), plural(len(vms), "is", "are")
+        cause = _lack_of_space(cluster, vms)
         yield Statement(
             Aspect.UNAVAILABLE,
             Rating.BAD,
             f"{len(vms):,} {plural(len(vms), 'VM', 'VMs')} {are} unavailable",
-            f"{names} {are} unavailable. {vms[0].pending}".strip(),
-            f"{names} will be unavailable.",
+            f"{names} {are} unavailable{cause}. {vms[0].pending}".strip(),
+            f"{names} will be unavailable{cause}.",
             amount=len(vms),
         )
+
+
+def _lack_of_space(cluster: Cluster, vms: list[VirtualMachine]) -> str:
+    """Return a clause on the full storage that has paused these VMs. Empty if any has another reason."""
+    if any(vm.state is not VmState.PAUSED_CRITICAL for vm in vms):
+        return ""
+    places = {full_place(cluster, vm) for vm in vms}
+    if "" in places:
+        return ""
+    return f" for lack of space on {list_names(sorted(places), _MAX_NAMED_PLACES)}"
 
 
 def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:

@@ -26,7 +26,13 @@ from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
-from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
+from hvgui.requests.checks.storage_checks import (
+    full_storage,
+    remedy_for_lack_of_room,
+    save_room_problems,
+    slow_storage_problems,
+    without_room,
+)
 from hvgui.requests.checks.unread_facts import real_start_problems
 from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -80,7 +86,7 @@ class VmRequest(Request, frozen=True):
         text = f"Can't {self.verb.lower()} {self.of_vm}{vm.name} because"
         if vm.state is VmState.PAUSED_CRITICAL:
             if vm.lacks_room:
-                remedy = "Free some space, then resume the virtual machine."
+                remedy = remedy_for_lack_of_room(cluster, vm)
                 return Problem("wrong-state", f"{text} {full_storage(cluster, vm)}.", remedy)
             place = full_storage(cluster, vm)
             why, what = (place, "Free some space") if place else ("it can't access its disks", "Restore its storage")

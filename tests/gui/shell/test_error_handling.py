@@ -103,7 +103,7 @@ def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None
     panes.reveal(Ref(Kind.SERVICES))
-    panes.activity.note_task()
+    panes.activity.toggle()
     window.activateWindow()
     panes.inventory.tree.setFocus()
 

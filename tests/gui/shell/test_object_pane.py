@@ -15,7 +15,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.gui.details.graphs_tab import GraphsTab
-from hvgui.gui.details.status_band import StepMeter
+from hvgui.gui.details.status_details import StepMeter
 from hvgui.gui.details.tiles import TileWidget
 from hvgui.gui.graphs.metric_panels import SummaryGraphs
 from hvgui.gui.model.bridge import Bridge
@@ -126,39 +126,41 @@ def test_narrow_header_moves_buttons_into_the_more_menu(
 
 
 @pytest.mark.thorough
-def test_band_shows_a_migration_and_then_its_result_until_something_else_is_selected(
+def test_status_line_shows_a_migration_and_then_its_result_until_something_else_is_selected(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     vm = _of_state(office_bridge, VmState.RUNNING)
     _reveal(window, vm_ref(vm.id))
-    assert page.band.text == ""
-    assert page.band.isHidden()
+    assert page.status_line.text == ""
+    assert page.status_line.sentence.startswith(f"{vm.name} is running.")
     task = _migration(vm)
     stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
     office_bridge.tick()
     page._cluster_view.flush()
-    assert page.band.text.startswith("Live migration from HV0")
-    assert [button.text() for button in page.band.buttons] == ["Show graph", "Cancel"]
-    meter = page.band.findChild(StepMeter)
+    assert page.status_line.text.startswith("Live migration from HV0")
+    assert [button.text() for button in page.status_line.buttons] == ["Skip ahead", "Show graph", "Cancel"]
+    page.status_line.open_details()
+    meter = page.status_line.findChild(StepMeter)
     assert meter is not None
     meter.resize(760, meter.height())
     widths, all_fit = meter.widths()
     assert all_fit
     assert widths[3] > meter.fontMetrics().horizontalAdvance("4  Switch over")
+    page.status_line.details.hide()
     failed = msgspec.structs.replace(task, state=TaskState.FAILED, message="the target is down")
     stand_in.end(failed)
     stand_in.put(msgspec.structs.replace(vm, task=None))
     office_bridge.tick()
     page._cluster_view.flush()
-    assert "failed" in page.band.text
-    assert "The target is down." in page.band.text
+    assert "failed" in page.status_line.text
+    assert "The target is down." in page.status_line.text
     _reveal(window, node_ref(0))
     _reveal(window, vm_ref(vm.id))
-    assert page.band.text == ""
+    assert page.status_line.text == ""
 
 
 @pytest.mark.thorough
-def test_band_of_a_paused_node_offers_to_resume_it(
+def test_status_line_of_a_paused_node_offers_to_resume_it(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     node = office_bridge.cluster.nodes[NodeId(1)]
@@ -166,8 +168,8 @@ def test_band_of_a_paused_node_offers_to_resume_it(
     office_bridge.tick()
     _reveal(window, node_ref(0))
     _reveal(window, node_ref(1))
-    assert "is paused" in page.band.text
-    qtbot.mouseClick(page.band.buttons[0], Qt.MouseButton.LeftButton)
+    assert "is paused" in page.status_line.text
+    qtbot.mouseClick(page.status_line.buttons[0], Qt.MouseButton.LeftButton)
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["resume-node"]
 
 

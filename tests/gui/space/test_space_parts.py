@@ -9,9 +9,15 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
 from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent
 from hvgui.gui.space.space_parts import SpaceChange, SpacePartKind, space_picture
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.storage.disks import AddDisks
 from space_labs import add_foreign_files, cluster_with, guest_of
-from storage_labs import VOLUME1, disk
+from storage_labs import VOLUME1, VOLUME2, disk
 
 
 def _picture(cluster, *more):
@@ -78,3 +84,21 @@ def test_ledger_only_counts_changed_vms_again():
     after = ledger.use_in(cluster).vms
     assert after[0] is before[0]
     assert after[1].total_bytes == 310 * GIB
+
+
+@pytest.mark.parametrize(
+    ("request_", "reserved_gigabytes"),
+    [
+        (AddDisks(1, (NewDisk(DiskKind.FIXED, "data", 200 * GIB, volume=VOLUME1),)), 200),
+        (MoveStorage(1, VOLUME1), 300),
+    ],
+)
+def test_files_that_are_being_written_belong_to_their_vm(request_, reserved_gigabytes):
+    world = new_world(cluster_with(guest_of(0, 100), guest_of(1, 300, VOLUME2)).record())
+    run.apply(world, request_, Silent())
+    assert world.cluster.tasks
+    parts = _picture(world.cluster).parts
+    assert SpacePartKind.NO_VM not in [part.kind for part in parts]
+    (own,) = (part for part in parts if part.vm == 1)
+    assert own.size_bytes == pytest.approx(reserved_gigabytes * GIB, rel=0.01)
+    assert "still being written" in own.tooltip

@@ -24,6 +24,11 @@ def looks_at_volume(user: Newcomer, volume: VolumeId) -> VolumeTab:
     return user.sees(VolumeTab)
 
 
+def reads_status(user: Newcomer, *words: str) -> None:
+    """Wait until the status line has all these words."""
+    user.reads(lambda: user.app.window.panes.page.status_line.sentence, *words)
+
+
 def fills_volume(user: Newcomer, volume_id: VolumeId) -> None:
     """Give up to four VMs of a volume fixed disks that fill it to 98 %, and read the verdict. It needs two VMs."""
     volume = user.cluster.volumes[volume_id]
@@ -32,8 +37,8 @@ def fills_volume(user: Newcomer, volume_id: VolumeId) -> None:
     for vm in vms:
         user.bridge.submit(AddDisks(vm, (NewDisk(DiskKind.FIXED, "archive", size_bytes, volume=volume_id),)))
     _waits_for_tasks(user)
-    verdict = looks_at_volume(user, volume_id).verdict
-    user.reads(verdict.words.text, f"{volume.name} is 9", "% full")
+    looks_at_volume(user, volume_id)
+    reads_status(user, f"{volume.name} is 9", "% full")
 
 
 def adds_storage(user: Newcomer) -> VolumeId:
@@ -48,14 +53,13 @@ def adds_storage(user: Newcomer) -> VolumeId:
 
 def moves_vms_off(user: Newcomer, volume: VolumeId) -> None:
     """Click the verdict's remedy, accept the proposal, and wait until the verdict has no complaint."""
-    verdict = looks_at_volume(user, volume).verdict
-    user.until(lambda: verdict.remedy_button and verdict.remedy_button.text() == "Move VMs off...")
-    user.clicks("remedy", verdict)
+    looks_at_volume(user, volume)
+    user.clicks("status volume.move-off")
     page = user.sees(MoveFilesPage)
     user.reads(lambda: page.answer.text, "take about")
     user.clicks("apply", page.window())
     _waits_for_tasks(user)
-    user.reads(verdict.words.text, "has room for")
+    reads_status(user, "has room for")
 
 
 def _waits_for_tasks(user: Newcomer) -> None:

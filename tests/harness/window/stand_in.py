@@ -89,6 +89,10 @@ class StandInSession:
 
     check_health, health_fraction = first_look, None
 
+    def job_ends(self) -> Future[object]:
+        """Never answered."""
+        return Future()
+
     def milestones(self) -> Future[object]:
         """Never answered."""
         return Future()

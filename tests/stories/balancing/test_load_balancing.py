@@ -161,7 +161,7 @@ def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish)
     texts = [one.text() for one in panes.details.tabs.currentWidget().findChildren(QLabel)]
     assert "Live migrate" in next(texts[place + 1] for place, one in enumerate(texts) if one == "Recommended migration")
     select_object(app, node_ref(0))
-    press(qtbot, panes.page.band, "band implement tip")
+    press(qtbot, panes.page.status_line, "status implement tip")
     qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()))
 
 

@@ -122,7 +122,7 @@ def test_unplaceable_vm_is_shown_as_waiting_in_every_view(qtbot: QtBot, furnishe
     reveal(panes, vm_ref(0))
     index = panes.model.index_of_ref(vm_ref(0)).siblingAtColumn(1)
     qtbot.waitUntil(lambda: index.data() == "Pending")
-    band = panes.page.band
+    band = panes.page.status_line
     qtbot.waitUntil(lambda: "is waiting to start" in band.text and "not a possible owner" in band.text)
     # Its node comes back, and it starts by itself.
     app.window.context.refs = (node_ref(0),)

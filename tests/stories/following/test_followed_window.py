@@ -112,8 +112,8 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     followed.simulated.apply(CrashNode(followed.node(first, simulated=True)))
     for _ in range(12):
         followed.read(30)
-        assert not list(_wrong_texts(followed.panes.page.band))
-        assert not [button.text() for button in followed.panes.page.band.buttons if "Show" not in button.text()]
+        assert not list(_wrong_texts(followed.panes.page.status_line))
+        assert not [button.text() for button in followed.panes.page.status_line.buttons if "Show" not in button.text()]
     assert not followed.cluster.nodes[followed.node(first)].is_up
     assert len(followed.notifications) == 1
     assert followed.notifications[0].startswith(f"{record.name}: {first} dropped out of the cluster at ")

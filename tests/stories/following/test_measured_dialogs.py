@@ -136,7 +136,7 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
     followed = follow(record)
-    node, band = followed.node("HV01"), followed.panes.page.band
+    node, band = followed.node("HV01"), followed.panes.page.status_line
     count = sum(followed.cluster.vms[vm].is_running for vm in followed.cluster.vms_on(node))
     select_object(followed.app, node_ref(node))
     followed.simulated.apply(DrainNode(followed.node("HV01", simulated=True)))

@@ -11,7 +11,6 @@ from PySide6.QtWidgets import QApplication, QDialog, QLabel, QTabBar
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.health.tab import HealthBadge, badge_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -91,7 +90,7 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
 
     # The overview's verdict leads to the finding.
     story.details.open_tab("overview")
-    verdicts = story.details.overview.verdicts
+    verdicts = story.app.window.panes.page.status_line.verdicts
     verdicts.followed.emit(next(verdict for verdict in verdicts.verdicts if verdict.finding == _ISO))
     assert (story.details.tabs.currentWidget(), findings.selected) == (story.details.health, _ISO)
     # So does the VM's own page.
@@ -179,10 +178,9 @@ def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, sto
     story.until(lambda: len(runbook.fields) > 1)
     assert len(runbook.fields[1].value) == steps >= len(fixed) - 1
     runbook.window().close()
-    story.details.show_ref(vm_ref(next(vm.id for vm in story.app.bridge.cluster.vms.values() if vm.is_running)))
-    story.details.open_tab("summary")
-    (forecast,) = (card for card in story.details.findChildren(FailureForecast) if card.isVisible())
-    story.until(lambda: "gone only in the lab" in forecast.said.why)
-    story.details.show_ref(Ref(Kind.CLUSTER))
+    panes = story.app.window.panes
+    panes.reveal(vm_ref(next(vm.id for vm in story.app.bridge.cluster.vms.values() if vm.is_running)))
+    story.until(lambda: "gone only in the lab" in panes.page.status_line.sentence)
+    panes.reveal(Ref(Kind.CLUSTER))
     story.details.open_tab("capacity")
     story.until(lambda: "gone only in the lab" in story.details.capacity.page.answer.brief.sentence)

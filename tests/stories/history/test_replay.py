@@ -128,7 +128,7 @@ def test_three_changes_are_in_sight_below_try_this_in_a_small_window(qtbot, app)
     app.bridge.submit(CrashNode(2))
     qtbot.waitUntil(lambda: not app.bridge.cluster.nodes[2].is_up)
     app.session.skip_to(nanoseconds(400))
-    qtbot.waitUntil(lambda: app.bridge.time_ns == nanoseconds(400) and not activity.is_folded)
+    qtbot.waitUntil(lambda: app.bridge.time_ns == nanoseconds(400))
     panel = open_panel(qtbot, app)
     for row in panel.rows:
         row.show_precaution(panel.work.advice.helpful[0])
@@ -141,7 +141,7 @@ def test_three_changes_are_in_sight_below_try_this_in_a_small_window(qtbot, app)
     assert button.visibleRegion().boundingRect() == button.rect()
 
     select_object(app, Ref(Kind.CLUSTER))
-    assert not activity.is_folded
+    assert activity.is_folded
     activity.open_at("tasks")
     select_object(app, Ref(Kind.EVENTS))
     assert not activity.is_folded, "The user has asked for the tasks."

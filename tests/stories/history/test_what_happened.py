@@ -111,7 +111,7 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
     assert not result.coming
     assert result.spans[-1].ended_ns == pytest.approx(forecast.coming[-1].ended_ns, abs=NANOSECONDS)
     assert forecast.ending.split()[-1] in result.ending
-    assert morning.panes.page.band.text == ""
+    assert morning.panes.page.status_line.text == ""
     assert morning.panes.activity.is_folded
 
     for key in (Qt.Key.Key_Down, Qt.Key.Key_Down, Qt.Key.Key_Return):

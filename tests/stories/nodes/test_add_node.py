@@ -246,7 +246,7 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     assert "gets its share of the data by a rebalance." in dialog.form.answer.text
     assert "Storage Spaces Direct supports up to 16 nodes." in dialog.form.answer.text
     assert "64" not in dialog.form.answer.brief.remarks[-1].text
-    bridge, band = app.bridge, app.window.panes.page.band
+    bridge, band = app.bridge, app.window.panes.page.status_line
     bridge.session.set_speed(0.01)  # The dialog starts the clock.
     with qtbot.waitSignal(dialog.accepted):
         press(qtbot, dialog)

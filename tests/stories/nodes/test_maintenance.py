@@ -66,7 +66,7 @@ def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: Q
     assert app.bridge is not None
     assert app.window.panes is not None
     reveal(app.window.panes, Ref(Kind.CLUSTER))
-    band = app.window.panes.page.band
+    band = app.window.panes.page.status_line
     app.bridge.submit(PatchNodes(restarts=False, failback=False))
     _play(app)
     qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance succeeded in "))
@@ -88,7 +88,7 @@ def test_result_of_a_failback_or_a_failure_names_an_overload(
     assert app.bridge is not None
     assert app.window.panes is not None
     reveal(app.window.panes, Ref(Kind.CLUSTER))
-    band, cluster, node = app.window.panes.page.band, app.bridge.cluster, NodeId(0)
+    band, cluster, node = app.window.panes.page.status_line, app.bridge.cluster, NodeId(0)
     app.bridge.submit(CrashNode(node) if is_failure else DrainNode(node))
     _play(app)
     qtbot.waitUntil(lambda: not cluster.vms_on(node) and not cluster.tasks)
@@ -104,7 +104,7 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
     assert _shown_text(progress, 0) == "Draining"
     assert [_shown_text(progress, row) for row in (1, 2)] == ["Pending", "Pending"]
     assert app.window.panes is not None
-    band = app.window.panes.page.band
+    band = app.window.panes.page.status_line
     qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance: NODE1 is draining. 0 of 3 nodes are done."))
     _play(app)
     qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.COMPLETED)

@@ -172,7 +172,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     assert words.splitlines()[0].endswith(f". {vms[0].name} had downtime while moving.")
     assert words.endswith("Every VM ended where the plan said.")
     visible_widget(app, MaintenanceResult).close()
-    band, update = app.window.panes.page.band, "band cluster.functional-level"
+    band, update = app.window.panes.page.status_line, "status cluster.functional-level"
     qtbot.waitUntil(lambda: any(one.objectName() == update for one in band.buttons))
     press(qtbot, band, update)
     assert visible_widget(app, PageDialog).windowTitle() == "Update cluster functional level"
@@ -338,8 +338,8 @@ def test_skip_ahead_passes_an_installation_at_once(qtbot: QtBot, furnished: Furn
     app.bridge.session.skip_to(10 * MINUTE_NS)
     panes = app.window.panes
     assert panes is not None
-    qtbot.waitUntil(lambda: app.bridge.time_ns >= 10 * MINUTE_NS and "installing" in panes.page.band.text)
-    press(qtbot, panes.page.band, "band time.skip")
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= 10 * MINUTE_NS and "installing" in panes.page.status_line.text)
+    press(qtbot, panes.page.status_line, "status time.skip")
     qtbot.waitUntil(lambda: app.bridge.time_ns >= 60 * MINUTE_NS)
 
 
@@ -356,9 +356,9 @@ def test_rehearsal_that_stops_a_vm_does_not_end_with_reassurance(qtbot: QtBot, f
     result, panes = visible_widget(app, MaintenanceResult), app.window.panes
     assert panes is not None
     assert result.answer.brief.sentence.endswith(f"{alone.name} had to be stopped.")
-    qtbot.waitUntil(lambda: f"{alone.name} had to be stopped." in panes.page.band.text)
-    assert "but not without interruptions" in panes.page.band.text
-    assert "No connection was lost" not in panes.page.band.text
+    qtbot.waitUntil(lambda: f"{alone.name} had to be stopped." in panes.page.status_line.text)
+    assert "but not without interruptions" in panes.page.status_line.text
+    assert "No connection was lost" not in panes.page.status_line.text
     result.close()
 
 

@@ -62,7 +62,7 @@ def _tab(app: Application) -> PoolTab:
 
 def _band_says(qtbot: QtBot, app: Application, pattern: str) -> None:
     def check() -> None:
-        assert re.search(pattern, _panes(app).page.band.text)
+        assert re.search(pattern, _panes(app).page.status_line.text)
 
     qtbot.waitUntil(check)
 
@@ -90,7 +90,7 @@ def _confirm(qtbot: QtBot, app: Application) -> None:
 
 
 def _skip_until_healthy(qtbot: QtBot, app: Application) -> None:
-    band = _panes(app).page.band
+    band = _panes(app).page.status_line
 
     def skip() -> bool:
         band.skip()
@@ -104,7 +104,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     panes, tab, drive = _panes(app), _tab(app), drive_ref((NodeId(0), 2))
     tabs = panes.details.tabs
     assert [tabs.tabText(one) for one in range(tabs.count())] == ["Overview", "Drives", "Volumes", "Graphs"]
-    assert panes.page.band.text == ""
+    assert panes.page.status_line.text == ""
     assert _fates(tab) == [ONLINE] * 4
     for key in (Qt.Key.Key_Home, *[Qt.Key.Key_Right] * 4):
         qtbot.keyClick(tab.cards, key)
@@ -118,13 +118,13 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     run_command(app, "drive.fail")
     _confirm(qtbot, app)
     _band_says(qtbot, app, "2 volumes are degraded because drive 2 of NODE1 has failed. The pool retires the drive")
-    assert "and then starts to rebuild" in panes.page.band.text, "the time shown isn't that of the repair"
+    assert "and then starts to rebuild" in panes.page.status_line.text, "the time shown isn't that of the repair"
     qtbot.waitUntil(lambda: _fates(tab) == [ONLINE, ONLINE, AT_RISK, AT_RISK])
     assert tab.outlook.rows[0].fates[-1].tip == "For example, if NODE2 and NODE3 fail."
     assert tab.cards.cards[0].note == ("7 of 8 drives", "bad")
     assert [state_text(panes.cluster_view, ref) for ref in (POOL, VOLUME)] == ["Degraded"] * 2
 
-    press(qtbot, panes.page.band, "band time.skip")
+    press(qtbot, panes.page.status_line, "status time.skip")
     _band_says(qtbot, app, r"Repairing 2 volumes after drive 2 of NODE1 failed\. The next node can be drained in about")
     assert state_text(panes.cluster_view, VOLUME) == "Repairing"
     qtbot.waitUntil(lambda: panes.task_model.under_way == 2)
@@ -133,7 +133,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
         assert re.fullmatch(r".+ of [\d.]+ GB, [\d.]+ [MG]B/s, about .+ left", status)
     select_object(app, node_ref(1))
     assert "Wait for the repair" in verdict(BY_ID["node.drain"], app.window.context).reason
-    assert "The next node can be drained in about" in panes.page.band.text
+    assert "The next node can be drained in about" in panes.page.status_line.text
     select_object(app, POOL)
     _skip_until_healthy(qtbot, app)
     _band_says(qtbot, app, "Drive 2 of NODE1 has failed. All volumes are healthy")
@@ -144,7 +144,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     assert _entries(visible_widget(app, QMenu)) == {"Restore drive": True, "Replace drive": True}
     qtbot.mouseDClick(tab.cards, Qt.MouseButton.LeftButton, pos=place)
     assert panes.details.tables["drives"].chosen_rows() == (drive,)
-    press(qtbot, panes.page.band, "band drive.replace")
+    press(qtbot, panes.page.status_line, "status drive.replace")
     qtbot.waitUntil(lambda: {one.state for one in cluster_of(app).pool.drives} == {DriveState.OK})
 
 
@@ -232,8 +232,8 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     _band_says(qtbot, app, "2 volumes are offline because the pool has lost quorum")
     qtbot.waitUntil(lambda: _fates(tab) == ["Is offline"] * 4)
     assert [state_text(panes.cluster_view, ref) for ref in (POOL, VOLUME)] == ["Offline"] * 2
-    assert [one.text() for one in panes.page.band.buttons] == ["Power on NODE2", "Resume drives"]
-    press(qtbot, panes.page.band, "band node.storage-maintenance-off")
+    assert [one.text() for one in panes.page.status_line.buttons] == ["Power on NODE2", "Resume drives"]
+    press(qtbot, panes.page.status_line, "status node.storage-maintenance-off")
     _band_says(qtbot, app, "No node can be drained")
 
 

@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QApplication, QMenu
 
 from collected_inventories import cluster_of
 from cut_text import cut_texts
-from full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off
+from full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VolumeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -45,6 +45,10 @@ def user_of(qtbot, furnished):
         return user
 
     return open_lab
+
+
+def _status(user):
+    return user.app.window.panes.page.status_line.status
 
 
 def _graphs(tab):
@@ -90,9 +94,9 @@ def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
 @pytest.mark.thorough
 def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of):
     user = user_of(cluster_with(guest_of(0, 800, growth=1e6), guest_of(1, 214), guest_of(2, 10)).record())
-    verdict = looks_at_volume(user, VOLUME1).verdict
+    looks_at_volume(user, VOLUME1)
     user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
-    user.reads(verdict.words.text, "100 % full", "is paused")
+    reads_status(user, "100 % full", "is paused")
     user.clicks("header volume.move-off")
     page = user.sees(MoveFilesPage)
     page["vms to move"].value = (0, 2)
@@ -102,9 +106,9 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of)
     page["vms to move"].value = (1,)
     user.clicks("apply", page.window())
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
-    user.reads(verdict.words.text, "still paused")
-    user.reads(verdict.remedy_button.text, "Resume")
-    user.clicks("remedy", verdict)
+    reads_status(user, "still paused")
+    user.until(lambda: "Resume" in _status(user).ways[0].title)
+    user.clicks("status fix finding")
     user.until(lambda: user.cluster.vms[0].is_running)
 
 
@@ -114,7 +118,7 @@ def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     cluster.put(DetachedDisk(disk(9)))
     user = user_of(cluster.record())
     tab, details = looks_at_volume(user, VOLUME1), user.app.window.panes.details
-    user.reads(tab.verdict.words.text, "has room for 624 GB more")
+    reads_status(user, "has room for 624 GB more")
     assert [details.tabs.tabText(number) for number in range(4)] == ["Summary", "Files", "Graphs", "Properties"]
     assert _graphs(tab) == ["Free space", "Operations", "Latency", "Redirected"]
     assert [row.vm for row in tab.busy_list.rows] == [1, 0]
@@ -125,9 +129,9 @@ def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     user.skips_to(10 * NANOSECONDS)
     user.until(lambda: tab.busy_list.rows[0].latency_seconds > tab.busy_list.rows[1].latency_seconds)
     assert "has no path, and goes through" in tab.reach_picture.reach.sentence
-    user.reads(tab.verdict.words.text, "nodes without a path")
+    reads_status(user, "Volume1", "Redirected")
     user.bridge.submit(FailSan(SAN))
-    user.until(lambda: tab.verdict.property("tone") == "bad")
+    user.until(lambda: _status(user).tone == "bad")
     assert _cells(user, "files", "total") == [("300 GB",), ("100 GB",), ("10 GB",)]
 
 
@@ -173,15 +177,15 @@ def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of)
     user.bridge.submit(CrashNode(1))
     user.skips_to(30 * NANOSECONDS)
     user.until(lambda: tab.reach_picture.reach.copies == (True, True, False))
-    assert tab.verdict.property("tone") in ("warning", "bad")
+    assert _status(user).tone in ("warning", "bad")
 
 
 @pytest.mark.thorough
 def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp_path):
     user = user_of(cluster_of(realistic_inventory(), tmp_path).record())
     tab = looks_at_volume(user, VOLUME1)
-    user.reads(tab.verdict.words.text, "How long that lasts isn't known")
-    assert tab.verdict.property("tone") == "muted"
+    reads_status(user, "How long that lasts isn't known")
+    assert _status(user).tone == "muted"
     assert tab.busy_list.accessibleDescription() == "The disk load of its VMs wasn't measured."
     assert _graphs(tab) == ["Free space"]
     assert not any(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
@@ -192,8 +196,8 @@ def test_volume_whose_size_wasnt_read_has_no_free_space_anywhere(user_of, tmp_pa
     _drop_partitions(content)
     user = user_of(cluster_of(content, tmp_path).record())
     tab = looks_at_volume(user, VOLUME1)
-    user.until(lambda: "Checking" not in tab.verdict.words.text())
-    assert tab.verdict.property("tone") != "good"
+    user.until(lambda: "Checking" not in _status(user).words)
+    assert _status(user).tone != "good"
     assert tab.space_bar.caption == "The size and the free space weren't read"
     assert "Free" not in tab.space_bar.accessibleDescription()
     assert _graphs(tab) == []

@@ -104,7 +104,7 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
 @pytest.mark.thorough
 def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> None:
     user = Newcomer(qtbot, furnished(replace(sample("todays-business"), vms=())))
-    user.clicks("next step new-vm.create")
+    user.clicks("status new-vm.create")
     page = user.sees(NewVmPage)
     page.workload.value = "database server"
     assert page.memory.value == 8 * GIB
@@ -119,7 +119,7 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
     assert vm.memory.regions, "a migration has changed pages to copy"
     assert vm.memory.settings.dynamic
     select_object(user.app, Ref(Kind.CLUSTER))
-    user.until(user.app.window.panes.details.overview.next_steps.isHidden)
+    user.until(user.app.window.panes.page.status_line.verdicts.isVisible)
 
 
 @pytest.mark.thorough

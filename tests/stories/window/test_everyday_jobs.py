@@ -90,7 +90,7 @@ def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     select_object(day.app, Ref(Kind.CLUSTER))
     panes = day.app.window.panes
     assert panes is not None
-    day.qtbot.waitUntil(lambda: "lost quorum" in panes.page.band.text)
+    day.qtbot.waitUntil(lambda: "lost quorum" in panes.page.status_line.text)
     for tab in ("summary", "quorum"):
         panes.details.open_tab(tab)
         day.look(f"quorum loss, {tab}")

@@ -73,7 +73,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     user.skips_until(lambda: not user.node("HOST1").is_up)
     assert cards.isVisible()
     failed_ns = user.bridge.time_ns
-    user.until(lambda: panes.page.band.can_skip)
+    user.until(lambda: panes.page.status_line.can_skip)
     window.services.skip_ahead()
     user.until(lambda: user.bridge.time_ns > failed_ns + NANOSECONDS)
     user.skips_until(

@@ -16,7 +16,6 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -74,7 +73,7 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)
     select_object(app, vm_ref(vm.id))
-    forecast = visible_widget(app, FailureForecast)
+    forecast = app.window.panes.page.status_line.calm.forecast
     qtbot.waitUntil(lambda: "restarts" in forecast.said.verdict)
     first = forecast.said.verdict
     target = next(node for node in cluster.nodes.values() if f"restarts on {node.name} " in first)

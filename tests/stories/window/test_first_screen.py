@@ -6,7 +6,6 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton
 
-from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.command_palette import CommandPalette
@@ -30,11 +29,10 @@ def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: New
     for ref in (node_ref(3), Ref(Kind.VOLUME, 3), vm_ref(user.vm("APP05").id)):
         assert tree.viewport().rect().intersects(tree.visualRect(panes.model.index_of_ref(ref)))
 
-    panes.activity.toggle()
     user.clicks("try failure")
     user.clicks("confirm go")
-    user.skips_until(lambda: panes.page.band.can_skip)
-    assert not panes.activity.is_folded
+    user.skips_until(lambda: panes.page.status_line.can_skip)
+    assert panes.activity.is_folded
     assert graphs.isVisible()
 
 
@@ -105,11 +103,11 @@ def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer:
     select_object(user.app, node_ref(0))
     titles = [details.tabs.tabText(number) for number in range(details.tabs.count())]
     assert titles == ["Overview", "Virtual machines", "Graphs", "Memory", "Properties"]
-    verdict = user.sees(FailureForecast)
-    user.until(lambda: verdict.said.tone != "muted")
-    assert "NODE1" in verdict.said.verdict
+    line = user.app.window.panes.page.status_line
+    user.until(lambda: line.status.tone != "muted")
+    assert "NODE1" in line.status.text
     select_object(user.app, Ref(Kind.CLUSTER))
-    assert verdict.isHidden()
+    assert line.verdicts.isVisible()
 
     run_command(user.app, "edit.palette")
     typed = user.sees(CommandPalette).findChild(QLineEdit)

@@ -156,7 +156,7 @@ def test_the_hyperconverged_sample_offers_the_drive_failure_of_its_card(qtbot: Q
     confirm = app.window.findChild(ConfirmDialog)
     assert confirm is not None
     confirm.accept()
-    qtbot.waitUntil(lambda: "drive 1 of HCI01 has failed" in panes.page.band.text)
+    qtbot.waitUntil(lambda: "drive 1 of HCI01 has failed" in panes.page.status_line.text)
     assert (strip.tried, panes.refs) == ({"drive failure"}, (Ref(Kind.POOL, 0),))
 
 

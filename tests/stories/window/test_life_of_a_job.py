@@ -167,7 +167,7 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert user.dialog.job is job
     user.presses(Qt.Key.Key_Escape)
     select_object(app, vm_ref(task.vm))
-    next(button for button in app.window.panes.page.band.buttons if button.text() == "Show graph").click()
+    next(button for button in app.window.panes.page.status_line.buttons if button.text() == "Show graph").click()
     assert (user.dialog.job, job.phase) == (job, JobPhase.RUNNING)
 
     # Done while no dialog was open, and back from the VM's menu.

@@ -34,7 +34,7 @@ def _agreed_outage(app: Application) -> IncidentAccount:
     view.flush()
     (outage,) = view.what_happened().outages
     sentence = incident_sentence(outage, clock_seconds)
-    assert f"{failure_text(outage, clock_seconds)} {effect_text(outage)}" in panes.page.band.text
+    assert f"{failure_text(outage, clock_seconds)} {effect_text(outage)}" in panes.page.status_line.text
     assert len(outage.vms) == 4
     for vm in outage.vms:
         assert vm.recovery in (VmRecovery.WAITING, VmRecovery.RESTARTED)
@@ -51,7 +51,7 @@ def _agreed_outage(app: Application) -> IncidentAccount:
 
 def _check_links(qtbot, app: Application, outage: IncidentAccount) -> None:
     panes = app.window.panes
-    for link in (visible_widget(app, HealthPage).outage.links[0], panes.page.band.account_link):
+    for link in (visible_widget(app, HealthPage).outage.links[0], panes.page.status_line.account_link):
         _open_health(app)
         assert link.isVisible()
         with qtbot.waitSignal(panes.cluster_view.incident_wanted) as wanted:

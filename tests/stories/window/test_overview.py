@@ -21,6 +21,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.tab import OverviewTab
+from hvgui.gui.features.overview.top_line import assess
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -67,8 +68,7 @@ class Story:
         return tiles_of(self.cards) == self.owners()
 
     def verdicts(self) -> list[str]:
-        self.until(lambda: not self.tab.verdicts.is_stale)
-        return [one.text for one in self.tab.verdicts.verdicts]
+        return [verdict.text for verdict in assess(cluster_of(self.app), self.app.bridge.latest)]
 
 
 @pytest.fixture
@@ -237,7 +237,6 @@ def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: py
     monkeypatch.setattr(EngineLoop, "turn", counted)
     story.session.submit(DrainNode(NodeId(0)))
     story.run_until(lambda: story.cards.routes and story.cards.routes[0].migration.copied_share > 0, speed=10.0)
-    story.verdicts()
     story.qtbot.waitUntil(sleeps)
     before = len(turns)
     for _ in range(100):

@@ -158,6 +158,7 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
         world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=None if network is None else network.id
     )
     growth.reserve_relocation(world, going)
+    cluster.put(replace(cluster.tasks[task], moving_in=going.bytes_by_volume))
     procedure = StorageMigration(
         **procedure_fields(world, task, vm, target),
         files=tuple(file for _, file in going.files),

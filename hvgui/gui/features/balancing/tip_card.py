@@ -26,7 +26,9 @@ from hvgui.gui.model.labels.balancing import (
     span_text,
     waiting_text,
 )
-from hvgui.gui.model.labels.vms import node_name, pass_per_mille, task_step, time_left
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.running_jobs import seconds_left
+from hvgui.gui.model.labels.vms import node_name, pass_per_mille, task_step
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.layout_items import add_layout_to_grid
@@ -282,11 +284,11 @@ def _state(cluster_view: ClusterView, tip: Tip, task: Task | None) -> str:
         return waiting_text(cluster_view.cluster, tip, cluster_view.time_ns)
     if task is None:
         return tr("In progress")
-    left = time_left(cluster_view.progress.get(task.id))
+    seconds = seconds_left(cluster_view, task)
     step = task_step(cluster_view, task)
-    if left == "–":
+    if seconds is None:
         return tr("In progress: {step}", step=step)
-    return tr("In progress: {step}, {span} remaining", step=step, span=left)
+    return tr("In progress: {step}, {span} remaining", step=step, span=format_time_left(seconds))
 
 
 def _shown(cluster: Cluster, tip: Tip) -> tuple[tuple[str, str], ...]:

@@ -116,7 +116,7 @@ class HealthBadge(FontSizedWidget):
         self.fit_to_font()
 
     def fit_to_font(self) -> None:
-        height = self.fontMetrics().height() + 2
+        height = self.fontMetrics().height()  # Any higher, and it would make all tabs higher.
         self.setFixedSize(max(height, self.fontMetrics().horizontalAdvance(self._text) + 9) + 4, height)
 
     def paintEvent(self, event: QPaintEvent) -> None:

@@ -17,9 +17,12 @@ from hvgui.cluster.rules.pool_health import RepairProgress, rebalance_progress, 
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.pool_states import repair_share, repair_span, repair_text
-from hvgui.gui.model.labels.states import MIGRATING_ICON, PHASES, TASK_KINDS, TASK_STATES
-from hvgui.gui.model.labels.vms import has_passes, node_name, pass_per_mille, rough_time_left, time_left
+from hvgui.gui.model.labels.running_jobs import job_name, seconds_left, time_left_text
+from hvgui.gui.model.labels.states import MIGRATING_ICON, PHASES, TASK_STATES
+from hvgui.gui.model.labels.vms import has_passes, node_name, pass_per_mille
 from hvgui.gui.model.migration import share_done
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
@@ -49,35 +52,6 @@ _COUNTED = {
 }
 """Phases whose progress is known."""
 
-KINDS = {
-    "drain-node": "Drain",
-    "stop-cluster-service": "Stop Cluster Service",
-    "resume-node": "Fail roles back",
-    "shut-down-node": "Shut down node",
-    "shut-down-cluster": "Shut Down Cluster",
-    "start-cluster": "Start Cluster",
-    "patch-nodes": "Rolling maintenance",
-    "upgrade-nodes": "Rolling upgrade",
-    "power-on-node": "Power on",
-    "start-cluster-service": "Start Cluster Service",
-    "add-node": "Add Node",
-    "force-quorum": "Force Cluster Start",
-    "turn-on-maintenance": "Turn on exclusive access",
-    "take-volume-offline": "Take offline",
-    "move-coordinator": "Move coordinator",
-    "move-lun": "Move LUN",
-    "repair-volume": "Repair",
-    "rebalance-pool": "Rebalance",
-    "delete-snapshot": "Delete snapshot",
-    "take-snapshot": "Take snapshot",
-    "apply-snapshot": "Apply snapshot",
-    "revert": "Revert",
-    "add-disks": "Add disks",
-    "expand-disk": "Expand disk",
-    "record-export": "Export",
-}
-"""Names by the request that started the operation."""
-
 
 class TaskView(TableView):
     """A table with links that cancel tasks."""
@@ -101,6 +75,7 @@ class TaskModel(NewestFirst):
         """Oldest first."""
         self._take_world()
         cluster_view.refreshed.connect(self.follow)
+        job_clock_of(cluster_view.bridge).changed.connect(self._on_new_ends)
 
     @property
     def name(self) -> str:
@@ -150,6 +125,9 @@ class TaskModel(NewestFirst):
         self.notify_rows(
             number for number, ref in enumerate(self._rows) if ref.task in changed or self._is_under_way(ref)
         )
+
+    def _on_new_ends(self) -> None:
+        self.notify_rows(number for number, ref in enumerate(self._rows) if self._is_under_way(ref))
 
     def _is_under_way(self, ref: Ref) -> bool:
         row = self.record(ref)
@@ -208,9 +186,9 @@ def what_of(view: ClusterView, row: TaskRow) -> str:
     """Describe the task and its target: `Live migration to HV02`."""
     task = row.task
     if isinstance(task, Operation):
-        words, target = tr(KINDS.get(task.request, task.request)), task.to
+        words, target = job_name(view.bridge, task), task.to
     else:
-        words, target = tr(TASK_KINDS[task.kind]), task.target if task.target != task.source else None
+        words, target = job_name(view.bridge, task), task.target if task.target != task.source else None
     return words if target is None else tr("{task} to {node}", task=words, node=node_name(view.cluster, target))
 
 
@@ -226,10 +204,12 @@ def status_of(view: ClusterView, row: TaskRow) -> str:
     """Describe progress or result with the reason. This column is never shortened in favor of another."""
     task = row.task
     if task.message and not is_simulated():  # It says who has started it, and what was forecast.
-        left = rough_time_left(view.progress.get(task.id)) if isinstance(task, Task) else ""
+        left = time_left_text(view, task)
         return f"{left}. {task.message}" if left else task.message
     if not task.state.has_ended:
-        left = rough_time_left(view.progress.get(task.id)) if isinstance(task, Task) else ""
+        left = ""
+        if _repair(view, task) is None:  # Its progress has the time in it.
+            left = time_left_text(view, task)
         return ", ".join(filter(None, (_phase(view, row), left[:1].lower() + left[1:])))
     if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.result is not None:
         return ", ".join((tr("Succeeded"), *_noticed(task.result)))
@@ -315,8 +295,10 @@ def _elapsed(view: ClusterView, row: TaskRow) -> str:
 def _left(view: ClusterView, row: TaskRow) -> str | None:
     if (repair := _repair(view, row.task)) is not None:
         return repair_span(repair)
-    has_figures = isinstance(row.task, Task) and not row.task.state.has_ended
-    return time_left(view.progress.get(row.task.id)) if has_figures else None
+    seconds = seconds_left(view, row.task)
+    if seconds is None:
+        return None
+    return format_time_left(seconds)
 
 
 def _cancel(_view: ClusterView, row: TaskRow) -> str | None:

@@ -145,7 +145,7 @@ SERVICE_COMMANDS = (
         partial(_node, DrainNode),
     ),
     with_real_step(
-        Command("node.resume", "Resume", NODE_MENU, NODE, "player-track-next", request=partial(_node, ResumeNode))
+        Command("node.resume", "Resume", NODE_MENU, NODE, "player-play", request=partial(_node, ResumeNode))
     ),
     with_real_step(
         Command(

@@ -60,7 +60,7 @@ def gap_text(faults_per_hour: float) -> str:
 
 
 def band_text(cluster: Cluster) -> str:
-    """Return the text of the band over the window, or an empty string if random failures are off."""
+    """Return the text for the chip beside the clock, or an empty string if random failures are off."""
     chaos = cluster.chaos
     if not chaos.faults_per_hour:
         return ""

@@ -26,9 +26,10 @@ from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.following import is_unanswered, silence_text
 from hvgui.gui.model.labels.nodes import as_shown, grouped_nodes, node_look, node_state, node_tone, short_node_state
+from hvgui.gui.model.labels.running_jobs import time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, part_of, percent
 from hvgui.gui.model.labels.storage import coordinator_text, place_text, volumes_text
-from hvgui.gui.model.labels.vms import has_passes, node_name, rough_time_left, shows_unmonitored, vm_activity, vm_status
+from hvgui.gui.model.labels.vms import has_passes, node_name, shows_unmonitored, vm_activity, vm_status
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.model.tree import name_key
@@ -231,7 +232,7 @@ class PictureMaker:
             share = max(0.0, 1.0 - left_bytes / max(1, cluster.vms[task.vm].memory_bytes))
             number, rest = max(1, progress.pass_number), format_bytes(left_bytes)
             label = tr("Pass {number}, {rest} to copy", number=number, rest=rest)
-            label = ". ".join(filter(None, (label, rough_time_left(progress))))
+            label = ". ".join(filter(None, (label, time_left_text(self._view, task))))
         if self.only is not None:
             way = "To {node}: {step}" if task.source == self.only else "From {node}: {step}"
             label = tr(

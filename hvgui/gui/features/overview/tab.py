@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QRectF, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
+from PySide6.QtGui import QContextMenuEvent, QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.lab_cards import LabCards
-from hvgui.gui.features.overview.next_steps import NextSteps
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
-from hvgui.gui.features.overview.top_line import ClusterVerdict, ColorChooser, TileColoring, VerdictLine
+from hvgui.gui.features.overview.top_line import ColorChooser, TileColoring
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref
@@ -19,30 +18,27 @@ from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, hbox, spring, vbox
+from hvgui.gui.widgets.controls import vbox
 
 _MANY_VMS = 2_000
 _COLOURING = "overview/color"
 _EDGE = 16
 _WIDE = 900
 """Minimum width for the caption of the colors."""
-_LOWEST, _LOW, _HIGH = 200, 340, 540
-"""The graphs get shorter below each of these heights. Below the lowest, they would leave no room for the cards."""
+_GAP = 8
+_PLOT_HEIGHT, _ROW_PADDING = 60, 14
+_ROOMY_LINES = 32
+"""With less height than this for the cards, in lines of text, the graphs are one row from the start."""
 
 
 class OverviewTab(QWidget):
-    """Verdicts, cards and graphs of the cluster, or the card of one node. It does nothing while it's hidden, except
+    """Cards and graphs of the cluster, or the card of one node. It does nothing while it's hidden, except
     record the totals."""
 
     chosen = Signal(object)
     """Emitted with the selected objects."""
     opened = Signal(object)
     """Emitted with the object to show."""
-    tab_wanted = Signal(object, str)
-    """Emitted with an object and the name of its tab to show."""
-    what_if_wanted = Signal()
-    finding_wanted = Signal(str)
-    """Emitted with the key of a finding of the Health tab."""
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
 
@@ -51,9 +47,9 @@ class OverviewTab(QWidget):
         self.setObjectName("overview")
         self.setAccessibleName(tr("Overview"))
         self._view = cluster_view
-        self._states = cluster_view.states.copy()
-        self.verdicts = VerdictLine(cluster_view, self)
+        self._needs_room = False
         self.colours = ColorChooser(self)
+        """Its owner puts it beside the titles of the tabs, where it takes no room from the cards."""
         self._scroll = QScrollArea(self)
         self._scroll.setWidgetResizable(True)
         self._scroll.setFrameShape(QFrame.Shape.NoFrame)
@@ -63,16 +59,11 @@ class OverviewTab(QWidget):
         self._scroll.setWidget(self.cards)
         self.graphs = SmallGraphs(cluster_view, self)
         self.setFocusProxy(self.cards)
-        top = hbox((self.verdicts, 1), Gap(_EDGE), spring(0), self.colours)
-        self._above = vbox(margins=0)
-        self.next_steps = NextSteps(self)
-        parts = (self._above, top, Gap(2), self.next_steps, (self._scroll, 1), self.graphs)
-        self.setLayout(vbox(*parts, margins=(_EDGE, 3, _EDGE, 10), spacing=0))
-        self.graphs.setContentsMargins(0, 10, 0, 0)
+        self.setLayout(vbox((self._scroll, 1), self.graphs, margins=(_EDGE, 0, _EDGE, _GAP), spacing=_GAP))
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
-        self._catch_up_soon = soon("fill overview", self, self._catch_up)
+        self._catch_up_soon = soon("fill overview", self, self._refresh)
         self._soon = soon("refresh overview", self, self._refresh)
         self._connect()
 
@@ -81,7 +72,6 @@ class OverviewTab(QWidget):
         self.cards.opened.connect(self._open)
         self.cards.menu_wanted.connect(self.menu_wanted)
         self.cards.cursor_moved.connect(self._scroll_to)
-        self.verdicts.followed.connect(self._follow_verdict)
         self.colours.chosen.connect(self._colour_by)
         self.graphs.enlarged.connect(self._enlarge)
         self._view.refreshed.connect(self._follow)
@@ -98,12 +88,7 @@ class OverviewTab(QWidget):
                 # Otherwise the previous picture would be laid out again while the tab is being shown.
                 self.cards.show_picture(CardsLayout().picture)
             self._fit()
-            self._catch_up()
-
-    def add_above(self, widget: QWidget) -> None:
-        """Add a widget at the top, such as the verdict on a node."""
-        self._above.addWidget(widget)
-        self._above.setContentsMargins(0, 6, 0, 0)
+            self._refresh()
 
     def show_filter(self, text: str) -> None:
         """Dim the tiles that don't match the tree's filter."""
@@ -114,7 +99,6 @@ class OverviewTab(QWidget):
         """Redraw in the colors of the new scheme, or with another size of text."""
         self._fit()
         self._refresh_soon()
-        self.verdicts.redraw()
         self.colours.show_colouring(self.cards.lab.colouring)
         self.cards.redraw()
 
@@ -122,9 +106,6 @@ class OverviewTab(QWidget):
         self.cards.lab.follow(refresh)
         if refresh.replaced:
             self.cards.forget_landings()
-        states, self._states = self._states, self._view.states.copy()
-        if self.verdicts.isVisible():
-            self.verdicts.renew(is_stale=bool(refresh.nodes or refresh.things) or states != self._states)
         self._refresh_soon()
 
     def _refresh_soon(self) -> None:
@@ -138,30 +119,25 @@ class OverviewTab(QWidget):
     def _refresh(self) -> None:
         if self.isVisible():
             self.cards.refresh()
-            self.next_steps.show_for(self._view.cluster)
+            self._fit_graphs()
             self.colours.show_key(self.cards.lab.key, self.width() * 2 // 5, has_squares=self.cards.placed.is_small)
             if self.graphs.isVisible():
                 self.graphs.refresh()
 
-    def _catch_up(self) -> None:
-        if self.verdicts.isVisible():
-            self.verdicts.renew(is_stale=True)
-        self._refresh()
-
     def _fit(self) -> None:
-        is_cluster, line = self.cards.lab.only is None, self.cards.inks.line
-        self.verdicts.setVisible(is_cluster)
         self.colours.caption.setVisible(self.width() >= _WIDE * text_scale(self))
-        self.graphs.setFixedHeight(line + self._room_for_lines())
-        self.graphs.setVisible(is_cluster and self.height() >= _LOWEST * text_scale(self))
+        self._needs_room = False
+        self._fit_graphs()
 
-    def _room_for_lines(self) -> int:
-        """Return the height of the graphs without their titles."""
-        if self.height() >= _HIGH:
-            return 70
-        if self.height() >= _LOW:
-            return 54
-        return 42
+    def _fit_graphs(self) -> None:
+        """Let the graphs give way to the cards: they become one row before a VM loses its name or a volume is cut."""
+        line, placed = self.cards.inks.line, self.cards.placed
+        room = self.height() - 2 * _GAP
+        tall_height, row_height = line + _PLOT_HEIGHT, line + _ROW_PADDING
+        # They stay low until the window is resized, so that the cards don't grow and shrink with every job.
+        self._needs_room |= room - tall_height < max(placed.named_height, _ROOMY_LINES * line)
+        self.graphs.setFixedHeight(row_height if self._needs_room else tall_height)
+        self.graphs.setVisible(self.cards.lab.only is None and room - row_height >= placed.min_height)
 
     def _colour_by(self, colouring: TileColoring) -> None:
         remember(_COLOURING, colouring.name)
@@ -178,14 +154,6 @@ class OverviewTab(QWidget):
                 ref = Ref(Kind.TASK, task_id)
         self.opened.emit(ref)
 
-    def _follow_verdict(self, verdict: ClusterVerdict) -> None:
-        if verdict.finding:
-            self.finding_wanted.emit(verdict.finding)
-        elif verdict.tab == "what if":
-            self.what_if_wanted.emit()
-        else:
-            self.tab_wanted.emit(verdict.ref, verdict.tab)
-
     def _enlarge(self, total: Total) -> None:
         import_named("features.overview.large_graph:open_large_graph")(
             self._view.bridge, self.graphs.totals, total, self
@@ -199,11 +167,17 @@ class OverviewTab(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         """Show what has changed while the tab was hidden."""
         super().showEvent(event)
+        self.colours.show()
         is_slow = self.cards.lab.only is None and len(self._view.cluster.vms) > _MANY_VMS
         if Pacing.is_on and is_slow and not self.cards.placed.cards:
             self._catch_up_soon.start()  # By then, the tab has its final size.
         else:
-            self._catch_up()
+            self._refresh()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        super().hideEvent(event)
+        if not event.spontaneous():
+            self.colours.hide()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Leave out what doesn't fit."""

@@ -1,4 +1,4 @@
-"""The line above the cards: verdicts such as N-1 capacity, and the choice and legend of tile colors."""
+"""The verdicts in the cluster's status line, such as N-1 capacity, and the choice and legend of tile colors."""
 
 from __future__ import annotations
 
@@ -12,7 +12,16 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 from PySide6.QtCore import QRectF, QSize, Qt, QTimer, Signal
-from PySide6.QtGui import QAccessible, QAction, QActionGroup, QHideEvent, QPainter, QPaintEvent, QResizeEvent
+from PySide6.QtGui import (
+    QAccessible,
+    QAction,
+    QActionGroup,
+    QHideEvent,
+    QPainter,
+    QPaintEvent,
+    QResizeEvent,
+    QShowEvent,
+)
 from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
@@ -33,7 +42,7 @@ from hvgui.gui.cards.card_style import (
     write,
 )
 from hvgui.gui.cards.shading import ramp_shades
-from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.nodes import as_shown, node_state, short_node_state
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -109,7 +118,14 @@ class VerdictLine(QWidget):
         self._timer.setObjectName("assess cluster")
         self._timer.setSingleShot(True)
         self._timer.timeout.connect(self._begin)
+        self._states = cluster_view.states.copy()
         cluster_view.health.changed.connect(self._add_findings)
+        cluster_view.refreshed.connect(self._on_refresh)
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        states, self._states = self._states, self._view.states.copy()
+        if self.isVisible():
+            self.renew(is_stale=bool(refresh.nodes or refresh.things) or states != self._states)
 
     def _button(self, name: str) -> QToolButton:
         button = QToolButton(self)
@@ -230,8 +246,14 @@ class VerdictLine(QWidget):
         super().resizeEvent(event)
         self.redraw()
 
+    def showEvent(self, event: QShowEvent) -> None:
+        """Judge what has changed while it was hidden."""
+        super().showEvent(event)
+        self.renew(is_stale=True)
+        self.redraw()
+
     def hideEvent(self, event: QHideEvent) -> None:
-        """Stop working. The tab asks again when it's shown."""
+        """Stop working."""
         super().hideEvent(event)
         self._timer.stop()
         self._work.close()
@@ -314,7 +336,7 @@ class ColorChooser(QWidget):
         self._choices.triggered.connect(self._choose)
         self.button.setMenu(menu)
         self.key = ColorLegend(self)
-        self.setLayout(hbox(self.caption, self.button, self.key, margins=0, spacing=4))
+        self.setLayout(hbox(self.caption, self.button, self.key, margins=(0, 0, 16, 2), spacing=4))
 
     def show_colouring(self, colouring: TileColoring) -> None:
         """Show the choice, in the colors of the current scheme."""

@@ -91,7 +91,7 @@ COMMANDS = (
     with_real_step(Command("vm.shut-down", "Shut down", VM_MENU, VM, "power", "Ctrl+E", partial(_life, ShutDownVm))),
     Command("vm.save", "Save", VM_MENU, VM, "device-floppy", request=partial(_life, SaveVm)),
     Command("vm.pause", "Pause", VM_MENU, VM, "player-pause", request=partial(_life, PauseVm)),
-    Command("vm.resume", "Resume", VM_MENU, VM, "player-track-next", request=partial(_life, ResumeVm)),
+    Command("vm.resume", "Resume", VM_MENU, VM, "player-play", request=partial(_life, ResumeVm)),
     Command(
         "vm.turn-off",
         "Turn off",

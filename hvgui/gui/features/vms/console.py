@@ -32,8 +32,9 @@ from hvgui.gui.graphs.metric_panels import StreamPanel
 from hvgui.gui.graphs.migration_drawing import forecast_series, series_of
 from hvgui.gui.graphs.migration_scene import MigrationScene, steps_in_words
 from hvgui.gui.graphs.pass_chart import PassChart, bars_of, with_forecast
+from hvgui.gui.model.labels.running_jobs import time_left_text
 from hvgui.gui.model.labels.states import TASK_KINDS, TASK_STATES
-from hvgui.gui.model.labels.vms import node_name, rough_time_left, vm_status
+from hvgui.gui.model.labels.vms import node_name, vm_status
 from hvgui.gui.model.migration import SlowMotion
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.icons import icon
@@ -324,7 +325,7 @@ class MigrationPanel(QFrame):
         self.slow_tick.setVisible(task.kind is TaskKind.LIVE_MIGRATION)
         kind, target = tr(TASK_KINDS[task.kind]), node_name(view.cluster, task.target)
         self._title.setText(tr("{kind} to {node}", kind=kind, node=target))
-        self._left.setText(rough_time_left(view.progress.get(task.id)))
+        self._left.setText(time_left_text(view, task))
         self._show_course(task)
         self.cancel.setEnabled(task.can_cancel)
         self.cancel.setToolTip(

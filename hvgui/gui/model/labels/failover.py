@@ -30,7 +30,7 @@ from hvgui.gui.model.labels.affinity_rules import rule_text, set_text
 from hvgui.gui.model.labels.vms import is_pending, node_name
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.checks.storage_checks import pauses_without_storage, storage_pause_seconds
+from hvgui.requests.checks.storage_checks import pauses_without_storage, storage_pause_seconds, without_room
 from hvgui.requests.failover_rules.limits import allowed_failovers
 
 FAILBACKS = {
@@ -203,8 +203,10 @@ def _not_heard(cluster: Cluster, node: NodeId) -> str:
 
 def vm_on_isolated_node(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return briefly why a VM is paused or unmonitored, or an empty string if it is neither."""
-    if vm.lacks_room:
+    if vm.lacks_room and without_room(cluster, vm):
         return tr("No space for its disks")
+    if vm.lacks_room:
+        return tr("Can be resumed")
     if cluster.nodes[vm.owner].isolated_since_ns is None or not vm.highly_available:
         return ""
     waits = vm.state in (VmState.PAUSED_CRITICAL, VmState.CRITICAL) or is_unmonitored(cluster, vm)

@@ -50,12 +50,17 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
         since = tr("Recorded since {moment}.", moment=clock_text(status.recorded_from_ns).rpartition(":")[0])
         sentences.append(since if days < 2 else tr("The last {span} are recorded.", span=span_text(days)))
+    return FollowingText(kind_text(status), " ".join(sentences), trouble_text(status))
+
+
+def trouble_text(status: FollowingStatus) -> str:
+    """Return what is wrong with the readings or their recording, or an empty string."""
+    if status.is_replay:
+        return ""
     lost = "" if status.is_connected else tr("No connection. You see the last known state, and hvgui keeps trying.")
     not_recorded = tr("Not recording: {why}", why=status.why_not_recording) if status.why_not_recording else ""
-    trouble = " ".join(
-        filter(None, (lost, status.trouble or status.why_settings_unread, not_recorded, status.about_clock))
-    )
-    return FollowingText(kind_text(status), " ".join(sentences), trouble)
+    sentences = (lost, status.trouble or status.why_settings_unread, not_recorded, status.about_clock)
+    return " ".join(filter(None, sentences))
 
 
 def age_text(age_ns: int) -> str:

@@ -42,13 +42,13 @@ if TYPE_CHECKING:
 BRANCHES = {
     Kind.NODES: ("Nodes", "server-2"),
     Kind.VOLUMES: ("Cluster Shared Volumes", "stack-2"),
-    Kind.SERVICES: ("Virtual machines", "device-desktop"),
     Kind.STORAGE: ("Storage", "database"),
     Kind.NETWORKS: ("Networks", "network"),
     Kind.SWITCHES: ("Virtual switches", "switch"),
     Kind.EVENTS: ("Cluster Events", "calendar-event"),
+    Kind.SERVICES: ("Virtual machines", "device-desktop"),
 }
-"""The groups in the tree from the top, with their icons. The long list of VMs would push the volumes out of view."""
+"""The groups in the tree from the top, with their icons. The long list of VMs would push others out of view."""
 
 _STEP_SECONDS = 5
 
@@ -172,17 +172,6 @@ def pass_text(progress: MigrationProgress) -> str:
         words = "{left} of {whole} left, and {changed} changed again"
     whole = format_bytes(progress.pass_memory_bytes)
     return tr(words, left=format_bytes(left_bytes), whole=whole, changed=format_bytes(max(0, changed_bytes)))
-
-
-def time_left(progress: MigrationProgress | None) -> str:
-    """Return the remaining time as a range, `12 s – 20 s`, or a dash if unknown."""
-    if progress is None or progress.seconds_left_low is None:
-        return "–"
-    low = format_seconds(progress.seconds_left_low)
-    if progress.seconds_left_high is None:
-        return tr("{low} or longer", low=low)
-    high = format_seconds(progress.seconds_left_high)
-    return low if low == high else f"{low} – {high}"
 
 
 def rough_time_left(progress: MigrationProgress | None) -> str:

@@ -42,7 +42,7 @@ def _step(context: CommandContext) -> None:
 def _no_wait(context: CommandContext) -> str:
     if not context.has_lab or context.window.can_skip_ahead():
         return no_lab(context)
-    return tr("This page shows no outage or maintenance to wait for.")
+    return tr("No job is running, and this page shows nothing to wait for.")
 
 
 def _wanted(context: CommandContext) -> float:
@@ -96,7 +96,7 @@ COMMANDS = (
         "time.step",
         "Step to the next event",
         TIME_MENU,
-        icon="player-track-next",
+        icon="player-skip-forward",
         shortcut="Ctrl+.",
         run=_step,
         reason=no_lab,
@@ -117,7 +117,7 @@ COMMANDS = (
         "time.faster",
         "Faster",
         TIME_MENU,
-        icon="player-skip-forward",
+        icon="chevron-up",
         shortcut="Ctrl+>",
         run=partial(_change, 1),
         reason=partial(_no_change, 1),
@@ -127,7 +127,7 @@ COMMANDS = (
         "time.slower",
         "Slower",
         TIME_MENU,
-        icon="player-track-prev",
+        icon="chevron-down",
         shortcut="Ctrl+<",
         run=partial(_change, -1),
         reason=partial(_no_change, -1),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
@@ -12,6 +13,7 @@ from hvgui.cluster.records.events import Event, Level
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.event_model import KEPT
 from hvgui.gui.features.history.task_list import TaskModel, TaskView
+from hvgui.gui.shell.panes.job_chips import JobChips
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_text
@@ -21,6 +23,7 @@ from hvgui.gui.widgets.controls import hbox, spring, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.model.cluster_view import ClusterView
     from hvgui.lab.messages.frames import Opening
 
 _SIDE_BY_SIDE = 1_100
@@ -42,7 +45,7 @@ class ActivityColumn(QWidget):
         self.tabs.setObjectName(f"{name} tabs")
         self.tabs.setDrawBase(False)
         self.tabs.setExpanding(False)
-        self.row = hbox(self.tabs, spring(), margins=(8, 0, 8, 0), spacing=8)
+        self.row = hbox(self.tabs, spring(0), margins=(8, 0, 8, 0), spacing=8)
         self._column = vbox(self.row, margins=0, spacing=0)
         self.setLayout(self._column)
 
@@ -54,12 +57,12 @@ class ActivityColumn(QWidget):
 
 
 class ActivityPane(QWidget):
-    """Remembers which list is shown. It is collapsed to its tabs until the lab has a task."""
+    """Remembers which list is shown. It is a bar with the running jobs until the user opens it."""
 
     closed = Signal(bool)
     """Whether the pane is collapsed to its tabs."""
 
-    def __init__(self, task_model: TaskModel, bridge: Bridge, parent: QWidget) -> None:
+    def __init__(self, task_model: TaskModel, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("activity")
         self._titles = [tr("Tasks"), tr("Events")]
@@ -69,9 +72,11 @@ class ActivityPane(QWidget):
         self.setLayout(vbox(self._split, margins=0))
         for_tasks, for_events = ActivityColumn("tasks", self._split), ActivityColumn("events", self._split)
         self._columns = (for_tasks, for_events)
-        self.tasks, self.event_area = TaskView(task_model, for_tasks), EventArea(bridge, for_events)
+        self.tasks, self.event_area = TaskView(task_model, for_tasks), EventArea(view.bridge, for_events)
         for_tasks.hold(self.tasks, self.tasks.tools)
         for_events.hold(self.event_area, self.event_area.pane.tools)
+        self.chips = JobChips(view, self)
+        self.chips.list_wanted.connect(partial(self.open_at, "tasks"))
         self._fold = QToolButton(self)
         self._fold.setObjectName("fold activity")
         self._fold.setAutoRaise(True)
@@ -83,16 +88,19 @@ class ActivityPane(QWidget):
             column.tabs.tabBarClicked.connect(self._clicked)
             column.tabs.currentChanged.connect(self._turned)
         self._shown = 1 if remembered_text("activity/shown") == "events" else 0
-        self._is_wide = False
+        self._has_room_for_both = False
         self._is_folded = True
-        self._has_had_task = False
-        self._has_opened_itself = False
         self._arrange()
 
     @property
     def is_folded(self) -> bool:
         """Whether the pane is collapsed to its tabs."""
         return self._is_folded
+
+    @property
+    def _is_wide(self) -> bool:
+        """Whether both lists are shown. The closed bar has its tabs together, which leaves the rest to the jobs."""
+        return self._has_room_for_both and not self._is_folded
 
     def show_titles(self, tasks: str, events: str) -> None:
         """Set the titles with their counts."""
@@ -106,35 +114,21 @@ class ActivityPane(QWidget):
         """Show and focus `tasks` or `events`."""
         self._shown = [column.name for column in self._columns].index(name)
         self._is_folded = False
-        self._has_opened_itself = False
         self._arrange()
         self.closed.emit(False)
         self._columns[self._shown].view.setFocus()
 
-    def note_task(self) -> None:
-        """Expand the pane for the lab's first task, without taking the focus. Later tasks don't expand it."""
-        is_first, self._has_had_task = not self._has_had_task, True
-        if is_first and self._is_folded:
-            self._shown = 0
-            self.toggle()
-            self._has_opened_itself = True
-
-    def give_way(self) -> None:
-        """Collapse the pane until `note_task`, unless the user has opened it or has turned to its events."""
-        if self._has_opened_itself and self._shown == 0 and not self._is_wide:
-            self.toggle()
-            self._has_had_task = False
-
     def toggle(self) -> None:
         """Collapse or expand the pane."""
         self._is_folded = not self._is_folded
-        self._has_opened_itself = False
         self._arrange()
         self.closed.emit(self._is_folded)
 
     def present(self) -> tuple[QWidget, ...]:
-        """Return the visible lists."""
-        return () if self._is_folded else tuple(one.view for one in self._columns if not one.isHidden())
+        """Return the visible lists, or the first job in the closed bar."""
+        if self._is_folded:
+            return tuple(self.chips.chips[:1])
+        return tuple(one.view for one in self._columns if not one.isHidden())
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -143,18 +137,15 @@ class ActivityPane(QWidget):
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show both lists or one of them."""
         super().resizeEvent(event)
-        is_wide = self.width() >= _SIDE_BY_SIDE * text_scale(self)
-        if is_wide is not self._is_wide:
-            self._is_wide = is_wide
+        has_room = self.width() >= _SIDE_BY_SIDE * text_scale(self)
+        if has_room is not self._has_room_for_both:
+            self._has_room_for_both = has_room
             self._arrange()
-            if is_wide:
-                self._split.setSizes(
-                    [round(_SHARE_OF_TASKS * self.width()), round((1 - _SHARE_OF_TASKS) * self.width())]
-                )
 
     def _clicked(self, tab: int) -> None:
         """Expand the pane when a tab is clicked."""
         if self._is_folded and tab >= 0:
+            self._turned(tab)
             self.toggle()
 
     def _turned(self, tab: int) -> None:
@@ -164,6 +155,7 @@ class ActivityPane(QWidget):
             self._arrange()
 
     def _arrange(self) -> None:
+        were_both_shown = not any(column.isHidden() for column in self._columns)
         for place, column in enumerate(self._columns):
             tabs = column.tabs
             tabs.blockSignals(True)
@@ -180,7 +172,12 @@ class ActivityPane(QWidget):
             column.tools.setVisible(not self._is_folded)
             column.setVisible(self._is_wide or place == self._shown)
         last = self._columns[1 if self._is_wide else self._shown]
+        last.row.insertWidget(1, self.chips, 1)
         last.row.addWidget(self._fold)
+        self.chips.setVisible(self._is_folded)
+        if self._is_wide and not were_both_shown:
+            tasks_width = round(_SHARE_OF_TASKS * self.width())
+            self._split.setSizes([tasks_width, self.width() - tasks_width])
         words = tr("Expand") if self._is_folded else tr("Collapse")
         self._fold.setToolTip(words)
         self._fold.setAccessibleName(words)

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QByteArray, QEvent, QObject, QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QSplitter, QWidget
 
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.pane import PAGES
-from hvgui.gui.details.status import SHOW_DRAIN, StatusAction
+from hvgui.gui.details.status import SHOW_DRAIN, SHOW_FINDING, SHOW_OBJECT, StatusAction
 from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.task_list import TaskModel
@@ -33,6 +34,7 @@ from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredWork
 if TYPE_CHECKING:
     from hvgui.gui.commands.command import Command
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.requests.health.report import HealthFix
 
 _MAX_ENDED = 100
 """If more tasks end at once, their VMs aren't looked up."""
@@ -57,7 +59,7 @@ class LabPanes(QObject):
     command_wanted = Signal(object)
     """Emitted with a command to run on the selection."""
     way_chosen = Signal(object)
-    """See ObjectBand.way_chosen."""
+    """See StatusLine.way_chosen."""
     dropped = Signal(object, object)
     """Emitted with the VMs and the node that they were dropped on."""
     dropped_on_volume = Signal(object, object)
@@ -80,7 +82,7 @@ class LabPanes(QObject):
         self.page = ObjectPage(context, cluster_view, self.area.down)
         self.details = self.page.details
         self.task_model = TaskModel(cluster_view, self)
-        self.activity = ActivityPane(self.task_model, bridge, self.area.down)
+        self.activity = ActivityPane(self.task_model, cluster_view, self.area.down)
         self.tasks, self.event_area = self.activity.tasks, self.activity.event_area
         self.events = self.event_area.pane
         self._unseen = UnseenEvents(bridge, self.event_area)
@@ -89,6 +91,9 @@ class LabPanes(QObject):
         self.area.hold(self.inventory, self.page, self.activity)
         self.refs: tuple[Ref, ...] = ()
         self._operations = cluster_view.cluster.operations
+        self._unseen_failures = 0
+        """The chip of a task that fails just disappears, so the tab counts them until the list is shown."""
+        self.tasks.installEventFilter(self)
         self._connect()
 
     def start(self) -> None:
@@ -96,6 +101,7 @@ class LabPanes(QObject):
         self.inventory.restore()
         self.cluster_view.start()
         self.badge.follow(Refresh(things=True))
+        self.activity.chips.refresh()
         self._count()
 
     def keep_settings(self) -> None:
@@ -118,14 +124,14 @@ class LabPanes(QObject):
 
     def stops(self) -> list[tuple[QWidget, QWidget | None]]:
         """Return the panes in the order of F6, with the widget that gets the focus."""
-        header, band, tabs = self.page.header, self.page.band, self.details.tabs
+        header, line, tabs = self.page.header, self.page.status_line, self.details.tabs
         commands = next((button for button in header.commands.buttons if button.isEnabled()), header.commands.more)
         return [
             (self.inventory.line, self.inventory.line),
             (self.inventory.tree, self.inventory.tree),
             (header, commands),
-            (band, next(iter(band.buttons), None)),
             (tabs.tabBar(), tabs.tabBar()),
+            (line, line.first_button()),
             (self.details, tabs.currentWidget()),
             *((view, view) for view in self.activity.present()),
         ]
@@ -166,11 +172,30 @@ class LabPanes(QObject):
                 self.inventory.line.clear()
             self.inventory.tree.choose(ref)
 
+    @property
+    def can_skip_ahead(self) -> bool:
+        """Whether the page shows a wait, or a job is running."""
+        return self.page.status_line.can_skip or self.activity.chips.can_skip
+
+    def skip_ahead(self) -> None:
+        """Run the simulation to the end of the wait that the page shows, or else of the next job."""
+        if self.page.status_line.can_skip:
+            self.page.status_line.skip()
+        elif self.activity.chips.can_skip:
+            self.activity.chips.skip()
+
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""
         self.reveal(ref)
         if self.details.ref == ref:
             self.details.open_tab(tab)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Stop counting failed tasks once their list is shown."""
+        if event.type() is QEvent.Type.Show and self._unseen_failures:
+            self._unseen_failures = 0
+            self._count()
+        return super().eventFilter(watched, event)
 
     def _connect(self) -> None:
         self.inventory.tree.chosen.connect(self._chosen_in_tree)
@@ -180,9 +205,7 @@ class LabPanes(QObject):
         self.details.time_wanted.connect(self.time_wanted)
         self.details.said.connect(self.said)
         self.details.what_if_wanted.connect(self._open_what_if)
-        self.details.command_wanted.connect(self._give_by_id)
         self.details.health.command_wanted.connect(self._give_by_id)
-        self.details.overview.next_steps.command_wanted.connect(self._give_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
         self.details.snapshot_wanted.connect(self.snapshot_wanted)
         self.details.source_chosen.connect(self._correct)
@@ -190,6 +213,7 @@ class LabPanes(QObject):
         self.badge.clicked.connect(self._show_tips)
         self.tasks.chosen.connect(self._chosen_in_tasks)
         self.tasks.opened.connect(self._open_task)
+        self.activity.chips.opened.connect(self._open_task)
         self.tasks.cancel_wanted.connect(self.cancel_wanted)
         self.events.opened.connect(self.reveal)
         self._connect_events(self.event_area)
@@ -202,7 +226,7 @@ class LabPanes(QObject):
             view.menu_wanted.connect(self.menu_wanted)
         self.page.command_wanted.connect(self._give_on_page)
         self.page.more_wanted.connect(self._open_menu_of_page)
-        self.page.band.way_chosen.connect(self._take_way)
+        self.page.status_line.way_chosen.connect(self._take_way)
         self.cluster_view.refreshed.connect(self._count_tasks)
         self._unseen.changed.connect(self._count)
         self.inventory.tree.page_wanted.connect(self._go_to_page)
@@ -220,6 +244,10 @@ class LabPanes(QObject):
             page.setFocus(Qt.FocusReason.TabFocusReason)
 
     def _count_tasks(self, refresh: Refresh) -> None:
+        if refresh.replaced:
+            self._unseen_failures = 0
+        if not self.tasks.isVisible():
+            self._unseen_failures += sum(task.state is TaskState.FAILED for task in refresh.ended_tasks)
         # Operations such as rolling maintenance aren't cluster tasks, and may be the last to finish.
         operations = self.cluster_view.cluster.operations
         if refresh.tasks or refresh.ended_tasks or refresh.replaced or operations is not self._operations:
@@ -261,12 +289,9 @@ class LabPanes(QObject):
     def _count(self) -> None:
         """Show the number of running tasks and the most serious unseen events in the tabs."""
         number = self.task_model.under_way
-        # What happened shows the failovers itself, and needs the height for what would have helped.
-        if self.details.ref.kind is Kind.EVENTS:
-            self.activity.give_way()
-        elif self.task_model.rowCount():
-            self.activity.note_task()
         tasks = tr("Tasks ({count})", count=f"{number:,}") if number else tr("Tasks")
+        if self._unseen_failures:
+            tasks = tr("Tasks ({count} failed)", count=f"{self._unseen_failures:,}")
         self.activity.show_titles(tasks, self._unseen.title)
         self.model.show_unseen(*self._unseen.gravest)
 
@@ -295,8 +320,24 @@ class LabPanes(QObject):
     def _take_way(self, way: StatusAction) -> None:
         if way.command == SHOW_DRAIN:
             self._open_drain(self._measured_work.drain(way.refs[0].node))
+        elif way.command == SHOW_OBJECT:
+            self.reveal(way.refs[0])
+        elif way.command == SHOW_FINDING:
+            self.details.show_finding(way.finding_key)
+        elif way.fix is not None:
+            self._fix(way.fix)
         else:
             self.way_chosen.emit(way)
+
+    def _fix(self, fix: HealthFix) -> None:
+        submit = partial(self._context.submit, fix.requests, starts_clock=True)
+        if not fix.question:
+            submit()
+            return
+        dialog = import_named("widgets.fix_question:fix_question")(fix, self._context.parent)
+        dialog.accepted.connect(submit)
+        self.destroyed.connect(dialog.reject)
+        dialog.open()
 
     @property
     def _measured_work(self) -> MeasuredWork:
@@ -316,7 +357,6 @@ class LabPanes(QObject):
         refs = self._there(chosen)
         if (refs and refs[0] != self.details.ref and refs[0].kind in PAGES) or (not self.refs and refs):
             self.details.show_ref(refs[0])
-            self._count()
         if refs and refs != self.refs:
             self._leave_tables()
         # If a filter hides the selected object, the page keeps showing it.

@@ -1,4 +1,4 @@
-"""The right side of the window: the selected object's header with its buttons, the status band, and the tabs."""
+"""The right side of the window: the selected object's header with its buttons, the tabs and the status line."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QLabel, QSizePolicy, QToolButton, QWidget
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.details.pane import DetailsPane
 from hvgui.gui.details.state_line import StateLine, state_line
-from hvgui.gui.details.status_band import StatusBand
+from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.model.objects import Kind, Ref, existing_refs
 from hvgui.gui.model.tree_text import cell_icon, cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -46,14 +46,15 @@ class ObjectPage(QWidget):
         self._checker = AvailabilityChecker(self._context, self)
         self.details = DetailsPane(context, cluster_view, self)
         self.header = ObjectHeader(self._context, self._checker, self)
-        self.band = StatusBand(cluster_view, self)
+        self.status_line = StatusLine(cluster_view, self)
+        self.details.put_below_tabs(self.status_line)
+        self.status_line.verdicts.followed.connect(self.details.follow_verdict)
         self._soon = QTimer(self)
         self._soon.setObjectName("update header")
         self._soon.setSingleShot(True)
         self._soon.setInterval(0)
         self._soon.timeout.connect(self._renew)
-        around = vbox(self.band, margins=(16, 0, 16, 0))
-        self.setLayout(vbox(self.header, around, (self.details, 1), margins=0, spacing=0))
+        self.setLayout(vbox(self.header, (self.details, 1), margins=0, spacing=0))
         self._checker.changed.connect(self.header.commands.update_state)
         self.header.commands.given.connect(self.command_wanted)
         self.header.commands.more_wanted.connect(self.more_wanted)
@@ -94,7 +95,7 @@ class ObjectPage(QWidget):
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
         self.header.redraw()
-        self.band.redraw()
+        self.status_line.redraw()
 
     def _refresh(self) -> None:
         refs = self.refs
@@ -102,9 +103,7 @@ class ObjectPage(QWidget):
             self.header.show_ref(self._cluster_view, refs[0])
         else:
             self.header.show_many(self._cluster_view, refs)
-        # What happened tells the same result directly below.
-        self.band.shows_results = refs != (Ref(Kind.EVENTS),)
-        self.band.show_ref(refs[0] if len(refs) == 1 else Ref(Kind.EVENTS))
+        self.status_line.show_ref(refs[0])
         self._soon.start()
 
     def _renew(self) -> None:

@@ -21,12 +21,15 @@ from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine.state.operations import AT_ONCE, ENDINGS
 from hvgui.gui.features.history.event_log import EventPane
 from hvgui.gui.features.history.event_model import EventModel, _explained_with, is_about
-from hvgui.gui.features.history.task_list import KINDS, TaskModel, TaskView, ref_of_operation
+from hvgui.gui.features.history.task_list import TaskModel, TaskView, ref_of_operation
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.running_jobs import OPERATION_NAMES
 from hvgui.gui.model.labels.vms import vm_activity
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.style.translate import use_terms_of
+from hvgui.lab.messages.frames import JobEnds
 from hvgui.requests.catalogue import REQUEST_TYPES
 from stand_in import StandInSession
 
@@ -76,15 +79,17 @@ def test_a_migration_shows_pass_percent_and_time_left(
     stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
     stand_in.say(migrations=(_progress(3),))
     _catch_up(office_bridge, office_facts)
+    assert _row(model, 0)[2] == "Copying, pass 2: 25 %", "A guess would contradict the forecast that is coming."
+    job_clock_of(office_bridge)._on_answer(JobEnds({task.id: nanoseconds(67)}, nanoseconds(67)))
     words = _row(model, 0)
     assert words[:5] == [
         vm.name,
         f"Live migration to {stand_in.cluster.nodes[NodeId(1)].name}",
-        "Copying, pass 2: 25 %, 20 s to 40 s left",
+        "Copying, pass 2: 25 %, about 30 s left",
         "Cancel",
         "00:37",
     ]
-    assert words[7] == "20 s – 40 s"
+    assert words[7] == "30 s"
     cell = model.cell(model.index(0, 2))
     assert cell is not None
     # The bar covers the whole migration: setup, the first pass, and an eighth of the step for later passes.
@@ -160,8 +165,10 @@ def test_an_operation_that_is_the_only_task_is_followed_to_its_end(
 
 
 def test_every_followed_request_has_a_caption() -> None:
-    assert set(KINDS) == {*ENDINGS, *AT_ONCE}
-    assert set(KINDS) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, "only these need no request"
+    assert set(OPERATION_NAMES) == {*ENDINGS, *AT_ONCE}
+    assert set(OPERATION_NAMES) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, (
+        "only these need no request"
+    )
 
 
 def test_task_is_canceled_from_its_row(

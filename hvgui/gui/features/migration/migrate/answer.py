@@ -22,6 +22,7 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE, with_remarks
 from hvgui.gui.features.migration.migrate.speed import speed_text
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
@@ -180,7 +181,7 @@ def _of_one_sent(job: MigrateJob) -> Brief:
     if scene is None or scene.expected is None:
         return sentences.verdict_without_forecast(task, part.vm_name, node)
     now_ns = job.bridge.time_ns
-    end_ns = scene.end_ns(now_ns) or now_ns
+    end_ns = job_clock_of(job.bridge).end_ns([task.id]) or scene.end_ns(now_ns) or now_ns
     forecast = centered_on(None, scene.expected, scene.vm.clients.connections)
     return sentences.verdict_during(task, forecast, end_ns - now_ns, part.vm_name, node)
 

@@ -250,7 +250,7 @@ class MigrateJob(Job[MigrateDraft]):
 
     # What the answer and the graphs read
 
-    def expected_end_ns(self) -> int | None:
+    def forecast_end_ns(self) -> int | None:
         """Return when the last migration will end, unless events have overtaken that forecast."""
         if self._end_of_all_ns is None or self._end_of_all_ns <= self.bridge.time_ns:
             return None

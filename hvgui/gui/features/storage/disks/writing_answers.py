@@ -12,7 +12,6 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
@@ -64,18 +63,25 @@ def problem_remarks(draft: Draft) -> list[Remark]:
     return list(remarks_of(problems, Assessment()))
 
 
-def progress_answer(part: JobPart, before_task: str) -> Brief:
+def progress_answer(job: Job[Any], before_task: str) -> Brief:
     """Return what the task is doing, and how long that will go on."""
+    part = job.parts[0]
     if part.task is None:
         return Brief(before_task, Rating.IN_PROGRESS)
-    return Brief(f"{part.task.message}.", Rating.IN_PROGRESS, outcome=_time_left(part.task, part.progress))
+    return Brief(f"{part.task.message}.", Rating.IN_PROGRESS, outcome=_time_left(job, part.task, part.progress))
 
 
-def _time_left(task: Task, progress: MigrationProgress | None) -> str:
-    if progress is None or progress.phase is not task.phase or progress.seconds_left_high is None:
+def _time_left(job: Job[Any], task: Task, progress: MigrationProgress | None) -> str:
+    if progress is not None and progress.phase is not task.phase:
+        progress = None
+    end_ns = job.expected_end_ns()
+    if job.venue.is_simulated and end_ns is not None and end_ns > job.bridge.time_ns:
+        time = format_time_left(in_seconds(end_ns - job.bridge.time_ns))
+    elif progress is not None and progress.seconds_left_high is not None:
+        time = format_time_left(progress.seconds_left_high)
+    else:
         return ""
-    time = format_time_left(progress.seconds_left_high)
-    if task.phase is Phase.FORMATTING:
+    if progress is None or task.phase is Phase.FORMATTING:
         return tr("About {time} left.", time=time)
     return tr("About {time} left at {rate}.", time=time, rate=format_rate(progress.link_bytes_per_second))
 

@@ -2,23 +2,18 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 from PySide6.QtCore import QPoint, QTimer, Signal
-from PySide6.QtGui import QHideEvent, QPainter, QPaintEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QSizePolicy, QWidget
+from PySide6.QtGui import QHideEvent, QShowEvent
+from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.records.storage import Lun, Volume
-from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace, rating_of_share
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_percent
-from hvgui.gui.cards.panels import Panel, ToneIcon, page_color
-from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.cards.panels import PageGround, Panel, ToneIcon
 from hvgui.gui.features.storage.volume.busy_list import BusyList
 from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
-from hvgui.gui.features.storage.volume.verdict import volume_verdict
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.states import part_of
@@ -30,20 +25,10 @@ from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.stored_files import storage_place_at
 from hvgui.gui.widgets.controls import Label, Part, WrappedLabel, hbox, spring, vbox
-from hvgui.gui.widgets.fix_question import fix_question
-from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.requests.health.report import HealthFinding, HealthFix
-from hvgui.requests.migration.storage_migration import MoveStorage
 
 _GAP = 10
 _DOT_MS = 50
 _MIN_GRAPH_HEIGHT = 64
-
-
-class _PageGround(QWidget):
-    def paintEvent(self, event: QPaintEvent) -> None:
-        with QPainter(self) as painter:
-            painter.fillRect(event.rect(), page_color())
 
 
 class VolumeTab(QScrollArea):
@@ -53,23 +38,17 @@ class VolumeTab(QScrollArea):
     """Emitted with the objects that the next menu is about."""
     opened = Signal(object)
     menu_wanted = Signal(object)
-    finding_wanted = Signal(str)
-    """Emitted with the key of a finding of the Health tab."""
-    command_wanted = Signal(str)
-    """Emitted with the ID of a command for the volume."""
 
-    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
+    def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("volume")
         self.setAccessibleName(tr("Summary"))
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
-        self._context = context
         self._view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self._place = StoragePlace()
         self._meter = TrafficMeter(self._place, LunId(0))
-        self._health_basis: tuple[object, ...] | None = None
         self._dots = QTimer(self)
         self._dots.setObjectName("move dots")
         self._dots.setInterval(_DOT_MS)
@@ -81,16 +60,11 @@ class VolumeTab(QScrollArea):
             picture.spot_left.connect(self._choose_volume_again)
         self._dots.timeout.connect(self.reach_picture.move_dots)
         cluster_view.refreshed.connect(self.refresh)
-        cluster_view.health.changed.connect(self.refresh)
         cluster_view.bridge.pace_changed.connect(self._animate)
         history_of(cluster_view.bridge).past_came.connect(self.refresh)
 
     def _lay_out(self) -> None:
-        page = _PageGround(self.viewport())
-        self.verdict = MessageBanner(page, "object band", "volume verdict")
-        self.verdict.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
-        self.verdict.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
-
+        page = PageGround(self.viewport())
         self.space_bar = SpaceBar(page, bar_lines=3.3)
         self.used = Label(role="strong", name="used space")
         self._space_panel = _panel(page, tr("What takes the space"), self.used, self.space_bar)
@@ -108,8 +82,8 @@ class VolumeTab(QScrollArea):
         self.graphs = VolumeGraphs(self._view.bridge, page)
         self.graphs.setMinimumHeight(_MIN_GRAPH_HEIGHT)
         middle = hbox((reach_panel, 1), (busy_panel, 1), spacing=_GAP)
-        rows = (self.verdict, self._space_panel, (middle, 7), (self.graphs, 4))
-        page.setLayout(vbox(*rows, margins=(16, _GAP, 16, _GAP), spacing=_GAP))
+        rows = (self._space_panel, (middle, 7), (self.graphs, 4))
+        page.setLayout(vbox(*rows, margins=(16, 0, 16, _GAP), spacing=_GAP))
         self.setWidget(page)
 
     def show_ref(self, ref: Ref) -> None:
@@ -140,17 +114,12 @@ class VolumeTab(QScrollArea):
         if place != self._place:
             self._place = place
             self._meter = TrafficMeter(place, lun.id)
-            self._health_basis = None
         traffic = self._meter.traffic_in(cluster, self._view.sample)
         self._show_space()
         self._show_reach(volume, lun, traffic)
         self._show_busy_vms(traffic)
         self.graphs.show_storage(volume, lun.id, traffic)
-        self._show_verdict(volume, lun)
-        self._hurry_health()
         self._animate()
-
-    # The pictures
 
     def _show_space(self) -> None:
         self.space_bar.show_place(self._view.cluster, self._place)
@@ -195,50 +164,6 @@ class VolumeTab(QScrollArea):
 
     def _choose_volume_again(self) -> None:
         self.chosen.emit(())
-
-    # The verdict
-
-    def _hurry_health(self) -> None:
-        """Health takes its time when only the clock has run. It has to look at once if the pictures change color."""
-        size, reach = self.space_bar.picture.size, self.reach_picture.reach
-        before = self._health_basis
-        self._health_basis = (size and rating_of_share(size.used_share), reach.rating, reach.copies)
-        if before not in (None, self._health_basis):
-            self._view.health.check_again()
-
-    def _show_verdict(self, volume: Volume | None, lun: Lun) -> None:
-        cluster, health = self._view.cluster, self._view.health
-        verdict = volume_verdict(cluster, health.report, volume, lun, self.space_bar.picture, self.reach_picture.reach)
-        if health.error and not verdict.rating.is_trouble:
-            verdict = verdict._replace(sentence=health.error, rating=Rating.UNKNOWN)
-        details = ""
-        if verdict.finding is None:
-            self.verdict.withdraw_remedy()
-        else:
-            details = " ".join(verdict.finding.details)
-            self._offer_remedy(verdict.finding)
-        self.verdict.show_message(verdict.sentence, verdict.rating.value, details, is_answer=health.report is not None)
-
-    def _offer_remedy(self, finding: HealthFinding) -> None:
-        fix = finding.fix
-        only_moves = all(isinstance(request, MoveStorage) for request in fix.requests)
-        if not fix.requests or self._view.health.is_outdated or self._context.past_reason:
-            self.verdict.offer_remedy(tr("Show in Health"), partial(self.finding_wanted.emit, finding.key))
-        elif only_moves and finding.kind == "volume-full" and self._ref.kind is Kind.VOLUME:
-            self.verdict.offer_remedy(tr("Move VMs off..."), partial(self.command_wanted.emit, "volume.move-off"))
-        elif fix.question:
-            self.verdict.offer_remedy(f"{fix.label.removesuffix('...')}...", partial(self._ask_about_fix, fix))
-        else:
-            self.verdict.offer_remedy(fix.label, partial(self._make_fix, fix))
-
-    def _make_fix(self, fix: HealthFix) -> None:
-        self._context.submit(fix.requests, starts_clock=True)
-
-    def _ask_about_fix(self, fix: HealthFix) -> None:
-        dialog = fix_question(fix, self._context.parent)
-        dialog.accepted.connect(partial(self._make_fix, fix))
-        self.destroyed.connect(dialog.reject)
-        dialog.open()
 
 
 def _panel(parent: QWidget, title: str, beside_title: Part, *contents: Part) -> Panel:

@@ -1,4 +1,4 @@
-"""The sentence at the top of a volume's page: Health's worst finding on it, or else how long its space lasts."""
+"""The sentence in the status line of a volume: Health's worst finding on it, or else how long its space lasts."""
 
 from __future__ import annotations
 

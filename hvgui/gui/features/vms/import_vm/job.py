@@ -250,6 +250,10 @@ class ImportJob(Job[ImportDraft]):
     def has_task(self, task: Task) -> bool:
         return super().has_task(task) or any(new.start == task for new in self._new_vms.values())
 
+    def running_tasks(self) -> list[Task]:
+        tasks = [new.start or new.part.task for new in self._new_vms.values() if new.phase.is_active]
+        return [task for task in tasks if task is not None]
+
     def lasting_warnings(self) -> list[Remark]:
         """Return what is still to be done about the new VMs."""
         problems = [problem for problem in self.draft.plan.warnings if problem.code in _LASTING_CODES]
@@ -288,8 +292,7 @@ class ImportJob(Job[ImportDraft]):
         if self.phase is JobPhase.DRAFTING and self.draft.requests:
             return replace(question, requests=self.draft.requests, assesses=True)
         if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
-            tasks = [new.start or new.part.task for new in self.new_vms if new.phase.is_active]
-            return replace(question, awaited=tuple(task.id for task in tasks if task is not None))
+            return replace(question, awaited=tuple(task.id for task in self.running_tasks()))
         return None
 
     def phase_of_parts(self) -> JobPhase:

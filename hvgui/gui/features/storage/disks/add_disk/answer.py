@@ -43,7 +43,7 @@ def answer_of(job: AddDiskJob) -> Brief:
         return _draft_answer(job)
     if job.phase.is_active:
         adding = counted(len(job.added.disks), "Adding the disk...", "Adding {count} disks...")
-        return progress_answer(job.parts[0], adding)
+        return progress_answer(job, adding)
     if job.phase is JobPhase.DONE:
         return _result(job)
     return unfinished_answer(job)

@@ -26,7 +26,7 @@ def expansion_answer(job: ExpandDiskJob) -> Brief:
     """Return the answer for the job's phase."""
     request = job.draft.request
     if job.phase.is_active:
-        return progress_answer(job.parts[0], tr("Expanding the disk..."))
+        return progress_answer(job, tr("Expanding the disk..."))
     if job.phase is JobPhase.DONE:
         return Brief(_result_text(job), Rating.GOOD, outcome=time_taken(job.parts[0].task))
     if job.phase.is_over:

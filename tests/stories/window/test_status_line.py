@@ -1,4 +1,4 @@
-"""The status band follows an outage or a drain from its cause to its result, and its numbers agree with the engine."""
+"""The status line follows an outage or a drain from its cause to its result, and its numbers agree with the engine."""
 
 from __future__ import annotations
 
@@ -18,12 +18,14 @@ from hvgui.cluster.records.vm_settings import Clients, MoveType
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.cards.panels import ShareBar
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.status import span
-from hvgui.gui.details.status_band import StatusBand, StepMeter
+from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.features.history.event_model import EventGroup
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
@@ -63,8 +65,8 @@ class Story:
         return self.app.window.panes
 
     @property
-    def band(self) -> StatusBand:
-        return self.panes.page.band
+    def line(self) -> StatusLine:
+        return self.panes.page.status_line
 
     @property
     def now_ns(self) -> int:
@@ -75,25 +77,25 @@ class Story:
 
     def says(self, text: str) -> None:
         def check() -> None:
-            assert text in self.band.text
-            assert cut_texts(self.band) == []
+            assert text in self.line.text
+            assert cut_texts(self.line) == []
 
         self.qtbot.waitUntil(check)
 
     def offers(self, command: str, *, is_there: bool = True) -> None:
-        self.until(lambda: (f"band {command}" in [one.objectName() for one in self.band.buttons]) is is_there)
+        self.until(lambda: (f"status {command}" in [one.objectName() for one in self.line.buttons]) is is_there)
 
     def ask(self, request: Request) -> None:
         self.panes.cluster_view.bridge.submit(request)
 
     def press(self, name: str) -> None:
-        button = next(one for one in self.band.findChildren(QAbstractButton, name) if one.isVisible())
+        button = next(one for one in self.line.findChildren(QAbstractButton, name) if one.isVisible())
         assert button.isEnabled()
         self.qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
 
     def on(self, ref: Ref) -> str:
         select_object(self.app, ref)
-        text = self.band.text
+        text = self.line.text
         select_object(self.app, CLUSTER)
         return text
 
@@ -120,23 +122,28 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
     story.says("NODE1 failed at 00:00:00. Its 6 VMs are down. 60 clients are cut off.")
     story.says("and will react in")
-    assert [button.text() for button in story.band.buttons] == ["Skip ahead", "Power on NODE1", "Undo"]
-    story.press("band time.skip")
+    assert [button.text() for button in story.line.buttons] == ["Skip ahead", "Power on NODE1", "Undo"]
+    story.panes.cluster_view.bridge.session.skip_to(30 * NANOSECONDS)
     story.says(" for NODE1, then fails over 6 VMs.")
-    assert story.now_ns == story.events("node-isolated")[0].time_ns
-    isolated, isolated_ns = story.band.text, story.now_ns
+    story.until(lambda: story.line.sentence.startswith("NODE1 failed at 00:00:00. 6 VMs will run again in about "))
+    isolated, isolated_ns, outlook = story.line.text, story.now_ns, story.line.sentence
     assert state_text(story.panes.cluster_view, vm_ref(0)) == "Unmonitored"
-    assert story.on(node_ref(0)) == isolated
+    assert story.on(node_ref(0)) == story.on(Ref(Kind.EVENTS)) == isolated
     assert "is down. 10 clients are cut off." in story.on(vm_ref(0))
-    assert story.on(node_ref(1)) == story.on(vm_ref(6)) == story.on(Ref(Kind.EVENTS)) == isolated
-    assert label_text(story.band, "band title") == "NODE1 failed at 00:00:00."
-    assert [row.line.text[:17] for row in story.band.findings.rows] == ["Its 6 VMs are dow", "The cluster waits"]
+    assert story.on(node_ref(1)) == story.on(vm_ref(6)) == "", "The failure doesn't affect them."
+    story.press("status more")
+    assert [row.line.text[:17] for row in story.line.details.findings.rows] == [
+        "Its 6 VMs are dow",
+        "The cluster waits",
+    ]
+    assert cut_texts(story.line.details) == []
+    story.qtbot.keyClick(story.line.details, Qt.Key.Key_Escape)
+    assert story.line.details.isHidden()
 
-    run_command(story.app, "time.skip")
-    story.says("Its 6 VMs are starting. 60 clients are cut off. The last restart ends in")
-    assert f"waits {span(story.events('isolation-over')[0].time_ns - isolated_ns)} for NODE1" in isolated
-    story.press("band time.skip")
+    story.press("status time.skip")
     story.says("6 VMs were down for")
+    assert outlook.endswith(f"in about {span(story.now_ns - isolated_ns)}.")
+    assert f"waits {span(story.events('isolation-over')[0].time_ns - isolated_ns)} for NODE1" in isolated
     assert story.app.window.focusWidget() is story.panes.page, "not Undo, which the space bar would press"
     vms = [cluster_of(story.app).vms[VmId(one)] for one in range(6)]
     assert all(vm.is_running for vm in vms)
@@ -146,22 +153,22 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
         f"NODE1 failed at 00:00:00. Its 6 VMs were down for {span(story.now_ns)}, and all run again. "
         "60 connections were lost. NODE1 is still down."
     )
-    assert story.band.text == story.on(node_ref(0)) == story.on(vm_ref(6)) == result
+    assert story.line.text == story.on(node_ref(0)) == result
     assert "10 connections were lost." in story.on(vm_ref(0))
 
     past = story.app.window.context.past
     assert past is not None
     past.look_at(isolated_ns)
     story.says(isolated)
-    story.until(lambda: not any(button.isEnabled() for button in story.band.buttons))
+    story.until(lambda: not any(button.isEnabled() for button in story.line.buttons))
     past.return_to_present()
     story.says(result)
     story.reopen()
     story.says(result)
-    story.press("band node.power-on")
+    story.press("status node.power-on")
     story.says("NODE1 rejoins the cluster in 3 min.")
-    story.press("close band")
-    assert story.band.isHidden()
+    story.press("close status")
+    assert story.line.text == ""
     assert story.on(vm_ref(0)) == ""
 
 
@@ -174,7 +181,8 @@ def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None
     story.until(lambda: story.now_ns == 600 * NANOSECONDS)
     story.says("succeeded")
     story.ask(SetMoveType(VmId(6), MoveType.QUICK))
-    story.until(lambda: not story.band.text)
+    story.until(lambda: not story.line.text)
+    select_object(story.app, CLUSTER)
     story.ask(CrashNode(NodeId(0)))
     counts = set()
     for seconds in range(630, 1000, 30):
@@ -182,18 +190,18 @@ def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None
         story.until(lambda: story.now_ns == seconds * NANOSECONDS)  # noqa: B023
         count = sum(one.amount for one in unavailable_vms(cluster_of(story.app)))
         story.says(f"{count} VMs are " if count else "6 VMs were down")
-        counts.add((count, "starting" in story.band.text))
-    assert {(6, True), (0, False)} <= counts, "the overview counts VMs that are restarting, as the band does"
-    story.press("band node.power-on")
+        counts.add((count, "starting" in story.line.text))
+    assert {(6, True), (0, False)} <= counts, "the overview counts VMs that are restarting, as the line does"
+    story.press("status node.power-on")
     session.skip_to(2000 * NANOSECONDS)
     story.until(lambda: story.now_ns == 2000 * NANOSECONDS)
     story.says("6 VMs were down")
     story.ask(SetMoveType(VmId(5), MoveType.QUICK))
-    story.until(lambda: not story.band.text)
+    story.until(lambda: not story.line.text)
 
 
 @pytest.mark.thorough
-def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(story: Story) -> None:
+def test_unaffected_vm_keeps_its_own_status_during_a_failure(story: Story) -> None:
     select_object(story.app, vm_ref(6))
     story.ask(LiveMigrate(VmId(6), NodeId(2)))
     story.says("Live migration from NODE2 to NODE3.")
@@ -201,11 +209,11 @@ def test_failure_replaces_the_result_of_an_unaffected_vm_and_joins_its_task(stor
     story.until(lambda: story.now_ns == 600 * NANOSECONDS)
     story.says("succeeded")
     story.ask(CrashNode(NodeId(0)))
-    story.says("NODE1 failed at 00:10:00. Its 6 VMs are down.")
-    story.offers("time.skip")
+    story.until(lambda: not cluster_of(story.app).nodes[NodeId(0)].has_power and not story.line.text)
+    assert story.line.sentence.startswith(f"{cluster_of(story.app).vms[VmId(6)].name} is running. If NODE3 fails:")
     story.ask(ShutDownVm(VmId(6)))
     story.says("is shutting down. The guest is stopping its services.")
-    story.says("NODE1 failed at 00:10:00.")
+    assert "NODE1" not in story.line.text
 
 
 @pytest.mark.thorough
@@ -217,10 +225,10 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     )
     story.says(told)
     assert story.on(Ref(Kind.VOLUME, NORTH)) == story.on(Ref(Kind.SAN, 1)) == story.on(node_ref(0)) == told
-    assert story.on(Ref(Kind.SAN, 0)) == told
+    assert story.on(Ref(Kind.SAN, 0)) == ""
     story.until(lambda: story.panes.activity._titles[1] == "Events (8 errors)")
-    story.press("band edit.undo")
-    story.until(lambda: story.app.window.notice.text.startswith("Undone: ") and story.band.isHidden())
+    story.press("status edit.undo")
+    story.until(lambda: story.app.window.notice.text.startswith("Undone: ") and not story.line.text)
     assert "FLASH-N" in story.app.window.notice.text
     assert story.panes.activity._titles[1] == "Events"
     story.until(story.app.window.registry.actions["edit.redo"].isEnabled)
@@ -244,7 +252,7 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
 
     story.panes.cluster_view.bridge.session.skip_to(10 * NANOSECONDS)
     story.says("fail in 29 min 50 s")
-    story.press("band san.restore")
+    story.press("status san.restore")
     story.says("FLASH-N failed at 00:00:00. 6 VMs were paused for 10 s, and all run again. No connection was lost.")
     assert len(story.events("runs-on")) == 6
 
@@ -254,38 +262,38 @@ def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) ->
     story.ask(DrainNode(NodeId(0)))
     story.says("NODE1 is draining. 0 of 6 virtual machines have moved.")
     story.says("The remaining VMs have 60 clients.")
-    story.until(lambda: label_text(story.band, "band aside"))
-    forecast, meter = label_text(story.band, "band aside"), story.band.findChild(StepMeter)
+    story.until(lambda: label_text(story.line, "status aside"))
+    forecast, meter = label_text(story.line, "status aside"), story.line.findChild(ShareBar)
     assert meter is not None
     assert meter.isVisible()
-    story.press("band time.skip")
+    story.press("status time.skip")
     story.says("NODE1 was drained in")
     took = span(story.events("drain-completed")[0].time_ns)
-    assert forecast == f"About {took} left"
+    assert forecast == f"About {format_time_left(in_seconds(story.now_ns))} left"
     story.says(f"NODE1 was drained in {took}. 6 VMs moved to ")
     story.says("No connection was lost.")
     assert not cluster_of(story.app).vms_on(NodeId(0))
     assert [type(row) for row in story.panes.events.model.rows] == [EventGroup]
-    story.press("band node.resume")
-    story.until(story.band.isHidden)
+    story.press("status node.resume")
+    story.until(lambda: not story.line.text)
 
 
 @pytest.mark.thorough
-def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None:
+def test_failing_roles_back_has_a_status_until_they_are_back(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
-    story.until(lambda: label_text(story.band, "band aside"))
-    story.press("band time.skip")
+    story.until(lambda: label_text(story.line, "status aside"))
+    story.press("status time.skip")
     story.offers("node.fail-back")
-    story.press("band node.fail-back")
+    story.press("status node.fail-back")
     story.says("VMs are failing back to NODE1. 0 virtual machines are on it.")
-    story.until(lambda: label_text(story.band, "band aside"))
-    forecast, began_ns = label_text(story.band, "band aside"), story.now_ns
-    story.press("band time.skip")
+    story.until(lambda: label_text(story.line, "status aside"))
+    forecast, began_ns = label_text(story.line, "status aside"), story.now_ns
+    story.press("status time.skip")
     story.says("failed back to it.")
-    assert forecast == f"About {span(story.events('failed-back')[0].time_ns - began_ns)} left"
+    assert forecast == f"About {format_time_left(in_seconds(story.events('failed-back')[0].time_ns - began_ns))} left"
     assert len(cluster_of(story.app).vms_on(NodeId(0))) == 6
-    story.press("close band")
-    story.until(story.band.isHidden)
+    story.press("close status")
+    story.until(lambda: not story.line.text)
 
 
 @pytest.mark.thorough
@@ -294,13 +302,13 @@ def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Sto
     vm = max(map(cluster.vms.__getitem__, cluster.vms_on(NodeId(0))), key=lambda vm: vm.clients.connections)
     story.ask(SetMoveType(vm.id, MoveType.QUICK))
     story.ask(DrainNode(NodeId(0)))
-    story.until(lambda: label_text(story.band, "band aside"))
-    story.press("band time.skip")
+    story.until(lambda: label_text(story.line, "status aside"))
+    story.press("status time.skip")
     story.says(f"{vm.name} resumed on ")
     story.offers("node.fail-back")
-    story.press("band node.fail-back")
-    story.until(lambda: label_text(story.band, "band aside"))
-    story.press("band time.skip")
+    story.press("status node.fail-back")
+    story.until(lambda: label_text(story.line, "status aside"))
+    story.press("status time.skip")
     story.says(f"failed back to it. {vm.clients.connections} connections were lost.")
 
 
@@ -321,11 +329,11 @@ def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
         story.ask(request)
         story.says(told)
         story.offers(way)
-        story.press(f"band {way}")
+        story.press(f"status {way}")
         story.offers(way, is_there=False)
         past.undo()
         past.undo()
-        story.until(story.band.isHidden)
+        story.until(lambda: not story.line.text)
     story.ask(HangClusterService(NodeId(0)))
     story.says("The Cluster service on NODE1 failed at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
 
@@ -337,19 +345,19 @@ def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.panes.cluster_view.bridge.session.skip_to(300 * NANOSECONDS)
     story.until(lambda: story.now_ns == 300 * NANOSECONDS)
     story.says("The cluster was shut down at ")
-    story.press("band cluster.start")
+    story.press("status cluster.start")
     story.says("It starts again in ")
-    story.press("band time.skip")
-    story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.band.text)
+    story.press("status time.skip")
+    story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.line.text)
 
 
 @pytest.mark.thorough
-def test_band_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish) -> None:
+def test_status_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish) -> None:
     story = Story(qtbot, lambda _: furnished(sample("todays-business")))
     client = next(one.id for one in cluster_of(story.app).networks.values() if one.name == "Client")
     story.ask(CutLink(NodeId(0), client))
     story.says("18 virtual machines have no network.")
-    story.press("band link.restore")
+    story.press("status link.restore")
     story.says("No VM was interrupted.")
 
 

@@ -1,0 +1,236 @@
+"""What the status line says about an object while nothing is happening to it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+
+from PySide6.QtCore import QObject, Signal
+
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.quorum import nodes_in
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.volume_facts import is_use_known
+from hvgui.cluster.values.ids import LunId, VolumeId
+from hvgui.cluster.values.units import format_percent
+from hvgui.gui.details.failure_forecast import FailureForecast
+from hvgui.gui.details.outage_repairs import node_troubles
+from hvgui.gui.details.status import SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
+from hvgui.gui.details.volume_status import VolumeStatus
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.labels.following import is_unanswered
+from hvgui.gui.model.labels.network import link_state
+from hvgui.gui.model.labels.pool_states import pool_text
+from hvgui.gui.model.labels.storage import lun_text
+from hvgui.gui.model.labels.vms import ref_name, vm_status
+from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at, switch_ref, vm_ref
+from hvgui.gui.model.terms import is_simulated
+from hvgui.gui.model.tree_text import cell_icon, state_text, vms_tint
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.verdicts.storage_statements import fullness
+from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
+
+_VM_GROUPS = (Kind.SERVICES, Kind.FOLDER, Kind.SEARCH)
+_MEMBER_COUNTS = {
+    Kind.NODES: ("{count} node", "{count} nodes"),
+    Kind.PLACE: ("{count} node", "{count} nodes"),
+    Kind.VOLUMES: ("{count} volume", "{count} volumes"),
+    Kind.STORAGE: ("{count} LUN", "{count} LUNs"),
+    Kind.NETWORKS: ("{count} network", "{count} networks"),
+    Kind.SWITCHES: ("{count} virtual switch", "{count} virtual switches"),
+}
+_TROUBLE = ("bad", "warning")
+_MAX_NAMED_TROUBLES = 12
+
+
+class CalmStatus(QObject):
+    """Some of it is calculated in the background, and only while it's asked for."""
+
+    changed = Signal()
+    """Emitted when such a calculation has a result."""
+
+    def __init__(self, view: ClusterView, parent: QObject) -> None:
+        super().__init__(parent)
+        self._view = view
+        self.forecast = FailureForecast(view, self)
+        self.forecast.changed.connect(self.changed)
+        self._volume = VolumeStatus(view)
+        self._counted_vms: dict[Ref, Status] = {}
+        view.health.changed.connect(self.changed)
+        view.refreshed.connect(self._on_refresh)
+
+    def of(self, ref: Ref) -> Status | None:
+        """Return the status of an object. None stands for the cluster's verdicts."""
+        view = self._view
+        if ref.kind is Kind.VM:
+            return self._of_vm(view.cluster.vms[ref.vm])
+        if ref.kind is Kind.NODE and view.cluster.nodes[ref.node].is_up:
+            return self._with_forecast(ref, _is(ref_name(view.cluster, ref), state_text(view, ref)))
+        self.stop()
+        if ref.kind in (Kind.CLUSTER, Kind.SERVICES) and is_simulated() and not view.cluster.vms:
+            return _first_steps()
+        return self._of_other(ref)
+
+    def stop(self) -> None:
+        """Stop calculating, because the line has something else to say."""
+        self.forecast.stop()
+
+    def _of_other(self, ref: Ref) -> Status | None:
+        if ref.kind is Kind.CLUSTER:
+            return None
+        if ref.kind in (Kind.VOLUME, Kind.LUN):
+            return self._volume.of(ref)
+        if ref.kind in _VM_GROUPS:
+            if ref not in self._counted_vms:
+                self._counted_vms[ref] = _of_vms(self._view, ref)
+            return self._counted_vms[ref]
+        if ref.kind in _MEMBER_COUNTS:
+            return _of_group(self._view, ref)
+        if ref.kind is Kind.EVENTS:
+            return calm(tr("No failure or maintenance is known to be in progress."))
+        return _of_object(self._view, ref)
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        if refresh.vms or refresh.removed_vms or refresh.things:
+            self._counted_vms.clear()
+
+    def _of_vm(self, vm: VirtualMachine) -> Status:
+        cluster = self._view.cluster
+        me = (vm_ref(vm.id),)
+        state = _is(vm.name, vm_status(cluster, vm))
+        if vm.state is VmState.RUNNING:
+            return self._with_forecast(me[0], state)
+        self.stop()
+        if vm.state is VmState.PAUSED:
+            refusals = ResumeVm(vm.id).refusals(cluster)
+            way = StatusAction(tr("Resume"), "vm.resume", me)
+        else:
+            refusals = StartVm(vm.id).refusals(cluster)
+            way = StatusAction(tr("Start"), "vm.start", me)
+        if refusals:
+            return calm(state, str(refusals[0]))
+        return calm(state, ways=(way,))
+
+    def _with_forecast(self, ref: Ref, state: str) -> Status:
+        said = self.forecast.of(ref)
+        return calm(state, joined(sentence(said.verdict), said.why), said.tone)
+
+
+def _first_steps() -> Status:
+    me = (Ref(Kind.CLUSTER),)
+    create = StatusAction(tr("New virtual machine..."), "new-vm.create", me, is_main=True)
+    bring = StatusAction(tr("Import with new ID..."), "file.import-vm", me)
+    advice = tr("Create or import one, and then right-click it to migrate it, add a disk or change its memory.")
+    return Status(tr("This lab has no virtual machines yet"), advice, ways=(create, bring))
+
+
+def _is(name: str, state: str) -> str:
+    return tr("{name} is {state}", name=name, state=_in_sentence(state))
+
+
+def _in_sentence(state: str) -> str:
+    return state[:1].lower() + state[1:]
+
+
+def _tally(whole: str, states: Iterable[str]) -> str:
+    """Return `80 virtual machines: 78 running, 2 off`, or `All 4 nodes are up`."""
+    counts = Counter(states).most_common()
+    if not counts:
+        return whole
+    if len(counts) == 1:
+        state, count = counts[0]
+        return counted(count, "{whole} is {state}", "All {whole} are {state}", whole=whole, state=_in_sentence(state))
+    parts = [f"{count:,} {_in_sentence(state)}" for state, count in counts]
+    return f"{whole}: {', '.join(parts)}"
+
+
+def _of_vms(view: ClusterView, ref: Ref) -> Status:
+    cluster = view.cluster
+    if ref.kind is Kind.SERVICES:
+        vms = list(cluster.vms.values())
+        tint = vms_tint(view)
+    else:
+        vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
+        tint = vms_tint(view, ref)
+    whole = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
+    return calm(_tally(whole, (vm_status(cluster, vm) for vm in vms)), tone=_tone_of(tint))
+
+
+def _of_object(view: ClusterView, ref: Ref) -> Status:
+    tone = _tone_of(cell_icon(view, ref)[1])
+    name = ref_name(view.cluster, ref)
+    if ref.kind is Kind.LINK:
+        name = tr("The link")
+    state = _state_of(view, ref)
+    if tone in _TROUBLE or is_unanswered(view.cluster):
+        return calm(f"{name}: {state}", tone=tone)
+    return calm(_is(name, state))
+
+
+def _of_group(view: ClusterView, ref: Ref) -> Status:
+    """Name the members that have trouble, the worst first, or else count them by their state."""
+    cluster = view.cluster
+    members = _members(view, ref)
+    whole = counted(len(members), *_MEMBER_COUNTS[ref.kind])
+    tints = {member: cell_icon(view, member)[1] for member in members}
+    troubled = [member for tone in _TROUBLE for member in members if tints[member] == tone]
+    if not troubled:
+        return calm(_tally(whole, (_state_of(view, member) for member in members)))
+    worst = troubled[0]
+    title = tr("{count} of {whole} need attention", count=f"{len(troubled):,}", whole=whole)
+    if len(troubled) == 1:
+        title = tr("1 of {whole} needs attention", whole=whole)
+    findings = tuple(
+        Remark(Rating(tints[member]), f"{ref_name(cluster, member)}: {_state_of(view, member)}.")
+        for member in troubled[:_MAX_NAMED_TROUBLES]
+    )
+    repairs = node_troubles(cluster, [member.node for member in troubled if member.kind is Kind.NODE]).ways
+    show = StatusAction(tr("Show {name}", name=ref_name(cluster, worst)), SHOW_OBJECT, (worst,))
+    return calm(title, tone=tints[worst], ways=(*repairs, show), findings=findings)
+
+
+def _members(view: ClusterView, ref: Ref) -> list[Ref]:
+    cluster = view.cluster
+    match ref.kind:
+        case Kind.VOLUMES:
+            return [Ref(Kind.VOLUME, volume) for volume in cluster.volumes]
+        case Kind.STORAGE:
+            return [Ref(Kind.LUN, lun) for lun in cluster.luns]
+        case Kind.NETWORKS:
+            return [Ref(Kind.NETWORK, network) for network in cluster.networks]
+        case Kind.SWITCHES:
+            return [switch_ref(switch.name) for switch in every_switch(cluster)]
+        case Kind.PLACE if (place := place_at(cluster, ref)) is not None:
+            return [node_ref(node) for node in nodes_in(cluster, place)]
+        case _:
+            return [node_ref(node) for node in cluster.nodes]
+
+
+def _state_of(view: ClusterView, ref: Ref) -> str:
+    """Return an object's state, also where the tree shows a figure or nothing in its place."""
+    cluster = view.cluster
+    state = state_text(view, ref)
+    if ref.kind is Kind.VOLUME:
+        volume = cluster.volumes[VolumeId(ref.number)]
+        if fullness(volume).is_trouble and is_use_known(cluster, volume):
+            share = format_percent(volume.used_bytes / max(1, volume.size_bytes))
+            return tr("{state}, {share} full", state=state, share=share)
+    elif ref.kind is Kind.LUN:
+        state = lun_text(cluster, cluster.luns[LunId(ref.number)])[0]
+    elif ref.kind is Kind.LINK:
+        state = link_state(cluster, cluster.links[ref.link])
+    elif ref.kind is Kind.SWITCH and cell_icon(view, ref)[1] not in _TROUBLE:
+        state = tr("On all nodes")
+    elif ref.kind is Kind.POOL:
+        state = view.of_hardware(pool_text)[0]
+    elif ref.kind is Kind.SAN and not state and not is_simulated():
+        state = tr("Only known through its LUNs")
+    return state or tr("Up")
+
+
+def _tone_of(tint: str) -> str:
+    if tint in _TROUBLE:
+        return tint
+    return "accent"

@@ -1,0 +1,188 @@
+"""Everything about a status that its line has no room for. It opens over the page, and so moves nothing."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QPainter, QPaintEvent
+from PySide6.QtWidgets import QFrame, QPushButton, QSizePolicy, QWidget
+
+from hvgui.gui.details.status import ONLY_SHOW, Status, StatusAction, sentence
+from hvgui.gui.model.migration import ProgressStep
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.finding_list import FindingLine, FindingList
+
+_BAR, _GAP = 6, 4
+_GAP_BELOW_TEXT = 3
+_GAP_AFTER_TEXT = 8
+_FINDINGS_AT_FIRST = 8
+
+
+class StepMeter(QWidget):
+    """Progress of each step side by side, with the step's name below it."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        set_accessible_role(self, QAccessible.Role.ProgressBar)
+        self.setObjectName("steps")
+        self._steps: tuple[ProgressStep, ...] = ()
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+
+    def show_steps(self, steps: tuple[ProgressStep, ...]) -> None:
+        """Show other steps, or new progress of the same steps."""
+        if steps == self._steps:
+            return
+        grows = bool(steps) and any(step.title for step in steps) is not any(step.title for step in self._steps)
+        self._steps = steps
+        self.setVisible(bool(steps))
+        present = next((step for step in steps if step.is_present), None)
+        if present is not None:
+            self.setAccessibleName(tr("{step}, {percent} %", step=present.title, percent=round(present.done * 100)))
+        if grows:
+            self.updateGeometry()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        words = self.fontMetrics().height() + _GAP_BELOW_TEXT if any(step.title for step in self._steps) else 0
+        return QSize(200, _BAR + words)
+
+    def widths(self) -> tuple[list[float], bool]:
+        """Return the width of each step, and whether all names fit.
+
+        Each step is as wide as its name, and the weights share the rest. Without room for that, only the current step
+        is named.
+        """
+        room, whole = self.width() - _GAP * (len(self._steps) - 1), sum(step.weight for step in self._steps)
+        least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps]
+        shares = [room * step.weight / whole for step in self._steps]
+        if sum(least) > room or all(share >= needed for share, needed in zip(shares, least, strict=True)):
+            return shares, sum(least) <= room
+        rest = room - sum(least)
+        return [needed + rest * step.weight / whole for step, needed in zip(self._steps, least, strict=True)], True
+
+    def _bold(self) -> QFont:
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        return bold
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        scheme, painter = colors(), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        left, bold = 0.0, self._bold()
+        widths, all_fit = self.widths()
+        for step, width in zip(self._steps, widths, strict=True):
+            painter.setPen(QColor(scheme.border) if scheme.name == "contrast" else Qt.PenStyle.NoPen)
+            painter.setBrush(QColor(scheme.border) if scheme.name != "contrast" else Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(QRectF(left, 0.5, width, _BAR - 1), 3, 3)
+            if step.done > 0:
+                painter.setPen(Qt.PenStyle.NoPen)
+                painter.setBrush(QColor(scheme.accent))
+                painter.drawRoundedRect(QRectF(left, 0.5, max(4.0, width * step.done), _BAR - 1), 3, 3)
+            painter.setFont(bold if step.is_present else self.font())
+            painter.setPen(QColor(scheme.text if step.is_present else scheme.muted))
+            if all_fit or step.is_present:
+                start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
+                painter.drawText(QRectF(start, _BAR + _GAP_BELOW_TEXT, self.width(), self.height()), _title(step))
+            left += width + _GAP
+        painter.end()
+
+
+def _title(step: ProgressStep) -> str:
+    return f"{step.number}  {step.title}" if step.number else step.title
+
+
+class StatusDetails(QFrame):
+    """It follows the status while it's open. Esc or a click elsewhere closes it."""
+
+    way_chosen = Signal(object)
+
+    def __init__(self, line: QWidget) -> None:
+        super().__init__(line, Qt.WindowType.Popup)
+        self.setObjectName("status details")
+        self.setProperty("role", "status details")
+        # Otherwise a click on the button that has opened it would close it and open it again.
+        self.setAttribute(Qt.WidgetAttribute.WA_NoMouseReplay)
+        self._line = line
+        self._title = WrappedLabel(parent=self, role="strong", name="status title")
+        self._text = WrappedLabel(parent=self, name="status explanation")
+        for label in (self._title, self._text):
+            label.setTextFormat(Qt.TextFormat.PlainText)
+            label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.findings = FindingList("", "status findings")
+        self.findings.show_at_first(_FINDINGS_AT_FIRST)
+        self.steps = StepMeter(self)
+        self.steps.hide()
+        self.buttons: list[QPushButton] = []
+        self._ways: tuple[StatusAction, ...] = ()
+        self._rows: list[QWidget] = []
+        self._column = vbox(self._title, self._text, self.findings, self.steps, margins=12, spacing=8)
+        self.setLayout(self._column)
+
+    def show_status(self, status: Status, ways: tuple[StatusAction, ...], why_frozen: str) -> None:
+        """Show a status, with those of its buttons that the line has left out or can't explain."""
+        self._title.setText(sentence(status.title))
+        self._text.setText(status.text)
+        self._text.setVisible(bool(status.text))
+        # A row is identified by its place, because a countdown changes its text every second.
+        lines = [FindingLine(place, finding.rating, finding.text) for place, finding in enumerate(status.findings)]
+        self.findings.show_lines(lines, is_new=True)
+        self.findings.setVisible(bool(lines))
+        self.steps.show_steps(status.steps)
+        if ways != self._ways:
+            self._show_ways(ways)
+        for button, way in zip(self.buttons, ways, strict=True):
+            enable_way(button, way, why_frozen)
+        self.setAccessibleName(status.words)
+        self._fit()
+
+    def event(self, event: QEvent) -> bool:
+        """Follow the height of the texts, which is only known once they have their width."""
+        is_handled = super().event(event)
+        if event.type() is QEvent.Type.LayoutRequest:
+            self._fit()
+        return is_handled
+
+    def _fit(self) -> None:
+        self.setFixedWidth(self._line.width())
+        self._column.activate()
+        self.resize(self.width(), self._column.totalMinimumSize().height())
+        self.move(self._line.mapToGlobal(QPoint(0, self._line.height() + 2)))
+
+    def _show_ways(self, ways: tuple[StatusAction, ...]) -> None:
+        for row in self._rows:
+            row.hide()
+            row.deleteLater()
+        self._ways = ways
+        self._rows = []
+        self.buttons = []
+        for way in ways:
+            row = QWidget(self)
+            button = push_button(escape_mnemonic(way.title), f"status {way.command}", partial(self._choose, way), row)
+            words = WrappedLabel(way.explanation or way.tip, row)
+            row.setLayout(hbox(button, (words, 1), margins=0, spacing=12))
+            self._column.addWidget(row)
+            row.show()
+            self._rows.append(row)
+            self.buttons.append(button)
+        widest = max((button.sizeHint().width() for button in self.buttons), default=0)
+        for button in self.buttons:
+            button.setMinimumWidth(widest)
+
+    def _choose(self, way: StatusAction) -> None:
+        self.hide()
+        self.way_chosen.emit(way)
+
+
+def enable_way(button: QPushButton, way: StatusAction, why_frozen: str) -> None:
+    """Disable a button that would change the past, and say why."""
+    if why_frozen and way.command not in ONLY_SHOW:
+        button.setEnabled(False)
+        button.setToolTip(why_frozen)
+    else:
+        button.setEnabled(True)
+        button.setToolTip(way.tip or way.explanation)

@@ -1,0 +1,322 @@
+"""The status line below the tabs of every page: the present state of the page's object, with its cure."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from PySide6.QtCore import QEvent, Qt, Signal
+from PySide6.QtGui import QResizeEvent
+from PySide6.QtWidgets import QAbstractButton, QFrame, QPushButton, QSizePolicy, QWidget
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.cards.panels import ShareBar, ToneIcon
+from hvgui.gui.details.calm_status import CalmStatus
+from hvgui.gui.details.current_status import status_of, with_offered_ways
+from hvgui.gui.details.status import SKIP, Status, StatusAction
+from hvgui.gui.details.status_details import StatusDetails, enable_way
+from hvgui.gui.features.overview.top_line import VerdictLine
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.following import trouble_text
+from hvgui.gui.model.migration import share_of
+from hvgui.gui.model.objects import Kind, Ref, exists
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, hbox, link_button, tool_button
+from hvgui.lab.messages.frames import Frame
+
+_PADDING = 16
+"""What the line is higher than its text."""
+_GAP, _LINK_GAP = 8, 18
+_BAR_WIDTH = 80
+_MIN_TEXT_SHARE = 0.5
+"""Buttons move into the details, the last one first, rather than leave the sentence less of the line than this."""
+
+
+class StatusLine(QFrame):
+    """Its height never changes. A result stays until it's closed or the user asks for something else, and that of a
+    task only while its VM is selected."""
+
+    way_chosen = Signal(object)
+    """Emitted with a StatusAction when its button is clicked."""
+
+    def __init__(self, cluster_view: ClusterView, page: QWidget) -> None:
+        """`page` gets the focus when the focused button disappears."""
+        super().__init__(page)
+        self.setObjectName("status line")
+        self.setProperty("role", "status line")
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+        self._cluster_view = cluster_view
+        self._page = page
+        self._ref = Ref(Kind.CLUSTER)
+        self.status: Status | None = None
+        """None while the cluster's verdicts are shown."""
+        self._ended: Task | None = None
+        self._second = -1
+        """The simulated second for which the countdown was last shown."""
+        self._trouble = ""
+        self._ways: tuple[StatusAction, ...] = ()
+        self.buttons: tuple[QPushButton, ...] = ()
+        self.details: StatusDetails | None = None
+        self.calm = CalmStatus(cluster_view, self)
+        self._lay_out()
+        self._show(None)
+        cluster_view.refreshed.connect(self.follow)
+        cluster_view.happened_changed.connect(self._refresh)
+        cluster_view.incidents.changed.connect(self._refresh)
+        cluster_view.bridge.timeline_changed.connect(self._on_timeline)
+        cluster_view.bridge.frame_arrived.connect(self._on_frame)
+        job_clock_of(cluster_view.bridge).changed.connect(self._refresh)
+        self.calm.changed.connect(self._refresh)
+
+    def _lay_out(self) -> None:
+        self.verdicts = VerdictLine(self._cluster_view, self)
+        self._sign = ToneIcon(self, pixels=16)
+        self._sentence = ElidedLabel(self)
+        self._sentence.setObjectName("status sentence")
+        self._sentence.setProperty("role", "")
+        self._bar = ShareBar(self)
+        self._bar.setFixedWidth(_BAR_WIDTH)
+        self._aside = Label(parent=self, role="strong", name="status aside")
+        self.account_link = link_button(tr("What happened"), "status what happened", self._show_account)
+        self.account_link.setToolTip(tr("Shows how long each VM was down, the cause and the evidence."))
+        self.more = tool_button("chevron-down", tr("Show all details"), "status more", self.open_details)
+        self._close = tool_button("x", tr("Close"), "close status", self._close_result)
+        keep_space(self.account_link, self.more, self._close)
+        self._links = hbox(self.account_link, spacing=_LINK_GAP)
+        self._words = QWidget(self)
+        parts = (self._sign, (self._sentence, 1), self._bar, self._aside, Gap(4), self._links, self.more, self._close)
+        self._words.setLayout(hbox(*parts, margins=(6, 0, 8, 0), spacing=_GAP))
+        self._words.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
+        self.setLayout(hbox((self.verdicts, 1), (self._words, 1), margins=(3, 1, 3, 1), spacing=0))
+        self._fit_height()
+
+    @property
+    def text(self) -> str:
+        """Everything that the line and its details say about what is happening. Empty while nothing is."""
+        if self.status is None or self.status.is_calm:
+            return ""
+        return self.status.words
+
+    @property
+    def sentence(self) -> str:
+        """What the line itself says."""
+        return self._sentence.whole_text()
+
+    @property
+    def can_skip(self) -> bool:
+        """Whether the line offers to skip ahead."""
+        return any(way.command == SKIP for way in self._ways)
+
+    def skip(self) -> None:
+        """Run the simulation to the end of the wait that the line shows."""
+        if self.status is not None and self.can_skip:
+            self._cluster_view.bridge.session.skip_to(self.status.next_ns)
+
+    def first_button(self) -> QAbstractButton | None:
+        """Return the button at which the keyboard enters the line."""
+        buttons = (*self.verdicts.buttons, *self.buttons, self.account_link, self.more)
+        return next((button for button in buttons if button.isVisible() and button.isEnabled()), None)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Show the status of another object."""
+        if ref != self._ref:
+            self._ref = ref
+            self._ended = None
+        self._refresh()
+
+    def follow(self, refresh: Refresh) -> None:
+        """Update after the cluster has changed."""
+        if refresh.replaced:
+            self._ended = None
+        for task in refresh.ended_tasks:
+            if self._ref.kind is Kind.VM and task.vm == self._ref.vm:
+                self._ended = task
+        self._refresh()
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme, or with another size of text."""
+        self._close.setIcon(icon("x"))
+        self.more.setIcon(icon("chevron-down"))
+        self.verdicts.redraw()
+        self._fit_height()
+        self._fit_buttons()
+
+    def open_details(self) -> None:
+        """Show the whole status over the page."""
+        if self.details is None:
+            self.details = StatusDetails(self)
+            self.details.way_chosen.connect(self._choose)
+        self._fill_details()
+        self.details.show()
+
+    # Following the cluster
+
+    def _on_frame(self, frame: Frame) -> None:
+        following = self._cluster_view.bridge.following
+        if following is not None and trouble_text(following) != self._trouble:
+            # A lost connection changes no record, so no refresh tells of it.
+            self._trouble = trouble_text(following)
+            self._refresh()
+        if self.status is None or self.status.next_ns is None:
+            return
+        second = (self.status.next_ns - frame.time_ns) // NANOSECONDS
+        # At high speeds the second changes with every frame, and the regular refreshes are enough.
+        if second != self._second and (not frame.pace.playing or frame.pace.wanted_speed <= 2):
+            self._second = second
+            self._refresh()
+
+    def _on_timeline(self) -> None:
+        self._refresh()
+        self._enable_buttons()
+
+    def _refresh(self) -> None:
+        view = self._cluster_view
+        if not exists(view.cluster, self._ref):
+            return  # The page is about to show another object.
+        status = status_of(view, self._ref, self._ended)
+        if status is not None:
+            self.calm.stop()
+        elif (calm := self.calm.of(self._ref)) is not None:
+            status = with_offered_ways(view, calm)
+        if status != self.status:
+            self._show(status)
+
+    # Showing
+
+    def _show(self, status: Status | None) -> None:
+        self.status = status
+        self._show_ways(() if status is None else status.ways)
+        if status is None:
+            self._give_up_focus()
+        self._words.setVisible(status is not None)
+        self.verdicts.setVisible(status is None)
+        if status is None:
+            set_tone(self, "")
+            self._sentence.show_message("")
+            self.setAccessibleName(tr("Status"))
+            if self.details is not None:
+                self.details.hide()
+            return
+        is_colored = not status.is_calm or status.tone in ("warning", "bad")
+        set_tone(self, status.tone if is_colored else "")
+        self._sign.show_tone(status.tone, status.icon)
+        self._sentence.show_message(status.summary or status.words)
+        self._aside.setText(status.aside)
+        self._aside.setVisible(bool(status.aside))
+        self._bar.show_share(status.done_share or share_of(status.steps), "accent")
+        self._bar.setVisible(bool(status.steps) or status.done_share is not None)
+        self._give_up_focus_of_results(status)
+        self.account_link.setVisible(bool(status.incident_key))
+        self._close.setVisible(status.result_of is not None)
+        self.setAccessibleName(status.words)
+        self._fit_buttons()
+        if self.details is not None and self.details.isVisible():
+            self._fill_details()
+
+    def _show_ways(self, ways: tuple[StatusAction, ...]) -> None:
+        if ways == self._ways:
+            return
+        focused = next((button.objectName() for button in self.buttons if button.hasFocus()), None)
+        if focused is not None:
+            self._give_up_focus()
+        for button in self.buttons:
+            button.hide()
+            button.deleteLater()
+        self._ways = ways
+        self.buttons = tuple(map(self._add_button, ways))
+        self._enable_buttons()
+        for button in self.buttons:
+            if button.objectName() == focused:
+                button.setFocus()
+
+    def _add_button(self, way: StatusAction) -> QPushButton:
+        button = link_button(escape_mnemonic(way.title), f"status {way.command}", partial(self._choose, way))
+        if way.is_main:
+            button.setProperty("role", "main")
+        keep_space(button)
+        self._links.addWidget(button, 0, Qt.AlignmentFlag.AlignVCenter)
+        button.show()
+        return button
+
+    def _enable_buttons(self) -> None:
+        why_frozen = reason_of(self._cluster_view.bridge.timeline)
+        for button, way in zip(self.buttons, self._ways, strict=True):
+            enable_way(button, way, why_frozen)
+
+    def _give_up_focus(self) -> None:
+        """Qt would pass the focus from a disappearing button to Undo, which Space would then press."""
+        if self._words.isAncestorOf(self.window().focusWidget()):
+            self._page.setFocus()
+
+    def _give_up_focus_of_results(self, status: Status) -> None:
+        loses_link = self.account_link.hasFocus() and not status.incident_key
+        loses_close = self._close.hasFocus() and status.result_of is None
+        if loses_link or loses_close:
+            self._page.setFocus()
+
+    def _fit_height(self) -> None:
+        self.setFixedHeight(self.fontMetrics().height() + _PADDING)
+
+    def _fit_buttons(self) -> None:
+        """Show the buttons that leave the sentence enough room, and the way to the details if there are any."""
+        status = self.status
+        if status is None:
+            return
+        fixed = (self._sign, self._bar, self._aside, self.account_link, self._close)
+        room = self.width() - self.more.sizeHint().width() - 5 * _GAP
+        room -= sum(max(part.minimumWidth(), part.sizeHint().width()) + _GAP for part in fixed if not part.isHidden())
+        text_width = self._sentence.fontMetrics().horizontalAdvance(self.sentence)
+        min_text_width = min(text_width, _MIN_TEXT_SHARE * self.width())
+        fits = True
+        for place, button in enumerate(self.buttons):
+            width = button.sizeHint().width() + _LINK_GAP
+            fits = fits and (place == 0 or room - width >= min_text_width)
+            button.setVisible(fits)
+            if fits:
+                room -= width
+        has_named_steps = any(step.title for step in status.steps)
+        has_more = bool(status.summary or self._ways_in_details()) or has_named_steps or text_width > room
+        self.more.setVisible(has_more or self.more.hasFocus())
+
+    def _ways_in_details(self) -> tuple[StatusAction, ...]:
+        pairs = zip(self.buttons, self._ways, strict=True)
+        return tuple(way for button, way in pairs if button.isHidden() or way.explanation)
+
+    def _fill_details(self) -> None:
+        if self.details is not None and self.status is not None:
+            why_frozen = reason_of(self._cluster_view.bridge.timeline)
+            self.details.show_status(self.status, self._ways_in_details(), why_frozen)
+
+    # What the buttons do
+
+    def _choose(self, way: StatusAction) -> None:
+        if way.command == SKIP:
+            self.skip()
+        else:
+            self.way_chosen.emit(way)
+
+    def _show_account(self) -> None:
+        if self.status is not None:
+            self._cluster_view.incident_wanted.emit(self.status.incident_key)
+
+    def _close_result(self) -> None:
+        if self.status is not None and self.status.result_of is not None:
+            self._ended = None
+            self._cluster_view.incidents.close(self.status.result_of)
+
+    # Qt functions
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._fit_buttons()
+
+    def changeEvent(self, event: QEvent) -> None:
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.FontChange:
+            self._fit_height()

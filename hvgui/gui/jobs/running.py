@@ -1,0 +1,120 @@
+"""Gathers the running tasks into the jobs that a user has asked for: one drain, and not its twenty migrations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
+from hvgui.gui.model.migration import share_done
+from hvgui.gui.style.translate import counted
+
+_MAX_ALIKE = 3
+"""More tasks of one kind than this are one job, such as the start of a folder of VMs."""
+
+
+class RunningJob(NamedTuple):
+    """A job that is queued or running."""
+
+    title: str
+    task: TaskId | None
+    """The task or operation by which it's opened. None: it only has its rows in the list of tasks."""
+    began_ns: int
+    done_share: float
+    seconds_left: float | None
+    end_ns: int | None
+    """Only set if a forecast of the lab has it."""
+
+
+def running_jobs(view: ClusterView) -> list[RunningJob]:
+    """Return the jobs, the oldest first."""
+    cluster = view.cluster
+    if not cluster.tasks and not cluster.operations.running:
+        return []
+    jobs = [_of_operation(view, operation) for operation in _own_operations(view)]
+    tasks = {task.id: task for task in _own_tasks(view)}
+    for job in jobs_in(view.bridge):
+        own = [tasks.pop(task.id) for task in job.running_tasks() if task.id in tasks]
+        if own:
+            jobs.append(_of_tasks(view, own, own[0].id, len(job.parts), job.began_ns))
+    by_kind: dict[TaskKind, list[Task]] = {}
+    for task in tasks.values():
+        by_kind.setdefault(task.kind, []).append(task)
+    for kind, alike in by_kind.items():
+        if len(alike) > _MAX_ALIKE or (kind is TaskKind.FAILOVER and len(alike) > 1):
+            jobs.append(_of_tasks(view, alike, None, len(alike)))
+        else:
+            jobs += [_of_tasks(view, [task], task.id, 1) for task in alike]
+    return sorted(jobs, key=lambda job: job.began_ns)
+
+
+def _own_operations(view: ClusterView) -> list[Operation]:
+    """Leave out the drains and restarts that rolling maintenance begins by itself."""
+    running = view.cluster.operations.running
+    if not any(operation.request in PLAN_REQUESTS for operation in running):
+        return list(running)
+    batch = view.cluster.maintenance.batch
+    return [operation for operation in running if operation.request in PLAN_REQUESTS or operation.node not in batch]
+
+
+def _own_tasks(view: ClusterView) -> Iterator[Task]:
+    """Leave out the migrations that belong to a drain, a failback or rolling maintenance."""
+    cluster = view.cluster
+    running = cluster.operations.running
+    busy_nodes = {operation.node for operation in running}
+    targets = {operation.node for operation in running if operation.request == "resume-node"}
+    if any(operation.request in PLAN_REQUESTS for operation in running):
+        busy_nodes.update(cluster.maintenance.batch)
+        targets.update(cluster.maintenance.batch)
+    sources = busy_nodes & {node.id for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
+    for task in cluster.tasks.values():
+        is_part = task.kind.is_migration and (task.source in sources or task.target in targets)
+        if not is_part and not task.state.has_ended:
+            yield task
+
+
+def _of_operation(view: ClusterView, operation: Operation) -> RunningJob:
+    title = job_name(view.bridge, operation)
+    if operation.request not in PLAN_REQUESTS:
+        title = f"{title} {operation.subject}"
+    end_ns = job_clock_of(view.bridge).end_ns([operation.id])
+    left = seconds_left(view, operation)
+    share = share_of_time(view, operation.asked_ns, left)
+    return RunningJob(title, operation.id, operation.asked_ns, share, left, end_ns)
+
+
+def _of_tasks(
+    view: ClusterView, tasks: Sequence[Task], opened_by: TaskId | None, count: int, began_ns: int | None = None
+) -> RunningJob:
+    first = tasks[0]
+    subject = counted(count, "{count} VM", "{count} VMs")
+    if count == 1:
+        subject = view.bridge.task_log.vm_name_of(first)
+    if began_ns is None:
+        began_ns = view.bridge.task_log.first_of_job(first).asked_ns
+    end_ns = job_clock_of(view.bridge).end_ns(task.id for task in tasks)
+    if end_ns is not None:
+        left: float | None = in_seconds(end_ns - view.time_ns)
+    else:
+        left = _longest_estimate(view, tasks)
+    share = share_of_time(view, began_ns, left)
+    if left is None and count == 1:
+        share = share_done(view, first)
+    return RunningJob(f"{job_name(view.bridge, first)} {subject}", opened_by, began_ns, share, left, end_ns)
+
+
+def _longest_estimate(view: ClusterView, tasks: Sequence[Task]) -> float | None:
+    longest = 0.0
+    for task in tasks:
+        estimate = seconds_left(view, task)
+        if estimate is None:
+            return None
+        longest = max(longest, estimate)
+    return longest

@@ -1,0 +1,88 @@
+"""What a job is called and how long it still takes. Every place in the window gets both from here."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.states import TASK_KINDS
+from hvgui.gui.model.labels.vms import rough_time_left
+from hvgui.gui.style.translate import tr
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.model.cluster_view import ClusterView
+
+OPERATION_NAMES = {
+    "drain-node": "Drain",
+    "stop-cluster-service": "Stop Cluster Service",
+    "resume-node": "Fail roles back",
+    "shut-down-node": "Shut down node",
+    "shut-down-cluster": "Shut Down Cluster",
+    "start-cluster": "Start Cluster",
+    "patch-nodes": "Rolling maintenance",
+    "upgrade-nodes": "Rolling upgrade",
+    "power-on-node": "Power on",
+    "start-cluster-service": "Start Cluster Service",
+    "add-node": "Add Node",
+    "force-quorum": "Force Cluster Start",
+    "turn-on-maintenance": "Turn on exclusive access",
+    "take-volume-offline": "Take offline",
+    "move-coordinator": "Move coordinator",
+    "move-lun": "Move LUN",
+    "repair-volume": "Repair",
+    "rebalance-pool": "Rebalance",
+    "delete-snapshot": "Delete snapshot",
+    "take-snapshot": "Take snapshot",
+    "apply-snapshot": "Apply snapshot",
+    "revert": "Revert",
+    "add-disks": "Add disk",
+    "expand-disk": "Expand disk",
+    "record-export": "Export",
+}
+"""Names by the request that started the operation."""
+PLAN_REQUESTS = ("patch-nodes", "upgrade-nodes")
+"""The operations that take one node after the other."""
+
+
+def job_name(bridge: Bridge, task: Task | Operation) -> str:
+    """Return the name of the job that a task belongs to. An import keeps its name while its VM starts."""
+    if isinstance(task, Operation):
+        return tr(OPERATION_NAMES.get(task.request, task.request))
+    return tr(TASK_KINDS[bridge.task_log.first_of_job(task).kind])
+
+
+def seconds_left(view: ClusterView, task: Task | Operation) -> float | None:
+    """Return the time until the whole job has ended, or None if it has, or if that isn't known."""
+    if task.state.has_ended:
+        return None
+    clock = job_clock_of(view.bridge)
+    end_ns = clock.end_ns([task.id])
+    if end_ns is not None:
+        return in_seconds(end_ns - view.time_ns)
+    # A real job, or one that ends beyond the forecast, has only its present speed to go by.
+    progress = view.progress.get(task.id)
+    if progress is None or clock.is_calculating(task.id):
+        return None
+    return progress.seconds_left_high
+
+
+def time_left_text(view: ClusterView, task: Task | Operation) -> str:
+    """Return `About 10 s left`, a range for a real job, or an empty string."""
+    if view.bridge.following is not None and not task.state.has_ended:
+        return rough_time_left(view.progress.get(task.id))
+    seconds = seconds_left(view, task)
+    if seconds is None:
+        return ""
+    return tr("About {span} left", span=format_time_left(seconds))
+
+
+def share_of_time(view: ClusterView, began_ns: int, left_seconds: float | None) -> float:
+    """Return how much of a job's time has passed, or 0 if that isn't known."""
+    passed_seconds = max(0.0, in_seconds(view.time_ns - began_ns))
+    if left_seconds is None or not passed_seconds:
+        return 0.0
+    return passed_seconds / (passed_seconds + left_seconds)
