@@ -253,15 +253,16 @@ def _handle_entry(world: World, ending_flow: int | None) -> bool:
         if (task := task_of(world.flows.owners[ending_flow])) is not None:
             world.procedures[task].flow_ended(world)
         return False
-    counts = world.agenda.counts(world.agenda.first(), world)
-    _, _, _, entry = world.agenda.pop()
+    agenda = world.agenda
+    counts = agenda.counts(agenda.first(), world)
+    _, _, _, entry = agenda.pop()
     if counts:
         HANDLERS[type(entry)](world, entry)
-    if not isinstance(entry, _TOGETHER):
+    if not agenda.is_due(world.now_ns) or not isinstance(entry, _TOGETHER):
         return False
     # A loaded world doesn't have obsolete entries, so they mustn't end a series.
-    world.agenda.drop_obsolete(world, world.now_ns)
-    next_ns, _, _, next_entry = world.agenda.first()
+    agenda.drop_obsolete(world, world.now_ns)
+    next_ns, _, _, next_entry = agenda.first()
     return next_ns == world.now_ns and type(next_entry) is type(entry)
 
 

@@ -2,18 +2,23 @@
 
 The aims for 16 nodes with 400 VMs on two cores are 2 s and 20 s. It's planned as the window does it, in an open lab
 that has to run to 22:00 first and to start its workers. Then it's planned again with another choice.
+
+With `--against COMMIT`, it compares the processor time of the whole plan instead, on the first sample and with 400 VMs.
+The two sources run side by side, so that they meet the same load. The aim is a third of the time of 26ffb06e.
 """
 
 from __future__ import annotations
 
+import argparse
 import tempfile
 import time
 from pathlib import Path
 
 from measuring import say, sized
+from speed import TOP, Line, Row, measure_in_turns, run_job, unpack
 
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Stage
+from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceChoices, Stage
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.lab.running.session import Session
 
@@ -38,8 +43,20 @@ def measure(session: Session, choices: MaintenanceChoices, last: Stage) -> None:
     say(f"  {planning.answer.result().verdict}")
 
 
-def main() -> None:
-    """Plan twice."""
+def compare(commit: str, runs: int) -> None:
+    """Print the processor times of whole plans, before and now."""
+    with tempfile.TemporaryDirectory() as folder:
+        sources = (unpack(commit, Path(folder)), TOP)
+        for cluster in sized(("medium-business-3", VMS), (VMS,)):
+            job = ("whole_plan", cluster, runs)
+            results = measure_in_turns(Row([Line("", job)]), sources, 1, run_job, at_once=2)
+            before, now = (figures[job][0] for figures in results)
+            times = f"{before['value']:.1f} s ({before['note']}), now {now['value']:.1f} s ({now['note']})"
+            say(f"{times}: {before['value'] / now['value']:.2f} times as fast")
+
+
+def plan_twice() -> None:
+    """Print when the stages of a plan are complete, and when the first one is with another choice."""
     with tempfile.TemporaryDirectory() as folder:
         record = generate_cluster(NODES, VMS, PROFILES["2022"], link_bytes_per_second=_TEN_GIGABIT)
         session = Session.new(record, path=Path(folder) / "bench.hvlab")
@@ -52,6 +69,18 @@ def main() -> None:
             measure(session, MaintenanceChoices(install_seconds=300.0), Stage.FIRST_RUN)
         finally:
             session.close()
+
+
+def main() -> None:
+    """See the top of the file."""
+    options = argparse.ArgumentParser(description=__doc__)
+    options.add_argument("--against", metavar="COMMIT")
+    options.add_argument("--runs", type=int, default=RUNS)
+    asked = options.parse_args()
+    if asked.against is None:
+        plan_twice()
+    else:
+        compare(asked.against, asked.runs)
 
 
 if __name__ == "__main__":

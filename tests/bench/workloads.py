@@ -65,6 +65,23 @@ def rolling_maintenance(nodes: int, vms: int) -> Work:
     return work
 
 
+def whole_plan(cluster: str | int, runs: int) -> Work:
+    """Plan the usual patch night with all its stages, in one process. `cluster`: a sample, or a number of VMs."""
+    from hvgui.engine.new_world import new_world
+    from hvgui.exchange.building.samples import sample
+    from hvgui.lab.maintenance.planning import plan_maintenance
+
+    record = sample(cluster) if isinstance(cluster, str) else _generated(max(2, cluster // 25), cluster)
+    world = new_world(record, 1)
+
+    def work() -> Figures:
+        forecast = plan_maintenance(world, runs=runs)
+        assert forecast.is_complete and forecast.runs == runs, forecast.verdict
+        return {"note": f"{len(record.vms)} VMs, {len(forecast.shortcuts) + len(forecast.tried_in_vain)} ideas"}
+
+    return work
+
+
 def storm(nodes: int, vms: int, transport: str) -> Work:
     """Start a live migration of every VM within a minute, each to a random node, and wait for all of them.
 
@@ -255,6 +272,7 @@ ENGINE_WORKLOADS = {
         sample_hours,
         figures,
         rolling_maintenance,
+        whole_plan,
         storm,
         site_failure,
         repair,

@@ -136,13 +136,24 @@ def return_drained_vms(world: World) -> None:
         if home not in world.cluster.nodes or not _accepts_vms(world, home):
             _end_return(world, home, returning)
             continue
-        waiting = []
+        waiting, has_slot = [], free_places(world.cluster, home) > 0
         for vm in returning.waiting:
-            if not _try_return(world, vm, home):
-                waiting.append(vm)  # noqa: PERF401 - the condition starts migrations
+            if not has_slot and _needs_slot(world.cluster.vms.get(vm), home):
+                waiting.append(vm)
+            elif _try_return(world, vm, home):
+                has_slot = free_places(world.cluster, home) > 0
+            else:
+                waiting.append(vm)
         world.returns[home] = replace(returning, waiting=tuple(waiting))
         if not waiting and not any(_is_migrating(world, vm) for vm in returning.vms):
             _end_return(world, home, returning)
+
+
+def _needs_slot(vm: VirtualMachine | None, home: NodeId) -> bool:
+    """Return whether a VM surely can't return without a slot for a migration. That is quicker than trying it."""
+    if vm is None or vm.state is not VmState.RUNNING or vm.starts_again:
+        return False
+    return vm.owner != home and vm.highly_available
 
 
 def _try_return(world: World, vm_id: VmId, home: NodeId) -> bool:

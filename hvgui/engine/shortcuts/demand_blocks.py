@@ -41,6 +41,11 @@ class DemandBlock:
         row: Column = self.values[self.ticks.index(tick)]
         return row
 
+    def each_second_from(self, tick: int) -> Column:
+        """Return the demands of one of its seconds, and of as many as follow it without a gap."""
+        row = self.ticks.index(tick)
+        return self.values[row:] if self.ticks.step == 1 else self.values[row : row + 1]
+
     @cached_property
     def highest(self) -> Column:
         """Return the highest demand of each VM."""
@@ -114,14 +119,6 @@ class DemandBlocks:
         vms = max(1, len(curves.vms))
         count = min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms), longest_block(vms))
         return self._calculate(curves, range(tick, tick + count * every, every), seed)
-
-    def for_task_from(self, curves: Curves, tick: int, seed: int) -> Column:
-        """Return the demands of consecutive seconds of a task from this one on, for as long as a block lasts."""
-        block = self.block(curves, tick, seed, for_task=True)
-        row = block.ticks.index(tick)
-        if block.ticks.step != 1:
-            return block.values[row : row + 1]
-        return block.values[row:]
 
     def every_second_from(self, curves: Curves, tick: int, seed: int, all_vms: int) -> Column:
         """Return the demands of consecutive seconds from this one on, for as long as a block lasts."""

@@ -34,16 +34,21 @@ def averaged(average: Column, demand: Column, at_once: NDArray[np.bool_]) -> Col
     if at_once.size - np.count_nonzero(at_once) <= _FEW_A_SECOND * len(demand):
         _average_one_by_one(found, at_once)
         return found[1:]
+    # A VM that is off would need an exception in every second, so its column is only corrected at the end.
+    always = at_once.all(axis=0)
+    has_zeros = not (found.all(axis=0) | always).all()
+    last, has_anew = found[0], set(np.flatnonzero((at_once & ~always).any(axis=1)).tolist())
     # With an array instead of a number, numpy has nothing to convert in each second.
-    has_zeros, share = not found.all(), np.full(len(average), AVERAGED_SHARE)
-    last, has_anew = found[0], set(np.flatnonzero(at_once.any(axis=1)).tolist())
+    share = np.full(len(average), AVERAGED_SHARE)
+    subtract, multiply, add = np.subtract, np.multiply, np.add
     for second, (wants, mean) in enumerate(zip(demand, found[1:], strict=True)):
-        np.subtract(wants, last, mean)
-        np.multiply(mean, share, mean)
-        np.add(mean, last, mean)
+        subtract(wants, last, mean)
+        multiply(mean, share, mean)
+        add(mean, last, mean)
         if has_zeros or second in has_anew:
             np.putmask(mean, at_once[second] | (last <= 0.0) if has_zeros else at_once[second], wants)
         last = mean
+    found[1:, always] = demand[:, always]
     return found[1:]
 
 

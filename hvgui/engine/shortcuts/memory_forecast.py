@@ -14,8 +14,10 @@ Compared with `dynamic_memory.tick` in: tests/engine/shortcuts/test_memory_forec
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Container
+from collections.abc import Callable, Container
 from copy import copy
+from functools import partial
+from math import inf
 from typing import NamedTuple, Self
 
 import numpy as np
@@ -102,6 +104,14 @@ class FastMemory(MemoryColumns):
         column = np.zeros(len(self.can_change))
         column[self.dynamic_vms] = values
         return column
+
+    def go_to(self, forecast: MemoryAhead, tick: int) -> None:
+        """Take the demands of one of a forecast's seconds."""
+        row = tick - forecast.first_tick
+        self._average, self._last_demand = (
+            self.for_all_vms(forecast.average[row]),
+            self.for_all_vms(forecast.demand[row]),
+        )
 
     def targets_of(self, vms: Rows, average: Column) -> Column:
         """Return the memory that some VMs should have for these demands, if their memory can change."""
@@ -263,6 +273,10 @@ class MemoryChange(NamedTuple):
     """0: its memory has come to rest."""
 
 
+_new_change: Callable[[tuple[int, bool, VmId, int]], MemoryChange] = partial(tuple.__new__, MemoryChange)
+"""Takes a third of the time of the class's own constructor, which is written in Python."""
+
+
 class MemoryAhead:
     """What dynamic memory will do from `first_tick` on, for as long as every node has enough memory.
 
@@ -270,8 +284,8 @@ class MemoryAhead:
     curves and free memory (`holds_for`), and for this memory of VMs. See `still_has_room` for other free memory.
     """
 
-    _TABLES = ("_highest", "assigned", "average", "changes", "demand", "outdated", "owner", "restless")
-    __slots__ = (*_TABLES, "_last_tick", "first_tick", "holds_for", "span")
+    _TABLES = ("_growth", "_highest", "assigned", "average", "changes", "demand", "outdated", "owner", "restless")
+    __slots__ = (*_TABLES, "_last_tick", "_most_growth_bytes", "first_tick", "holds_for", "span")
 
     def __init__(self, first_tick: int, holds_for: tuple[int, int], owner: Rows, assigned: Column) -> None:
         self.first_tick = self._last_tick = first_tick
@@ -283,6 +297,10 @@ class MemoryAhead:
         self.span = _FIRST_SECONDS
         self._highest: Column = np.zeros(0)
         """By VM with dynamic memory: its highest target in these seconds."""
+        self._growth: Column = np.zeros(0)
+        """By VM with dynamic memory: the most that it can gain from any of these seconds on."""
+        self._most_growth_bytes = inf
+        """The sum of that. A node with so much free memory needs no closer look."""
         self.restless: set[int] = set()
         """The VMs whose memory may change in these seconds, or might if they weren't busy."""
         self.outdated: set[VmId] = set()
@@ -304,6 +322,8 @@ class MemoryAhead:
 
     def changes_until(self, tick: int) -> list[MemoryChange]:
         """Return the remaining changes before a second."""
+        if not self.changes or self.changes[0].tick >= tick:
+            return []
         return self.changes[: bisect_left(self.changes, (tick,))]
 
     def end_before(self, tick: int) -> None:
@@ -318,6 +338,8 @@ class MemoryAhead:
 
     def still_has_room(self, memory: FastMemory, owner: Rows, free: dict[NodeId, int]) -> bool:
         """Return whether every node surely has room in the remaining seconds, with these owners and free memory."""
+        if free and self._most_growth_bytes <= min(free.values()):
+            return True
         vms, room = memory.dynamic_vms, _by_node(free)
         # Memory only moves toward a target, so it never exceeds both its present size and the highest target.
         most = np.maximum(self._highest - self.assigned[vms], 0.0) * memory.can_change[vms]
@@ -353,22 +375,28 @@ class MemoryAhead:
         self.changes = [change for change in self.changes if change.vm not in self.outdated]
         for vm in self.outdated:
             column = int(vms.searchsorted(vm))
-            self.average[row:, column] = self._follow(memory, vm, tick, self.demand[row:, column])
+            averages = self._follow(memory, vm, tick, self.demand[row:, column])
+            self.average[row:, column] = averages
+            (highest,) = memory.targets_of(vms[column : column + 1], np.array([max(averages)]))
+            # It may have started with little memory, or none.
+            self._highest[column], self._growth[column] = highest, highest
         self.changes.sort()
-        self._highest = memory.targets_of(vms, self.average[row:].max(axis=0))
+        self._most_growth_bytes = float(self._growth.sum())
         self.restless.update(self.outdated)
         self.outdated.clear()
 
     def _follow(self, memory: FastMemory, vm: VmId, tick: int, demands: Column) -> list[float]:
         """Add the changes of one VM from a second on, unsorted, and return its averages."""
         averages, steps = course(memory.guest(vm, self.assigned), demands.tolist())
-        self.changes += [MemoryChange(tick + second, step > 0, vm, step) for second, step in steps]
+        self.changes += [_new_change((tick + second, step > 0, vm, step)) for second, step in steps]
         return averages
 
     def _seconds_with_room(self, memory: FastMemory, average: Column, free: dict[NodeId, int]) -> int:
         """Return for how many seconds all nodes have room for the targets of their VMs, and for each change."""
         vms = memory.dynamic_vms
-        self._highest = memory.targets_of(vms, average.max(axis=0))
+        lowest, self._highest = memory.targets_of(vms, np.array([average.min(axis=0), average.max(axis=0)]))
+        self._growth = self._highest - np.minimum(lowest, self.assigned[vms])
+        self._most_growth_bytes = float(self._growth.sum())
         if self.still_has_room(memory, self.owner, free):
             return len(average)
         assigned, can_change, owner, room = self.assigned[vms], memory.can_change[vms], self.owner[vms], _by_node(free)

@@ -20,17 +20,17 @@ from hvgui.engine.physics.balloon import Column
 from hvgui.engine.physics.guest_load import Curves, Use, have_room
 from hvgui.engine.shortcuts.demand_blocks import DemandBlock, DemandBlocks
 from hvgui.engine.shortcuts.shared_settings import fork_sharing, own_columns
-from hvgui.engine.state.guests import Guests, SharingTerms
+from hvgui.engine.state.guests import Guests, SharingSettings, SharingTerms
 
 _SETTINGS = ("vcpus", "_weight", "_reserve", "_limit", "_emulation_processors")
 
 
 class _Room(NamedTuple):
-    """Whether every guest gets its demand in all seconds of a block. None: that hasn't been worth a look yet."""
+    """Whether every guest gets its demand in all seconds of a block."""
 
     terms: SharingTerms
     block: DemandBlock
-    is_enough: bool | None
+    is_enough: bool
 
 
 class FastGuests(Guests):
@@ -43,6 +43,7 @@ class FastGuests(Guests):
         self.demands = DemandBlocks()
         self._terms: SharingTerms | None = None
         self._terms_curves: Curves | None = None
+        self._settings: SharingSettings | None = None
         self._postponed: tuple[SharingTerms, Curves, int] | None = None
         """The terms, curves and seed of the present second, until its shares have been calculated."""
         self._counts_work = False
@@ -67,8 +68,10 @@ class FastGuests(Guests):
         curves = self.demands.curves(Use.CPU, cluster)
         terms, work, pace = self._known_terms(curves), self.work.copy(), self.pace
         while self.tick < tick:
-            demand = self.demands.for_task_from(curves, self.tick + 1, seed)[: tick - self.tick]
-            for next_pace in terms.pace(terms.share_many(demand)):
+            block = self.demands.block(curves, self.tick + 1, seed, for_task=True)
+            demand = block.each_second_from(self.tick + 1)[: tick - self.tick]
+            has_room = self._has_room(terms, block)
+            for next_pace in terms.pace(terms.wanted_processors(demand) if has_room else terms.share_many(demand)):
                 work += pace
                 pace = next_pace
             self.tick += len(demand)
@@ -79,9 +82,19 @@ class FastGuests(Guests):
         self._postponed = (self._known_terms(curves), curves, seed)
 
     def _known_terms(self, curves: Curves) -> SharingTerms:
-        if self._terms is None or self._terms_curves is not curves:
-            self._terms, self._terms_curves = self._sharing_terms(curves), curves
+        if self._terms_curves is not curves:
+            self._terms_curves, self._terms, self._settings = curves, None, None
+        if self._terms is None:
+            self._terms = self._sharing_terms(curves)
         return self._terms
+
+    def _sharing_settings(self, curves: Curves) -> SharingSettings:
+        if self._settings is None:
+            self._settings = super()._sharing_settings(curves)
+        return self._settings
+
+    def _may_emulate(self) -> bool:
+        return self._settings is None or self._settings.some_are_emulated
 
     def shares_of(self, demand: Column, cluster: Cluster) -> Column:
         """Return what `delivered` will be in seconds with these demands (row: second), if nothing else changes."""
@@ -91,20 +104,17 @@ class FastGuests(Guests):
         self._postponed = None
         block = self.demands.block(curves, self.tick, seed, for_task=self._counts_work)
         demand = block.at(self.tick)
-        self._delivered = terms.wanted_processors(demand) if self._has_room(terms, block) else terms.share(demand)
+        has_room = len(block.ticks) > 1 and self._has_room(terms, block)
+        self._delivered = terms.wanted_processors(demand) if has_room else terms.share(demand)
         self._pace = terms.pace(self._delivered)
 
     def _has_room(self, terms: SharingTerms, block: DemandBlock) -> bool:
         """Return whether the nodes are known to have room for the highest demands of a block."""
         room = self._room
         if room is None or room.terms is not terms or room.block is not block:
-            # Looking at the whole block only pays off if the terms last, so that waits for their second use.
-            self._room = _Room(terms, block, None)
-            return False
-        if room.is_enough is None:
-            highest = terms.wanted_processors(block.highest)
-            room = self._room = _Room(terms, block, have_room(highest, terms.owner, terms.left_for_guests))
-        return bool(room.is_enough)
+            is_enough = have_room(terms.wanted_processors(block.highest), terms.owner, terms.left_for_guests)
+            room = self._room = _Room(terms, block, is_enough)
+        return room.is_enough
 
     @property
     def delivered(self) -> Column:
@@ -120,7 +130,7 @@ class FastGuests(Guests):
 
     def restore(self, delivered: Column, pace: Column, work: Column) -> None:
         super().restore(delivered, pace, work)
-        self._postponed = self._terms = None
+        self._postponed = self._terms = self._settings = None
         self._known_vms_on = {}
 
     def drop_caches(self) -> None:
@@ -153,6 +163,7 @@ class FastGuests(Guests):
     # Noticing changes. `update_vm` ends in `update_state`, and `grow` and `narrow` end in `restore`.
 
     def update_vm(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
+        self._settings = None
         own_columns(self, _SETTINGS)
         super().update_vm(vm, stands_still=stands_still)
 
@@ -164,7 +175,7 @@ class FastGuests(Guests):
         super().update_state(vm, stands_still=stands_still)
 
     def update_nodes(self, cluster: Cluster) -> None:
-        self._terms = None
+        self._terms = self._settings = None
         super().update_nodes(cluster)
 
     def set_own_processors(self, node: NodeId, processors: float) -> None:
@@ -173,6 +184,6 @@ class FastGuests(Guests):
             super().set_own_processors(node, processors)
 
     def forget(self, vm: VmId) -> None:
-        self._terms, self._known_vms_on = None, {}
+        self._terms, self._settings, self._known_vms_on = None, None, {}
         own_columns(self, _SETTINGS)
         super().forget(vm)

@@ -8,6 +8,8 @@ Compared with `dynamic_memory.tick` in: tests/engine/shortcuts/test_memory_forec
 from __future__ import annotations
 
 from collections import Counter
+from itertools import accumulate
+from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.vms import memory_file_lun, memory_file_volume
@@ -20,6 +22,9 @@ from hvgui.requests.checks.storage_checks import memory_file_room
 
 if TYPE_CHECKING:
     from hvgui.engine.shortcuts.fast_world import FastWorld
+
+_VM, _STEP_BYTES = itemgetter(2), itemgetter(3)
+"""Of a `MemoryChange`."""
 
 
 def tick(world: FastWorld) -> None:
@@ -119,8 +124,12 @@ def _still_holds(world: FastWorld, forecast: MemoryAhead, tick: int) -> bool:
 
 def _first_noticed(world: FastWorld, changes: list[MemoryChange]) -> MemoryChange | None:
     """Return the first change that something may be waiting for, or that takes free storage close to a threshold."""
-    if changes and world.awaits_room:
+    if not changes:
+        return None
+    if world.awaits_room:
         return changes[0]
+    if _are_far_from_thresholds(world, changes):
+        return None
     moved, farthest = Counter[VmId](), Counter[VmId]()
     leeway: dict[Home, float] = {}
     for change in changes:
@@ -128,12 +137,25 @@ def _first_noticed(world: FastWorld, changes: list[MemoryChange]) -> MemoryChang
         farther_bytes = abs(moved[change.vm]) - farthest[change.vm]
         if farther_bytes > 0:
             farthest[change.vm] += farther_bytes
-            vm = world.cluster.vms[change.vm]
-            home = (memory_file_volume(vm), memory_file_lun(vm))
+            home = _home_of(world, change.vm)
             leeway[home] = (leeway[home] if home in leeway else leeway_bytes(world, home)) - farther_bytes
             if leeway[home] <= 0.0 or change.vm in world.uncounted_bytes:
                 return change
     return None
+
+
+def _are_far_from_thresholds(world: FastWorld, changes: list[MemoryChange]) -> bool:
+    """Return whether each volume could take all of these changes in the same direction. That's quick to see."""
+    if world.uncounted_bytes:
+        return False
+    total_bytes = sum(map(abs, map(_STEP_BYTES, changes)))
+    homes = {_home_of(world, vm) for vm in set(map(_VM, changes))}
+    return all(leeway_bytes(world, home) > total_bytes for home in homes)
+
+
+def _home_of(world: FastWorld, vm_id: VmId) -> Home:
+    vm = world.cluster.vms[vm_id]
+    return memory_file_volume(vm), memory_file_lun(vm)
 
 
 def _files_fit(world: FastWorld, forecast: MemoryAhead, tick: int) -> bool:
@@ -152,25 +174,36 @@ def _files_fit(world: FastWorld, forecast: MemoryAhead, tick: int) -> bool:
 
 def _carry_out(world: FastWorld, forecast: MemoryAhead, tick: int) -> None:
     """Make the changes that were calculated ahead, up to and including a second."""
-    memory, row = world.memory, tick - forecast.first_tick
-    memory.restore(memory.for_all_vms(forecast.average[row]), memory.for_all_vms(forecast.demand[row]), memory.visible)
+    memory = world.memory
+    memory.go_to(forecast, tick)
     changes = forecast.changes_until(tick + 1)
     if not changes:
         return
     del forecast.changes[: len(changes)]
-    # A node lists its VMs in the order of their last change. So each VM's earlier changes are made as one, and its last
-    # one apart, which keeps that order.
-    steps: dict[VmId, tuple[int, int]] = {}
-    for _, grows, vm, step_bytes in changes:
-        memory.moving[vm] = bool(step_bytes)
-        if step_bytes:
-            earlier_bytes = sum(steps.pop(vm, ()))
-            steps[vm] = (earlier_bytes, step_bytes)
-            forecast.assigned[vm] += step_bytes
-        if grows:
-            memory.visible[vm] = max(memory.visible[vm], forecast.assigned[vm])
-    for vm, (earlier_bytes, last_bytes) in steps.items():
-        if earlier_bytes:
-            dynamic_memory.change_memory(world, vm, earlier_bytes)
-        dynamic_memory.change_memory(world, vm, last_bytes)
+    for vm, moves in _by_vm(changes).items():
+        steps = [step_bytes for step_bytes in moves if step_bytes]
+        memory.moving[vm] = bool(moves[-1])
+        if not steps:
+            continue
+        sizes = list(accumulate(steps, initial=int(forecast.assigned.item(vm))))
+        memory.visible[vm] = max(memory.visible.item(vm), *sizes)
+        forecast.assigned[vm] = sizes[-1]
+        total_bytes = sizes[-1] - sizes[0]
+        if total_bytes and not world.without_file_room and (total_bytes < 0) == (steps[-1] < 0):
+            dynamic_memory.change_memory(world, vm, total_bytes)
+            continue
+        # The last step stays apart where its direction matters, or the VM wouldn't count as changed without it.
+        if total_bytes != steps[-1]:
+            dynamic_memory.change_memory(world, vm, total_bytes - steps[-1])
+        dynamic_memory.change_memory(world, vm, steps[-1])
     forecast.holds_for = _revisions(world)
+
+
+def _by_vm(changes: list[MemoryChange]) -> dict[VmId, list[int]]:
+    """Return the steps of each VM. The VMs are in the order of their last change, in which their nodes list them."""
+    steps_of: dict[VmId, list[int]] = {}
+    for _, _, vm, step_bytes in changes:
+        steps = steps_of.pop(vm, []) if step_bytes else steps_of.get(vm, [])
+        steps.append(step_bytes)
+        steps_of[vm] = steps
+    return steps_of

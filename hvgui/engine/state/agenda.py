@@ -5,7 +5,8 @@ from __future__ import annotations
 import enum
 import heapq
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeVar
+from functools import cache
+from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
 
 import msgspec
 
@@ -39,6 +40,9 @@ class Class(enum.IntEnum):
 class AgendaEntry(msgspec.Struct, frozen=True, gc=False):
     """A planned event. `handles` registers the function for each kind."""
 
+    has_stamp: ClassVar[bool] = False
+    """Whether each timer of this kind has a number of its own, so that no two entries are equal."""
+
     def counts(self, world: World) -> bool:
         """Return whether the event still applies. The state may have changed since it was scheduled."""
         del world
@@ -66,7 +70,7 @@ class Agenda:
         self._newest: dict[tuple[int, AgendaEntry], int] = {}
         """By time and entry: the serial of the one that counts."""
         for time_ns, _, entry_serial, entry in sorted(self.heap, key=lambda item: item[2]):
-            if _can_expire(entry):
+            if _can_revive(type(entry)):
                 self._newest[time_ns, entry] = entry_serial
 
     def fork(self) -> Agenda:
@@ -80,19 +84,22 @@ class Agenda:
         """Schedule an event."""
         self.serial += 1
         heapq.heappush(self.heap, (time_ns, order._value_, self.serial, entry))
-        if _can_expire(entry):
+        if _can_revive(type(entry)):
             self._newest[time_ns, entry] = self.serial
 
     def first(self) -> Item:
         """Return the next event without removing it. An empty agenda has one that never comes."""
         return self.heap[0] if self.heap else _NOTHING
 
+    def is_due(self, time_ns: int) -> bool:
+        """Return whether an event is planned up to a time."""
+        return bool(self.heap) and self.heap[0][0] <= time_ns
+
     def counts(self, item: Item, world: World) -> bool:
         """Return whether one of the planned events still applies."""
         time_ns, _, serial, entry = item
-        if not _can_expire(entry):
-            return True
-        return self._newest.get((time_ns, entry)) == serial and entry.counts(world)
+        is_newest = not _can_revive(type(entry)) or self._newest.get((time_ns, entry)) == serial
+        return is_newest and entry.counts(world)
 
     def drop_obsolete(self, world: World, until_ns: int = NEVER) -> None:
         """Remove the next events up to a time, for as long as they don't apply anymore."""
@@ -103,13 +110,14 @@ class Agenda:
         """Remove the next event and return it."""
         item = heapq.heappop(self.heap)
         time_ns, _, serial, entry = item
-        if _can_expire(entry) and self._newest.get((time_ns, entry)) == serial:
+        if _can_revive(type(entry)) and self._newest.get((time_ns, entry)) == serial:
             del self._newest[time_ns, entry]
         return item
 
 
-def _can_expire(entry: AgendaEntry) -> bool:
-    return type(entry).counts is not AgendaEntry.counts
+@cache
+def _can_revive(kind: type[AgendaEntry]) -> bool:
+    return kind.counts is not AgendaEntry.counts and not kind.has_stamp
 
 
 def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:

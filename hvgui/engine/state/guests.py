@@ -47,6 +47,17 @@ _CURVE_OF = {
 _RUNNING_STATES = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 
+class SharingSettings(NamedTuple):
+    """The part of `SharingTerms` that stays the same when VMs start, stop or move."""
+
+    usual_processors: Column
+    limit: Column | None
+    half_capacities: Column
+    some_are_idle: bool
+    some_have_claims: bool
+    some_are_emulated: bool
+
+
 class SharingTerms(NamedTuple):
     """Everything but the demand that decides how nodes share their processors in one second.
 
@@ -154,22 +165,27 @@ class Guests(VmColumns):
         self._pace = terms.pace(self._delivered)
 
     def _sharing_terms(self, curves: Curves) -> SharingTerms:
+        settings, running_vcpus = self._sharing_settings(curves), self.vcpus * self.running
         # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
-        left = self._capacities - np.minimum(self.own_processors, self._capacities / 2.0)
-        if np.count_nonzero(self._emulation_processors):
+        left = self._capacities - np.minimum(self.own_processors, settings.half_capacities)
+        if settings.some_are_emulated:
             left = np.maximum(left - np.bincount(self.owner, weights=self.emulation, minlength=len(left)), 0.0)
+        claims = None
+        if settings.some_have_claims:
+            claims = Claims(self._weight.copy(), self._reserve * self.vcpus * self.running)
+        pace_without_load = self.running.copy() if settings.some_are_idle else None
+        usual = settings.usual_processors
+        return SharingTerms(self.owner.copy(), running_vcpus, usual, pace_without_load, settings.limit, claims, left)
+
+    def _sharing_settings(self, curves: Curves) -> SharingSettings:
         usual = curves.usual * self.vcpus
-        some_are_idle = np.count_nonzero(usual) < len(usual)
-        some_have_limits = np.count_nonzero(self._limit < 1.0)
-        some_have_claims = np.count_nonzero(self._reserve) or np.count_nonzero(self._weight != 1.0)
-        return SharingTerms(
-            owner=self.owner.copy(),
-            running_vcpus=self.vcpus * self.running,
+        return SharingSettings(
             usual_processors=usual,
-            pace_without_load=self.running.copy() if some_are_idle else None,
-            limit=self._limit.copy() if some_have_limits else None,
-            claims=Claims(self._weight.copy(), self._reserve * self.vcpus * self.running) if some_have_claims else None,
-            left_for_guests=left,
+            limit=self._limit.copy() if np.count_nonzero(self._limit < 1.0) else None,
+            half_capacities=self._capacities / 2.0,
+            some_are_idle=not usual.all(),
+            some_have_claims=bool(np.count_nonzero(self._reserve) or np.count_nonzero(self._weight != 1.0)),
+            some_are_emulated=bool(np.count_nonzero(self._emulation_processors)),
         )
 
     @property
@@ -190,12 +206,18 @@ class Guests(VmColumns):
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
         vms = self._vms_on(node)
-        used = self.delivered[vms] + self._emulation_processors[vms] * self.running[vms]
+        used = self.delivered[vms]
+        if self._may_emulate():
+            used += self._emulation_processors[vms] * self.running[vms]
         return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + self.own_processors.item(node)))
 
     def _vms_on(self, node: NodeId) -> NDArray[np.intp]:
-        (vms,) = np.nonzero(self.owner == node)
+        vms: NDArray[np.intp] = (self.owner == node).nonzero()[0]
         return vms
+
+    def _may_emulate(self) -> bool:
+        """Return False if it's known that no VM has emulated devices."""
+        return True
 
     # Demand: a pure function of a VM's load curves, its ID, the seed and the second
 

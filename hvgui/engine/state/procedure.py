@@ -126,6 +126,8 @@ class ProcedureDue(AgendaEntry, frozen=True, gc=False, tag="procedure"):
     task: TaskId
     stamp: int
 
+    has_stamp: ClassVar[bool] = True
+
     def counts(self, world: World) -> bool:
         procedure = world.procedures.get(self.task)
         return procedure is not None and procedure.stamp == self.stamp

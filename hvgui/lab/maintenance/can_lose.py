@@ -6,6 +6,8 @@ quorum and the pool all count, and one node can be lost exactly if the cluster h
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import msgspec
 from msgspec.structs import replace
 
@@ -81,6 +83,18 @@ def tolerance(cluster: Cluster, time_ns: int | None = None) -> Tolerance:
     return Tolerance(nodes, f"{can_fail} {failure_sentence(cluster, worst)}", has_price=True)
 
 
+def tolerance_up_to_one(cluster: Cluster, time_ns: int | None = None) -> Tolerance:
+    """Return `tolerance` without a reason, and one node at most. That spares the prices and the pairs of nodes."""
+    verdicts = FailureVerdicts(cluster, time_ns, with_prices=False)
+    nodes: int | None = 1 if verdicts.up else 0
+    for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up):
+        if verdict.value is VerdictValue.NO:
+            return Tolerance(0, "")
+        if verdict.value is VerdictValue.UNKNOWN:
+            nodes = None
+    return Tolerance(nodes, "")
+
+
 def _of_pairs(verdicts: FailureVerdicts) -> Tolerance:
     """Return the tolerance of a cluster in which any one node can fail."""
     if (pair := verdicts.of_harmful_pair()) is None:
@@ -109,13 +123,17 @@ class CanLoseWatcher(Silent):
     every_seconds = _AGAIN_SECONDS
     ignores_progress = True
 
-    def __init__(self, world: World) -> None:
-        self._world = world
+    def __init__(self, world: World, judge: Callable[[Cluster, int], Tolerance] = tolerance) -> None:
+        self.least = 2.0
+        """The lowest rank of the times that have been judged."""
+        self._world, self._judge = world, judge
         self._band: list[CanLose] = []
         self._has_news = False
         self._due_ns = 0
         self._seen: tuple[object, ...] = ()
         self._at_first = world.cluster
+        self._first_tolerance: Tolerance | None = None
+        """That of `_at_first`, if it's known."""
         self._begin()
 
     def event(self, event: Event) -> None:
@@ -133,9 +151,14 @@ class CanLoseWatcher(Silent):
         if not (self._has_news or is_due or any(now is not was for now, was in zip(seen, self._seen, strict=True))):
             return
         self._has_news, self._seen = False, seen
-        if is_due or _situation(world) != self._situation:
+        if _situation(world) != self._situation:
             self._end()
             self._begin()
+        elif is_due:
+            # Only the VMs have changed, so the end of this time is judged like the beginning of the next.
+            at_last = self._end()
+            self._begin()
+            self._first_tolerance = at_last
 
     def band(self) -> tuple[CanLose, ...]:
         """End the watch, and return what could be lost at each time since it began."""
@@ -149,24 +172,30 @@ class CanLoseWatcher(Silent):
         self._due_ns = world.now_ns + nanoseconds(_AGAIN_SECONDS)
         self._lead_ns = 0 if world.silent_nodes else _lead_ns(self._at_first, cluster)
         self._at_first = cluster.fork()
+        self._first_tolerance = None
         self._was_failing_over = bool(world.silent_nodes)
 
-    def _end(self) -> None:
-        now_ns, first = self._world.now_ns, self._at_first
+    def _end(self) -> Tolerance | None:
+        """Add the time since `_begin` to the band. Returns the tolerance at its end, if that had to be judged."""
+        now_ns, then = self._world.now_ns, None
         if now_ns == self._since_ns:
-            return
+            return None
         if self._was_failing_over:
             found = Tolerance(None, "The cluster hasn't yet reacted to the failure of a node.")
         else:
-            found = tolerance(first, self._since_ns)
+            found = self._first_tolerance or self._judge(self._at_first, self._since_ns)
             last = None if found.nodes == 0 else self._at_last()
-            if last is not None and (then := tolerance(last, now_ns)).rank < found.rank:
+            if last is not None:
+                then = self._judge(last, now_ns)
+            if then is not None and then.rank < found.rank:
                 found = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
+        self.least = min(self.least, found.rank)
         new = _stretch(self._since_ns, now_ns, found)
         self._warn_ahead(new)
         if self._band and replace(self._band[-1], start_ns=new.start_ns, end_ns=now_ns) == new:
             new = replace(new, start_ns=self._band.pop().start_ns)
         self._band.append(new)
+        return then
 
     def _warn_ahead(self, new: CanLose) -> None:
         """Lower the end of the band so far to a new part, where the cluster wouldn't have reacted to a failure yet."""

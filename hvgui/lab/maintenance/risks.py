@@ -44,7 +44,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.failures.trial import is_down
-from hvgui.lab.maintenance.can_lose import CanLoseWatcher
+from hvgui.lab.maintenance.can_lose import CanLoseWatcher, tolerance, tolerance_up_to_one
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
 from hvgui.lab.maintenance.findings import new_troubles
@@ -104,6 +104,27 @@ def can_lose_of(start: World, pause: Pause, *, choices: MaintenanceChoices) -> t
 
     _follow(world, max(world.now_ns, window_of(choices)[1]), watcher, pause, never)
     return watcher.band()
+
+
+def least_to_lose(start: World, pause: Pause, *, choices: MaintenanceChoices, enough: float) -> float:
+    """The job that returns the fewest nodes that some choices leave to lose, as a rank, and at most `enough`.
+
+    It ends as soon as that is none. Once the VMs have moved back, the choices don't matter anymore.
+    """
+    world = start.fork()
+    watcher = CanLoseWatcher(world, tolerance if enough > 1 else tolerance_up_to_one)
+
+    def is_known() -> bool:
+        watcher.look()
+        return watcher.least == 0
+
+    if not begin_night(world, choices, watcher):
+        last_ns = world.now_ns + MAX_DAYS * DAY_NS
+        _follow(world, last_ns, watcher, pause, lambda: is_known() or world.cluster.maintenance.present is None)
+    if not choices.moves_back or world.cluster.maintenance.state is not PlanState.COMPLETED:
+        _follow(world, max(world.now_ns, window_of(choices)[1]), watcher, pause, is_known)
+    watcher.band()
+    return min(watcher.least, enough)
 
 
 def risks_of(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tuple[NodeRisk, ...]:

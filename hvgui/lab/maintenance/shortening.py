@@ -16,7 +16,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.maintenance_plan import (
-    CanLose,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
@@ -37,7 +36,7 @@ from hvgui.lab.maintenance.can_lose import rank_of
 from hvgui.lab.maintenance.choices import usual_order
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
-from hvgui.lab.maintenance.risks import can_lose_of
+from hvgui.lab.maintenance.risks import least_to_lose
 from hvgui.requests.checks.maintenance_checks import FEWER_AT_ONCE, ONE_AT_A_TIME
 from hvgui.requests.checks.migration_checks import live_migration_limit
 
@@ -53,7 +52,6 @@ _FULLER = 0.05
 _LONGER_BLACKOUT = 1.5
 _MAX_WAYS_OUT = 2
 _INTERRUPTS = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
-_Band = tuple[CanLose, ...]
 
 
 class _Lever(enum.Enum):
@@ -119,10 +117,10 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
             in_vain.append(f"{one.subject} isn't noticeably quicker than {best.phrase} alone.")
         else:
             helpful.append(one)
-    risky = [one for one in helpful if not one.levers <= _SETTINGS]
-    bands = yield [partial(can_lose_of, choices=one.choices) for one in risky]
-    band_of = {one.choices: band for one, band in zip(risky, bands, strict=True)}
-    shortcuts = [judge.shortcut(one, band_of.get(one.choices)) for one in helpful]
+    risky = [one for one in helpful if not one.levers <= _SETTINGS and judge.enough_to_lose(one)]
+    ranks = yield [partial(least_to_lose, choices=one.choices, enough=judge.enough_to_lose(one)) for one in risky]
+    least_of = {one.choices: rank for one, rank in zip(risky, ranks, strict=True)}
+    shortcuts = [judge.shortcut(one, least_of.get(one.choices)) for one in helpful]
     return replace(
         forecast,
         shortcuts=tuple(sorted(shortcuts, key=lambda one: -one.saved_seconds)),
@@ -315,14 +313,20 @@ class _Judge:
             return f"{idea.subject} saves {self.saving(idea)}, but causes a new problem. {objection}"
         return f"{idea.subject} saves only {self.saving(idea)}."
 
-    def shortcut(self, idea: _Idea, band: _Band | None) -> Shortcut:
-        """Return an idea as it's offered. `band`: what can be lost with it, if that may differ."""
+    def enough_to_lose(self, idea: _Idea) -> float:
+        """Return how many nodes an idea has to leave to lose, as a rank, so that this isn't its price."""
+        least = min((rank_of(part.nodes) for part in self._forecast.can_lose), default=2)
+        # With two nodes at once, it's always worth saying that none can be lost.
+        return max(least, rank_of(None)) if _Lever.AT_ONCE in idea.levers else least
+
+    def shortcut(self, idea: _Idea, least: float | None) -> Shortcut:
+        """Return an idea as it's offered. `least`: the result of `least_to_lose`, if that may differ."""
         night, saves = self._tried[idea.choices].night, self.saving(idea)
         text = f"{idea.subject} saves {saves}."
         if idea.levers == {_Lever.REPAIR_SPEED}:
             before, after = (format_minutes(_seconds_of(one, NightStep.REPAIR)) for one in (self._night, night))
             text += f" Storage repair takes {after} instead of {before}."
-        price = " ".join((*self._prices(idea, band), *idea.prices))
+        price = " ".join((*self._prices(idea, least), *idea.prices))
         stays = (
             "The runbook sets the settings back afterward, and the lab keeps them." if idea.levers & _SETTINGS else ""
         )
@@ -350,11 +354,10 @@ class _Judge:
         found = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
         return [one for one in found if one.kind is not FindingKind.TOO_LONG]
 
-    def _prices(self, idea: _Idea, band: _Band | None) -> Iterator[str]:
+    def _prices(self, idea: _Idea, least: float | None) -> Iterator[str]:
         """Return the sentences on what is worse in its night."""
         night = self._tried[idea.choices].night
-        least = _least(band or ())
-        if least < _least(self._forecast.can_lose) or (least == 0 and _Lever.AT_ONCE in idea.levers):
+        if least is not None and least < self.enough_to_lose(idea):
             what = "no further node failure" if least == 0 else "only one further node failure"
             unknown = "At times, it isn't known whether the cluster can sustain a node failure."
             yield unknown if 0 < least < 1 else f"At times, the cluster can sustain {what}."
@@ -373,8 +376,3 @@ class _Judge:
 
 def _longest_blackout(night: Night) -> float:
     return max((vm.longest_blackout_seconds for vm in night.vms), default=0.0)
-
-
-def _least(band: _Band) -> float:
-    """Return the fewest nodes that can be lost at any time."""
-    return min((rank_of(one.nodes) for one in band), default=2)

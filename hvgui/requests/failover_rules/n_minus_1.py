@@ -7,8 +7,9 @@ and only answer where the rule can't end differently. `FailureVerdicts` adds the
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
-from functools import cached_property
+from functools import cached_property, reduce
 from itertools import chain, combinations, compress
+from operator import and_
 
 import msgspec
 import numpy as np
@@ -272,7 +273,7 @@ class SpareCapacity:
             return _SUSTAINED
         if not others:
             return self.result_for(Reason(ReasonCode.NO_OTHER_NODE))
-        needs, able = self.needs_after_failure(next(iter(nodes)), vms) if len(nodes) == 1 else self.needs_of(vms)
+        needs, able = self._needs_after_failures(nodes, vms)
         takers = [row for row in others if able >> row & 1]
         if surely_fit(needs, self.room[takers]) or self._fit_in_turn(vms, takers):
             return _SUSTAINED
@@ -387,6 +388,13 @@ class SpareCapacity:
         if node not in self._needs:
             self._needs[node] = self.needs_of(vms or self.failing_over_from(node))
         return self._needs[node]
+
+    def _needs_after_failures(self, nodes: Collection[NodeId], vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
+        """Return the same for several nodes. Each is part of many pairs, so its VMs are only examined once."""
+        if len(nodes) == 1:
+            return self.needs_after_failure(next(iter(nodes)), vms)
+        needs, able = zip(*map(self.needs_after_failure, nodes), strict=True)
+        return np.concatenate(needs), reduce(and_, able)
 
     def failing_over_from(self, node: NodeId) -> list[VirtualMachine]:
         """Return the VMs that the other nodes restart if this one fails."""

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.fault_doubts import SHARE_INSIDE
 from hvgui.cluster.rules.gaps import doubt_on_voting_node, doubts
@@ -65,9 +65,17 @@ _MAY_BE_TOO_BAD: dict[ReasonCode, tuple[Topic, ...]] = {
 class FailureVerdicts:
     """Judges failures for one state of a cluster. Migrations and restarts in progress count as complete."""
 
-    def __init__(self, cluster: Cluster, time_ns: int | None = None, spare: SpareCapacity | None = None) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        time_ns: int | None = None,
+        spare: SpareCapacity | None = None,
+        *,
+        with_prices: bool = True,
+    ) -> None:
         """`time_ns`: the VMs have their load of that hour, instead of that of the usual peak. `spare`: that of this
-        cluster, if the caller has it."""
+        cluster, if the caller has it. Without `with_prices`, a yes doesn't say what it costs, which is quicker."""
+        self._with_prices = with_prices
         self.spare = spare or SpareCapacity(cluster)
         self.cluster = self.spare.cluster
         self.up = tuple(node.id for node in self.cluster.nodes.values() if node.is_up)
@@ -95,7 +103,7 @@ class FailureVerdicts:
         # Loads that are made up can warn, but they can't be the reason for a no.
         if shortage is not None and has_real_loads(self.cluster):
             reasons.append(shortage)
-        elif loss.answer == "yes":
+        elif loss.answer == "yes" and self._with_prices:
             reasons += self._prices(failure, loss)
             if shortage is not None and shortage.code is ReasonCode.MEMORY_SHORT:
                 reasons.append(replace(shortage, code=ReasonCode.LOW_ON_MEMORY))
@@ -136,7 +144,10 @@ class FailureVerdicts:
         """
         pairs, max_effort, unknown = self._doubtful_pairs(), _PLACED_FOR_PAIRS, None
         for failure in map(Failure, islice(pairs, MAX_PAIRS)):
-            loss = self.loss_of(failure, max_effort)
+            if failure.nodes in self._pairs_with_room:
+                loss = self.spare.without_quorum_or_storage(failure.nodes) or LossResult("yes")
+            else:
+                loss = self.loss_of(failure, max_effort)
             max_effort -= loss.effort
             if loss.answer == "no" or loss.stopped:
                 return self.of(failure, loss)
@@ -150,6 +161,18 @@ class FailureVerdicts:
             return FailureVerdict(Failure(untried), (Reason(ReasonCode.TOO_MANY_VMS),))
         return unknown
 
+    @cached_property
+    def _pairs_with_room(self) -> set[tuple[NodeId, NodeId]]:
+        """Return pairs of nodes whose VMs surely restart unless quorum or storage is lost. All are found at once."""
+        stays_off = any(vm.priority is Priority.NO_AUTO_START for vm in self.cluster.vms.values())
+        if self.is_unsettled or stays_off:
+            return set()
+        return set(combinations(self.up, 2)).difference(self._pairs_short_of_room)
+
+    @cached_property
+    def _pairs_short_of_room(self) -> list[tuple[NodeId, NodeId]]:
+        return self.spare.pairs_in_doubt(self.up)
+
     def _doubtful_pairs(self) -> Iterator[tuple[NodeId, NodeId]]:
         """Return the pairs whose failure isn't certain to be sustained, those with the most memory in use first."""
         cluster, quorum = self.cluster, quorum_status(self.cluster)
@@ -157,7 +180,7 @@ class FailureVerdicts:
         has_votes = len(quorum.active) == len(self.up) and quorum.tally.spare >= 2 + quorum.has_witness
         is_safe = has_votes and not self._gaps and (not cluster.pool.exists or survives_any_two(cluster))
         is_safe = is_safe and not may_lose_storage_with(cluster, 2)
-        pairs = self.spare.pairs_in_doubt(self.up) if is_safe else combinations(self.up, 2)
+        pairs = self._pairs_short_of_room if is_safe else combinations(self.up, 2)
         return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
 
     def loss_of(self, failure: Failure, max_effort: int = MAX_PLACED) -> LossResult:

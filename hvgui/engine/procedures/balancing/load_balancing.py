@@ -21,6 +21,7 @@ receives.
 
 from __future__ import annotations
 
+from functools import cached_property
 from math import prod
 from typing import TYPE_CHECKING
 
@@ -211,11 +212,16 @@ class _Adviser:
 
     def __init__(self, world: World, watch: LoadWatch, means: Column, limits: Column) -> None:
         self._world, self._watch, self._means, self._limits = world, watch, means, limits
-        self._of: Population = population(world.cluster, Loads(*world.watch.vm_means))
-        self._finder = ReliefFinder(world.cluster, self._of)
-        self._row = {node: row for row, node in enumerate(self._of.node_ids)}
-        counts = world.watch.filled >= WINDOW_SAMPLES
-        self._targets = np.array([counts[node] for node in self._of.node_ids], dtype=np.bool_)
+
+    # A tip whose node has no full window is left as it is, and then nothing needs to be examined.
+
+    @cached_property
+    def _of(self) -> Population:
+        return population(self._world.cluster, Loads(*self._world.watch.vm_means))
+
+    @cached_property
+    def _finder(self) -> ReliefFinder:
+        return ReliefFinder(self._world.cluster, self._of)
 
     def raise_tip(self, node: NodeId, watched: int) -> None:
         """Create a recommendation for a node."""
@@ -271,11 +277,12 @@ class _Adviser:
         )
 
     def _find(self, tip: Tip) -> Relief | None:
-        source = self._row.get(tip.node)
-        if source is None:
+        nodes = self._of.node_ids
+        if tip.node not in nodes:
             return None
+        targets = self._world.watch.filled[list(nodes)] >= WINDOW_SAMPLES
         watched, margin = _RESOURCES.index(tip.resource), PATIENCE[self._watch.aggressiveness].margin
-        return self._finder.find(source, watched, self._limits, margin, self._targets)
+        return self._finder.find(nodes.index(tip.node), watched, self._limits, margin, targets)
 
     def _keep(self, tips: tuple[Tip, ...]) -> None:
         self._world.cluster.put(Tips(tips))

@@ -1,0 +1,83 @@
+"""A plan leaves out work that can't change its answer. The work is counted, never timed."""
+
+from __future__ import annotations
+
+import sys
+from collections import Counter
+from functools import cache
+from types import FrameType
+
+import pytest
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.new_world import new_world
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.maintenance.can_lose import rank_of, tolerance, tolerance_up_to_one
+from hvgui.lab.maintenance.choices import filled_in
+from hvgui.lab.maintenance.night import try_seed
+from hvgui.lab.maintenance.risks import can_lose_of, least_to_lose
+from hvgui.requests.verdicts.failures import FailureVerdicts
+from tight_clusters import tight_cluster
+
+
+@cache
+def _night_of_first_sample() -> tuple[Counter[str], int]:
+    """Return the calls of Python functions by name, and the seconds of the night."""
+    world, calls = new_world(sample("medium-business-3"), 1), Counter[str]()
+    choices = filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0))
+
+    def count(frame: FrameType, event: str, _argument: object) -> None:
+        calls[frame.f_code.co_qualname] += event == "call"
+
+    before = sys.getprofile()
+    sys.setprofile(count)
+    try:
+        run = try_seed(world, lambda: None, choices=choices, seed=2)
+    finally:
+        sys.setprofile(before)
+    assert not run.stopped
+    return calls, run.end_ns // NANOSECONDS
+
+
+@pytest.mark.thorough
+def test_night_skips_most_seconds_although_memory_changes_in_them() -> None:
+    calls, seconds = _night_of_first_sample()
+    assert 0 < calls["QuietSeconds.tick"] <= seconds / 5
+
+
+@pytest.mark.thorough
+def test_memory_is_calculated_about_once_for_each_block_of_a_night() -> None:
+    calls, seconds = _night_of_first_sample()
+    assert 0 < calls["MemoryAhead.calculate"] <= 10 + seconds / 500
+    assert calls["balance"] == 0
+
+
+@pytest.mark.thorough
+def test_night_needs_few_calls() -> None:
+    calls, _ = _night_of_first_sample()
+    assert calls.total() <= 330_000, "about 275,000 today"
+
+
+@pytest.mark.quick_cases("0")
+@pytest.mark.parametrize("first_seed", range(0, 60, 6))
+def test_quick_answers_on_what_can_be_lost_equal_the_full_ones(
+    first_seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clusters = [Cluster(tight_cluster(seed)) for seed in range(first_seed, first_seed + 6)]
+    full = list(map(tolerance, clusters))
+    assert [tolerance_up_to_one(cluster).rank for cluster in clusters] == [min(1, answer.rank) for answer in full]
+    monkeypatch.setattr(FailureVerdicts, "_pairs_with_room", set())
+    assert list(map(tolerance, clusters)) == full
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["todays-business", "hyperconverged"])
+@pytest.mark.parametrize("values", [{"nodes_at_once": 2}, {"moves_back": False}])
+def test_least_to_lose_is_the_lowest_part_of_the_band(name: str, values: dict[str, int]) -> None:
+    world = new_world(sample(name), 1)
+    choices = filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0, **values))
+    least = min(rank_of(part.nodes) for part in can_lose_of(world, lambda: None, choices=choices))
+    for enough in (1, 2):
+        assert least_to_lose(world, lambda: None, choices=choices, enough=enough) == min(least, enough)
