@@ -41,7 +41,7 @@ from hvgui.engine.state.event_details import about_request
 from hvgui.engine.state.flows import NEVER, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Sink, World
-from hvgui.engine.storage import coordinators, growth, lost_access, pool, pool_repair
+from hvgui.engine.storage import assumed_space, coordinators, growth, lost_access, pool, pool_repair
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers
@@ -118,6 +118,7 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
         world.log_event("request-refused", text, Level.WARNING, details=about_request(request))
         _deliver(world, sink)
         return Outcome(False, stopped_by)
+    assumed_space.assume_more(world, problems)
     task = dispatch.begin(world, request)
     operation = operations.begin(world, request) if task is None else None
     _work_out_consequences(world, sink, should_stop)

@@ -1,4 +1,4 @@
-"""What a real VM has reported for people to look up. No simulation and no verdict depends on it."""
+"""What a real VM has reported for people to look up. No simulation depends on it, and it never refuses."""
 
 from __future__ import annotations
 

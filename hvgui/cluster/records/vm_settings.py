@@ -249,6 +249,8 @@ class ReportedMemoryStatus(enum.Enum):
     """The guest answers, but the word is unknown, as on a Windows in another language."""
     SILENT = "Silent"
     """There is neither a status nor a demand: the guest's memory driver doesn't answer."""
+    STUCK = "Stuck"
+    """The guest demands more than it has, although its maximum and its node allow more: adding memory fails in it."""
 
 
 class GuestMemory(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -27,7 +27,7 @@ BALLOON_BYTES_PER_SECOND = 128.0 * MIB
 HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
 """How fast a guest accepts memory that is added to it. An estimate."""
 _DISK_TASKS = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
-_SILENT = ReportedMemoryStatus.SILENT
+_SILENT, _STUCK = ReportedMemoryStatus.SILENT, ReportedMemoryStatus.STUCK
 
 
 class MemoryStatus(enum.Enum):
@@ -88,6 +88,8 @@ def _why_the_guest_stands(cluster: Cluster, vm: VirtualMachine) -> str:
         return f"Memory can't be adjusted because {vm.name} is {vm_state_words(cluster, vm)}."
     if is_driver_silent(vm):
         return f"Memory can't be adjusted because the memory driver in the guest of {vm.name} doesn't answer."
+    if vm.memory_status is _STUCK:
+        return f"Memory can't be adjusted because the guest of {vm.name} didn't take any when the cluster was read."
     if is_held_by_task(cluster, vm):
         return f"The memory of {vm.name} stays as it is until its current task has finished."
     return ""
@@ -99,7 +101,7 @@ def takes_part(cluster: Cluster, vm: VirtualMachine) -> bool:
         return False
     if vm.task is not None and is_held_by_task(cluster, vm):
         return False
-    return vm.guest.integration_components and vm.memory_status is not _SILENT
+    return vm.guest.integration_components and vm.memory_status is not _SILENT and vm.memory_status is not _STUCK
 
 
 def is_driver_silent(vm: VirtualMachine) -> bool:

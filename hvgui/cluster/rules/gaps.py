@@ -273,6 +273,8 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
         Topic.UNMATCHED_TPMS: f"the virtual TPM of {names or 'a VM'} has no certificates on its own node",
         Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",
     }
+    if gap.topic is Topic.PROCESSOR_MODELS and gap.cause is GapCause.UNCLEAR:
+        clauses[gap.topic] = f"the processor model of {names or 'a node'} isn't one that hvgui knows"
     if gap.topic is Topic.NUMA:
         large = _names(cluster, replace(gap, nodes=())) or "a VM"
         clauses[Topic.NUMA] = f"NUMA spanning is off on {names or 'a node'}, where {large} may not fit a NUMA node"
@@ -335,6 +337,8 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
     if gap.cause is GapCause.UNCLEAR:
         read = "Read the cluster again"
+    if gap.cause is GapCause.UNCLEAR and gap.topic is Topic.PROCESSOR_MODELS:
+        read = "Try a migration with Compare-VM"
     entry = TOPICS[gap.topic].entry
     can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is About.CLUSTER
     return f"{read}, or {entry}." if entry and can_be_entered else f"{read}."

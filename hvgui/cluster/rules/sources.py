@@ -132,6 +132,17 @@ def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
     cluster.put(InputSources((*kept, SharedOrigin(what, ENTERED, subjects, tuple(entered[one] for one in subjects)))))
 
 
+def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None:
+    """Note that the present value of an input replaces the imported one, and is no better known."""
+    number, origins = subject_of(subject), []
+    for shared in cluster.sources.origins:
+        values = list(shared.values)
+        if shared.input is what and number in shared.subjects:
+            values[shared.subjects.index(number)] = float(_FIGURES[what].value(subject))
+        origins.append(SharedOrigin(shared.input, shared.origin, shared.subjects, tuple(values)))
+    cluster.put(InputSources(tuple(origins)))
+
+
 def _as_imported(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> tuple[Origin | None, float]:
     number = subject_of(subject)
     for shared in cluster.sources.origins:

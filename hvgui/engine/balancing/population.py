@@ -40,6 +40,7 @@ from hvgui.requests.checks.migration_checks import (
     processor_problems,
 )
 from hvgui.requests.checks.start_checks import reserved_percent
+from hvgui.requests.core.problems import blockers
 
 Rows = NDArray[np.int64]
 Mask = NDArray[np.bool_]
@@ -472,7 +473,7 @@ class Reach:
     def _processor_row(self, vm: VirtualMachine, key: tuple[object, ...]) -> Mask:
         row = self._processors.get(key)
         if row is None:
-            answers = [not processor_problems(self._cluster, vm, node.id) for node in self._nodes]
+            answers = [not blockers(processor_problems(self._cluster, vm, node.id)) for node in self._nodes]
             row = self._processors[key] = np.array(answers, dtype=np.bool_)
         return row
 

@@ -48,14 +48,14 @@ def smallest_memory(needed_bytes: int, at_most_bytes: int) -> int:
 
 
 _GENERATIONS: tuple[tuple[str, str, str], ...] = (
-    ("Intel", r"\b6\d{3}[pe]\b", "xeon-6972p"),
+    ("Intel", r"\b6[579]\d\dp\b", "xeon-6972p"),
     ("Intel", r"platinum [89]5\d\d|gold [56]5\d\d|silver 45\d\d|(platinum|gold|silver) \d4\d\d", "xeon-gold-6430"),
-    ("Intel", r"(platinum|gold|silver|bronze) \d3\d\d", "xeon-gold-6326"),
+    ("Intel", r"(platinum|gold|silver|bronze) \d3\d\d(?!h)", "xeon-gold-6326"),
     ("Intel", r"(platinum|gold|silver|bronze) \d2\d\d", "xeon-gold-6230"),
     ("Intel", r"(platinum|gold|silver|bronze) \d1\d\d", "xeon-gold-6130"),
-    ("Intel", r"e[57]-\d{4}l? ?v4", "xeon-e5-2650-v4"),
-    ("Intel", r"e[57]-\d{4}l? ?v3", "xeon-e5-2650-v3"),
-    ("Intel", r"e[57]-\d{4}l? ?v2", "xeon-e5-2650-v2"),
+    ("Intel", r"e[57]-\d{4}[a-z]? ?v4", "xeon-e5-2650-v4"),
+    ("Intel", r"e[57]-\d{4}[a-z]? ?v3", "xeon-e5-2650-v3"),
+    ("Intel", r"e[57]-\d{4}[a-z]? ?v2", "xeon-e5-2650-v2"),
     ("Intel", r"e[57]-\d{4}", "xeon-e5-2650"),
     ("Intel", r"[exl]56\d\d|e7-? ?[248]8\d\d", "xeon-x5650"),
     ("Intel", r"[exlw]55\d\d|x75\d\d|l75\d\d|e75\d\d|e65\d\d", "xeon-e5540"),
@@ -65,7 +65,7 @@ _GENERATIONS: tuple[tuple[str, str, str], ...] = (
     ("AMD", r"epyc [98]\w{2}4", "epyc-9354"),
     ("AMD", r"epyc 7\w{2}3", "epyc-7543"),
     ("AMD", r"epyc 7\w{2}2", "epyc-7452"),
-    ("AMD", r"epyc", "epyc-7401"),
+    ("AMD", r"epyc 7\w{2}1", "epyc-7401"),
     ("AMD", r"opteron.* 63\d\d", "opteron-6376"),
     ("AMD", r"opteron.* 62\d\d", "opteron-6276"),
     ("AMD", r"opteron.* ([28]2\d\d|[128]\d\d)\b", "opteron-2218"),
@@ -90,6 +90,11 @@ def assumed_slat(vendor: str, model: str) -> bool:
     """Guess from its name whether a processor has second level address translation. Unknown ones are assumed to."""
     key = _generation(vendor, model)
     return key is None or PROCESSOR_MODELS[key].slat
+
+
+def is_recognized(vendor: str, model: str) -> bool:
+    """Return whether a processor's name tells its generation. Otherwise `assumed_features` are made up."""
+    return _generation(vendor, model) is not None
 
 
 def _generation(vendor: str, model: str) -> str | None:

@@ -31,7 +31,7 @@ from hvgui.exchange.inventory.accounting.checks import possible_checks
 from hvgui.exchange.inventory.accounting.faults import reported_faults
 from hvgui.exchange.inventory.accounting.gaps import inventory_gaps, problem_finding
 from hvgui.exchange.inventory.accounting.last_known import with_last_known
-from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
 from hvgui.exchange.inventory.accounting.pending import with_pending
 from hvgui.exchange.inventory.comparing.facts import gaps_of
 from hvgui.exchange.inventory.comparing.summary import readings_of
@@ -39,6 +39,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
     PsObject,
     Value,
+    as_number,
     clean_text,
     flat_list,
     objects_in,
@@ -61,7 +62,7 @@ from hvgui.exchange.inventory.sections.failover import (
     with_rules,
     with_smb_limit,
 )
-from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_vm_hardware
+from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_stuck_memory, with_vm_hardware
 from hvgui.exchange.inventory.sections.host_needs import with_host_offers
 from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
 from hvgui.exchange.inventory.sections.nodes import (
@@ -269,6 +270,11 @@ def _is_other_than_vm(values: dict[str, Value]) -> bool:
     return by_key.keys().isdisjoint(_SIZES_OF_A_VM) and not by_key.keys().isdisjoint(_SIGNS_OF_OTHER_OBJECTS)
 
 
+def _newest_version(vms: Sequence[PsObject]) -> float:
+    """Return the highest configuration version of the VMs. 0: none has one."""
+    return max((as_number(vm.raw("Version")) or 0.0 for vm in vms), default=0.0)
+
+
 def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:
     for problem in root.objects("problems"):
         findings.missing(*problem_finding(problem))
@@ -280,7 +286,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         host = nodes.hosts.get(short_name(node.name))
         nodes.records[row] = with_host_hardware(with_host_offers(node, host), host)
     about = root.child("cluster")
-    profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings)
+    profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings, _newest_version(vm_objects))
     profile = with_dynamic_quorum(profile, about, findings)
     networks = InventoryNetworks(root, nodes, findings)
     storage = InventoryStorage(root, nodes, findings)
@@ -290,7 +296,8 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     # Up to 2008 R2 each VM has its own order of networks for live migration, later the cluster has one for all.
     order = networks.migration_order
     of_each_vm, of_cluster = ((), order) if profile.functional_level else (order, ())
-    machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings)
+    is_of_lab = root.text("collector") == WRITTEN_BY_HVGUI
+    machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings, is_of_lab=is_of_lab)
     vms = machines.build(vm_objects)
     vms = list(with_vm_hardware(vms, machines.listed, root))
     vms = InventoryProtection(root, nodes).added_to(vms, machines.listed)
@@ -321,6 +328,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         affinity=affinity_of(about),
         past_migrations=past_migrations_of(root, vms, nodes, measured, findings),
     )
+    record = with_stuck_memory(record, machines.listed)
     record = with_loads(record, machines.listed, root, measured, findings)
     record = with_storage_speed(with_inventory_pool(record, root, nodes, findings), findings)
     nights, about_nights = past_nights_of(root, nodes, measured, findings, has_pool=record.pool.exists)

@@ -26,6 +26,7 @@ from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.rules.gaps import open_gaps
+from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.sources import has_assumed_reserve
 from hvgui.cluster.rules.switches import every_switch, switch_name
@@ -443,7 +444,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         },
         "IsClustered": vm.highly_available,
         "IntegrationServicesVersion": "6.1.7601.17514" if vm.guest.integration_components else "",
-        "Heartbeat": "OkApplicationsUnknown" if vm.guest.integration_components else "NoContact",
+        "Heartbeat": _heartbeat(vm),
         **({} if vm.guest.is_system_assumed else {"GuestSystem": vm.guest.system}),
         "Notes": vm.notes,
         **vm_settings_table(vm),
@@ -459,6 +460,12 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **_checkpoints(vm),
         "HardDrives": [_drive(disk) | chain_table(vm, disk) | parent_table(vm, disk) for disk in vm.disks],
     }
+
+
+def _heartbeat(vm: VirtualMachine) -> str:
+    if vm.guest.integration_components and not may_lack_components(vm):
+        return "OkApplicationsUnknown"
+    return "NoContact"
 
 
 def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:

@@ -10,6 +10,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
+from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.validation.definitions import (
@@ -175,6 +176,9 @@ def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield warning_finding(
                 vm.name, text, "Install the integration services.", code="no-integration-services", of=(vm,)
             )
+        elif may_lack_components(vm):
+            text = f"{vm.name} sends no heartbeat. If its guest lacks integration services, it can't be shut down."
+            yield warning_finding(vm.name, text, "Check that in the guest.", code="no-integration-services", of=(vm,))
 
 
 def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:

@@ -32,7 +32,8 @@ from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
-from hvgui.cluster.rules.file_users import other_users
+from hvgui.cluster.rules.file_users import comparable_path, other_users
+from hvgui.cluster.rules.protection import disk_chains
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, dvd_slots_of
@@ -40,6 +41,7 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
+from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, unless_space_is_assumed
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import Problem, blockers, lun_name, vm_names, volume_name, warning
@@ -469,9 +471,8 @@ class DiskPlan:
                 free_text, needed_text = format_compared_bytes(max(0, free), need)
                 disks_need = plural(self._wanted_count, "the disk needs", "these disks need")
                 text = f"{name} has {free_text} of free space, and {disks_need} {needed_text}."
-                yield Problem(
-                    "no-room", text, "Select a dynamically expanding disk, a smaller size, or another location."
-                )
+                remedy = "Select a dynamically expanding disk, a smaller size, or another location."
+                yield unless_space_is_assumed(self.cluster, volume, need, Problem("no-room", text, remedy))
                 continue
             option = volume_option(self.cluster, StoragePlace(volume, lun), need)
             if option.concern:
@@ -504,6 +505,12 @@ def shared_file_name(cluster: Cluster, vm: VirtualMachine, added: Iterable[Virtu
         while path and path.lower() not in paths:
             paths[path.lower()] = path.rpartition("\\")[2]
             path, parent = parent, parents.get(parent.lower(), "")
+    # The parents that were read from a real cluster have no records in the lab.
+    known = set(map(comparable_path, paths))
+    for _disk, chain in disk_chains(vm):
+        for path in chain.parents:
+            if comparable_path(path) not in known:
+                paths[comparable_path(path)] = path.replace("/", "\\").rpartition("\\")[2]
     counts = Counter(name.lower() for name in paths.values())
     return next((name for name in reversed(paths.values()) if counts[name.lower()] > 1), "")
 
@@ -663,6 +670,7 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
         if scsi and not are_controllers_known(cluster, vm):
             text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
             remedy = "Read the cluster again, or select another location."
+            return Problem("no-such-controller", text, remedy, cause=RESTS_ON_ASSUMPTION)
         return Problem("no-such-controller", text, remedy)
     if not 0 <= location < most:
         there = f"locations 0 to {most - 1} on Windows Server {cluster.profile.title}"

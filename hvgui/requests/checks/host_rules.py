@@ -13,6 +13,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings, MoveType
 from hvgui.cluster.records.vms import VirtualMachine
@@ -20,6 +21,7 @@ from hvgui.cluster.rules.quorum import fault_domains
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.checks.host_needs import binding_device, has_needs, need_problems
 from hvgui.requests.core.problems import Problem, warning
 
@@ -48,7 +50,10 @@ def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     Hyper-V doesn't run it otherwise.
     """
     logical = cluster.logical_processors_of(to)
-    if vm.vcpus > logical:
+    if vm.vcpus > logical and is_guess(cluster, Input.NODE_PROCESSORS, cluster.nodes[to]):
+        text = f"The processors of {cluster.nodes[to].name} weren't read, and {vm.name} needs {vm.vcpus} logical ones."
+        yield warning("too-few-processors", text, "Look that up first, or select another node.")
+    elif vm.vcpus > logical:
         text = f"{cluster.nodes[to].name} can't run {vm.name}, which has {vm.vcpus} virtual processors, because the"
         text = f"{text} node has only {logical} logical {'processor' if logical == 1 else 'processors'}."
         yield Problem("too-few-processors", text, "Select a larger node, or give the virtual machine fewer processors.")

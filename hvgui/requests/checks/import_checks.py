@@ -8,12 +8,15 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_compared_bytes
+from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.checks.disk_plan import free_bytes
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
@@ -63,14 +66,19 @@ def node_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     node = cluster.nodes[to]
     yield from (problem for problem in release_problems(cluster, vm, to) if problem.code == "vm-version")
     yield from size_problems(cluster, vm, to)
-    if vm.memory.settings.startup_bytes > node.memory_bytes:
+    is_memory_read = not is_guess(cluster, Input.NODE_MEMORY, node)
+    are_processors_read = not is_guess(cluster, Input.NODE_PROCESSORS, node)
+    if vm.memory.settings.startup_bytes > node.memory_bytes and not is_memory_read:
+        text = f"The memory of {node.name} wasn't read, so it isn't known whether it can have {vm.name}."
+        yield warning("node-too-small", text, "Look that up first, or select another node.")
+    elif vm.memory.settings.startup_bytes > node.memory_bytes:
         installed, needed = format_compared_bytes(node.memory_bytes, vm.memory.settings.startup_bytes)
         text = f"Can't import {vm.name} because it has {needed} of memory, and {node.name} has {installed} in all."
         yield Problem("node-too-small", text, "Select a larger node, or give the original less memory first.")
     for checkpoint in shown(vm.snapshots):
         has_more_processors = checkpoint.vcpus > cluster.logical_processors_of(to)
         has_more_memory = checkpoint.memory.settings.startup_bytes > node.memory_bytes
-        if has_more_processors or has_more_memory:
+        if (has_more_processors and are_processors_read) or (has_more_memory and is_memory_read):
             term = in_terms_of(cluster.profile, "snapshot")
             text = (
                 f"Can't import {vm.name} because its {term} '{checkpoint.name}' has more processors or memory than "
@@ -117,7 +125,7 @@ def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[P
         return
     volume = cluster.volumes[vm.disks[0].volume]
     room_bytes = free_bytes(cluster, volume.id, None)
-    if peak_bytes(incoming) > room_bytes:
+    if peak_bytes(incoming) > room_bytes and is_size_known(cluster, volume):
         free, needed = format_compared_bytes(room_bytes, peak_bytes(incoming))
         text = f"The real cluster needs {needed} on {volume.name} while it copies {vm.name}, and {free} is free."
         yield warning("no-room-meanwhile", text, "Select another volume, or free some space.")
@@ -131,7 +139,7 @@ def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Prob
         option = volume_option(cluster, StoragePlace(volume), needed_bytes)
         if option.concern:
             yield option.concern_as_warning("little-room", "Select another volume, or extend this one.")
-        elif not option.is_known:
+        elif not option.is_known and needed_bytes <= free_bytes(cluster, volume, None):
             yield warning("room-not-read", f"The free space of {option.name} isn't known.", "Read the cluster again.")
 
 

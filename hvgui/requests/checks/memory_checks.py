@@ -7,11 +7,13 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, RESIZED_MEMORY_VERSION, has_version, version_of
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, MIB, format_bytes, format_compared_bytes
+from hvgui.requests.checks.assumptions import heartbeat_warnings, is_guess, with_assumed_memory
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move, shrinking_problems
 from hvgui.requests.checks.storage_checks import memory_file_room
 from hvgui.requests.core.problems import Problem, warning
@@ -205,14 +207,24 @@ def _resizing_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) ->
     more, free = format_compared_bytes(more_bytes, free_bytes)
     if more_bytes > free_bytes:
         text = f"Can't give {vm.name} {more} more memory: {cluster.nodes[vm.owner].name} has {free} free."
-        yield Problem("memory", text, "Enter a smaller size, or move another virtual machine off the node first.")
+        refusal = Problem("memory", text, "Enter a smaller size, or move another virtual machine off the node first.")
+        yield with_assumed_memory(cluster, vm, vm.owner, refusal)
     if file_room := memory_file_room(cluster, vm):
         place, room_bytes = file_room
         if more_bytes > room_bytes:
             text = f"Can't give {vm.name} {more} more memory: {place} has no room for its memory file."
             yield Problem("no-room", text, "Free some space, or enter a smaller size.")
+    yield from heartbeat_warnings(vm, "its memory can't be changed while it runs")
+    if more_bytes < 0:
+        yield from _removal_problems(cluster, vm, size_bytes)
+
+
+def _removal_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> Iterator[Problem]:
     used_bytes = round(vm.load.memory.usual * vm.memory.settings.startup_bytes)
-    if more_bytes < 0 and size_bytes < used_bytes:
+    if is_guess(cluster, Input.MEMORY_DEMAND, vm):
+        text = f"It isn't known how much memory {vm.name} has in use, and Hyper-V only removes what is free."
+        yield warning("memory-use-not-read", text, "Look that up in the guest first.")
+    elif size_bytes < used_bytes:
         used = format_bytes(used_bytes)
         text = f"Can't remove that much memory from {vm.name} while it's running: its guest uses {used}."
         yield Problem("memory-in-use", text, "Enter a larger size, or shut it down first.")

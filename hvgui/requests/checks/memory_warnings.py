@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.corrections import resized
 from hvgui.cluster.rules.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands
@@ -15,6 +15,7 @@ from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.numa import are_numa_nodes_known, largest_numa_node
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
+from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import is_resized_while_running, sizes_by_name
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.storage_checks import memory_file_room
@@ -81,8 +82,13 @@ def _driver_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     elif is_driver_silent(vm):
         text = f"{not_adjusted} the memory driver in its guest doesn't answer."
         yield warning("silent-memory-driver", text, "Give it enough startup memory, or update the guest.")
+    elif vm.memory_status is ReportedMemoryStatus.STUCK:
+        text = f"{vm.name} demands more memory than it has, and doesn't take what its node has free."
+        yield warning("stuck-memory", text, "Give it enough startup memory, or update the guest.")
     elif vm.state is VmState.PAUSED and vm.memory.settings.dynamic:
         yield warning("stands", why_it_stands(cluster, vm))
+    else:
+        yield from heartbeat_warnings(vm, "its memory isn't adjusted")
 
 
 def _linux_warnings(vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

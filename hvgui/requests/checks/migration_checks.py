@@ -15,6 +15,8 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.rules.file_users import real_path
+from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.live_migration import (
     has_multichannel,
     live_migration_default,
@@ -33,9 +35,11 @@ from hvgui.cluster.rules.storage_access import (
 from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapters
 from hvgui.cluster.rules.switchless import seconds_to_find
 from hvgui.cluster.rules.versions import binding_features
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
+from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, is_guess, is_model_unknown, with_assumed_memory
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
     device_problems,
@@ -158,6 +162,19 @@ def _ratio(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, .
 def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node's processor has all features that the guest uses. Migration between Intel and AMD is never
     possible."""
+    refusals = _processor_refusals(cluster, vm, to)
+    source, target = cluster.nodes[vm.owner], cluster.nodes[to]
+    if not refusals and (source.processor.model == target.processor.model or vm.processor_compatibility):
+        return ()
+    unknown = [node.name for node in (source, target) if is_model_unknown(cluster, node.id)]
+    is_vendor_read = not any(is_guess(cluster, Input.NODE_PROCESSORS, node) for node in (source, target))
+    if not unknown or (is_vendor_read and source.processor.vendor != target.processor.vendor):
+        return refusals
+    text = f"hvgui doesn't know the processor of {unknown[0]}, so {target.name} may lack features that {vm.name} uses."
+    return (warning("processor-unknown", text, "Try it with Compare-VM first, or turn on processor compatibility."),)
+
+
+def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     target = cluster.nodes[to]
     vendor = vm.booted_vendor or cluster.nodes[vm.owner].processor.vendor
     if target.processor.vendor != vendor:
@@ -188,13 +205,9 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     if wanted <= free:
         return ()
     available, needed = format_compared_bytes(max(0, free), wanted)
-    return (
-        Problem(
-            "memory",
-            f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available.",
-            f"Free memory on {node_name(cluster, to)}, or select another node.",
-        ),
-    )
+    text = f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available."
+    refusal = Problem("memory", text, f"Free memory on {node_name(cluster, to)}, or select another node.")
+    return (with_assumed_memory(cluster, vm, to, refusal),)
 
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -209,14 +222,7 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:
     if disk.local_node is not None and disk.local_node != to:
-        return (
-            Problem(
-                "local-disk",
-                f"{disk.name} of {vm.name} is on a local disk of {node_name(cluster, disk.local_node)}, which "
-                f"{node_name(cluster, to)} can't access.",
-                "Move the disk to shared storage first.",
-            ),
-        )
+        return (_local_disk_problem(cluster, vm, disk, disk.local_node, to),)
     volume = None if disk.volume is None else cluster.volumes[disk.volume]
     lun_id = disk.lun if volume is None else volume.lun
     if volume is not None and is_out_of_service(volume):
@@ -235,6 +241,17 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
             ),
         )
     return ()
+
+
+def _local_disk_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, home: NodeId, to: NodeId) -> Problem:
+    if is_imported(cluster) and not real_path(vm, disk):
+        text = f"The lab can't move {vm.name}, because the path of a disk wasn't read and is assumed to be local."
+        return Problem("local-disk", text, "Read the cluster again.", cause=RESTS_ON_ASSUMPTION)
+    text = (
+        f"{disk.name} of {vm.name} is on a local disk of {node_name(cluster, home)}, which "
+        f"{node_name(cluster, to)} can't access."
+    )
+    return Problem("local-disk", text, "Move the disk to shared storage first.")
 
 
 def _volume_problems(cluster: Cluster, volume: Volume, to: NodeId) -> tuple[Problem, ...]:
@@ -723,6 +740,10 @@ def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None 
     """Check that a VM is running. `verb` is the action that needs this."""
     if vm.state is VmState.RUNNING:
         return ()
+    if cluster is not None and is_assumed_off(cluster, vm):
+        text = f"The lab can't {verb} {vm.name}, because its state wasn't read and is assumed to be off."
+        remedy = "Read the cluster again, or start it in the lab."
+        return (Problem("not-running", text, remedy, cause=RESTS_ON_ASSUMPTION),)
     remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
     if vm.is_replica or vm.is_template:  # Neither can be started.
         remedy = "Use Move."

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import uuid
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
@@ -30,6 +30,7 @@ from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_
 from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
+from hvgui.requests.checks.assumptions import unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import attached_files, free_bytes, growth_ahead_bytes, overcommitted_text
 from hvgui.requests.checks.start_checks import switch_problems
 from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
@@ -43,7 +44,7 @@ Home = tuple[VolumeId | None, LunId | None]
 _OF_OWNER = frozenset({"no-such-node", "node-down"})
 _MANY = "too-many-vms"
 _OF_ONE = _OF_OWNER | {"name", "name-taken", "id-taken", "file-exists", "no-mac", "no-room", "overcommitted", _MANY}
-_OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised"}
+_OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised", "not-read"}
 """Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
 
 
@@ -51,6 +52,8 @@ def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Prob
     """Return everything that prevents the VM from being added. The basic checks come first, because later ones rely on
     them."""
     found = [*name_problems(cluster, machine.name)] or [*_folder_name_problems(cluster, machine.name)]
+    if not found:
+        found += _role_problems(machine, taken_roles(cluster))
     found += _shape_problems(cluster, machine)
     if found:
         yield from found
@@ -74,6 +77,17 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
     yield from found
     if not found and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
         yield name_taken(name)
+
+
+def taken_roles(cluster: Cluster, besides: VmId | None = None) -> set[str]:
+    """Return the names of the cluster's roles, casefolded. On a real cluster, they needn't be the names of VMs."""
+    of_vms = (vm.role_name for vm in cluster.vms.values() if vm.highly_available and vm.id != besides)
+    return {name.casefold() for name in (*of_vms, *cluster.gaps.other_roles)}
+
+
+def _role_problems(machine: VirtualMachine, roles: Collection[str]) -> Iterator[Problem]:
+    if machine.highly_available and machine.role_name.casefold() in roles:
+        yield Problem("name-taken", f"The cluster already has a role named {machine.role_name}.", "Enter another name.")
 
 
 def _folder_name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
@@ -358,7 +372,8 @@ def room_problems(
     if need > free_there:
         free, needed = format_compared_bytes(max(0, free_there), need)
         text = f"{name} has {free} of free space, and the files of {machine.name} need {needed}."
-        yield Problem("no-room", text, "Free some space, or select another location.")
+        refusal = Problem("no-room", text, "Free some space, or select another location.")
+        yield unless_space_is_assumed(cluster, home[0], need, refusal)
         return
     ahead, left = growth_of(machine, home) + growth_there, free_there - need
     if ahead > left:
@@ -392,6 +407,7 @@ class Arrivals:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._names = {vm.name.casefold() for vm in cluster.vms.values()}
+        self._roles = taken_roles(cluster)
         self._guids = {vm.guid.lower() for vm in cluster.vms.values()}
         self._files: set[DiskKey] = files_of(cluster)
         self._macs = macs_left(cluster)
@@ -433,9 +449,9 @@ class Arrivals:
         if machine.name.casefold() in self._names:
             yield name_taken(machine.name)
             return
-        away = tuple(owner_problems(cluster, machine))
-        if away:
-            yield from away
+        refusals = tuple(_role_problems(machine, self._roles)) or tuple(owner_problems(cluster, machine))
+        if refusals:
+            yield from refusals
             return
         if machine.guid.lower() in self._guids:
             text = f"A virtual machine with the unique ID {machine.guid} already exists."

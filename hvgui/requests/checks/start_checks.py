@@ -21,6 +21,7 @@ from hvgui.cluster.rules.switches import inner_switches, lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
+from hvgui.requests.checks.assumptions import with_assumed_memory
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import rule_problems
 from hvgui.requests.checks.storage_checks import slow_storage_problems, start_room_problems
@@ -153,7 +154,7 @@ def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
         text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
     elif could_give:
         text = f"{text} (its virtual machines could release {format_bytes(could_give)})"
-    return (Problem("memory", f"{text}.", _way_out(cluster)),)
+    return (with_assumed_memory(cluster, vm, node.id, Problem("memory", f"{text}.", _way_out(cluster))),)
 
 
 def _way_out(cluster: Cluster) -> str:

@@ -219,7 +219,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "I10",
         "It gets its own name, folder and role instead of Hyper-V's defaults",
         Handling.REFUSES,
-        "Enter a name that no VM has.",
+        "Enter a name that no VM or role has.",
         codes=("name-taken", "id-taken"),
     ),
     Condition(

@@ -56,7 +56,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         "The target's processor has the features that the guest uses",
         Handling.REFUSES,
         "Turn on processor compatibility, or use Move.",
-        codes=("processor-features", "processor-vendor"),
+        codes=("processor-features", "processor-vendor", "processor-unknown"),
         applies=_keeps_memory,
         why_unknown=unknowns.unread(Topic.PROCESSOR_MODELS, Topic.VM_PROCESSORS),
     ),

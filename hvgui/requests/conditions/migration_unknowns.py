@@ -6,11 +6,13 @@ from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check, FactGap, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, gap_clause, open_gaps_of
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.numa import are_numa_nodes_known, is_numa_spanning_known
 from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -19,6 +21,8 @@ Migration = LiveMigrate | QuickMigrate | MoveVm
 WhyUnknown = Callable[[Cluster, Migration], str]
 
 _OF_EVERY_FACT = (Topic.NODE, Topic.SETUP, Topic.UNKNOWN_QUERY)
+_RESERVE_ERROR = 0.1
+"""The share of its memory that a host may keep beyond the assumed reserve. An estimate."""
 
 
 def unread(*topics: Topic) -> WhyUnknown:
@@ -65,7 +69,16 @@ def memory(cluster: Cluster, request: Migration) -> str:
     gap = doubt_on_free_memory(cluster, request.to)
     if gap is not None:
         return _sentence(cluster, gap)
-    return _unread(cluster, request, Topic.VM_MEMORY, Topic.HOST_RESERVE)
+    return _unread(cluster, request, Topic.VM_MEMORY, Topic.HOST_RESERVE) or _narrow_fit(cluster, request)
+
+
+def _narrow_fit(cluster: Cluster, request: Migration) -> str:
+    node = cluster.nodes[request.to]
+    left_bytes = cluster.free_bytes_on(node.id) - cluster.vms[request.vm].memory_bytes
+    is_narrow = 0 <= left_bytes < _RESERVE_ERROR * node.memory_bytes
+    if is_narrow and is_imported(cluster) and is_guess(cluster, Input.HOST_RESERVE, node):
+        return f"It only just fits, and the memory that {node.name} keeps for itself wasn't measured."
+    return ""
 
 
 def version(cluster: Cluster, request: Migration) -> str:

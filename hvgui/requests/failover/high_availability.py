@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.requests.checks.host_needs import binding_device, binding_files
+from hvgui.requests.checks.new_vm_checks import taken_roles
 from hvgui.requests.core.powershell import get_vm, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, node_name, vm_name
@@ -27,7 +28,6 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         owner, refusal = cluster.nodes[vm.owner], f"Can't make {vm.name} highly available because"
         local = next((disk for disk in vm.disks if disk.local_node is not None), None)
-        roles = (other.role_name.casefold() for other in cluster.vms.values() if other.highly_available)
         if vm.highly_available:
             yield Problem("nothing-to-do", f"{vm.name} is already highly available.")
         elif not owner.is_member:
@@ -41,7 +41,7 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
         elif files := binding_files(vm):
             text = f"{refusal} its {files[0].use.value} is on a local disk of {owner.name}."
             yield Problem("local-file", text, f"Move {files[0].path} to a shared volume first.")
-        elif vm.name.casefold() in roles:
+        elif vm.name.casefold() in taken_roles(cluster):
             yield Problem("name-taken", f"{refusal} the cluster has a role of this name.", "Rename the VM first.")
         elif vm.dvd is not None and vm.dvd.node is not None:
             text = f"{vm.name} can't migrate or fail over while it uses an image on {owner.name}."

@@ -29,6 +29,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.assumptions import unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import NewDisk, folder
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
@@ -193,7 +194,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             target = StoragePlace(self.volume, self.lun)
             if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(disk)):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."
-            yield Problem("no-room", text, "Free space there, or select another location.")
+            refusal = Problem("no-room", text, "Free space there, or select another location.")
+            yield unless_space_is_assumed(cluster, self.volume, needed_bytes, refusal)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))

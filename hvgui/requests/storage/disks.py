@@ -28,6 +28,7 @@ from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import protection_problems
+from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.disk_plan import (
     DiskPlan,
     DiskToAdd,
@@ -115,8 +116,11 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
             return refused
         plan = self.plan(cluster)
         of_formatting = _format_problems(plan) if self.format else ()
+        of_guest = heartbeat_warnings(vm, "it doesn't see a disk that is added while it runs")
         of_protection = protection_problems(plan, replicates=self.replicate)
-        return tuple(dict.fromkeys((*plan.problems, *of_formatting, *of_protection, *real_disk_problems(cluster, vm))))
+        return tuple(
+            dict.fromkeys((*plan.problems, *of_formatting, *of_guest, *of_protection, *real_disk_problems(cluster, vm)))
+        )
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         del vm

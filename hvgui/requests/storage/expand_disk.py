@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import (
     MAX_MBR_BYTES,
     Controller,
@@ -36,6 +37,7 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import is_replicated
+from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, is_guess, unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
@@ -129,7 +131,10 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
     def _size_problems(self, cluster: Cluster, disk: VirtualDisk) -> Iterator[Problem]:
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
-        if self.size_bytes <= disk.size_bytes:
+        if self.size_bytes <= disk.size_bytes and is_guess(cluster, Input.DISK_SIZES, cluster.vms[self.vm]):
+            text = f"The size of {disk.name} may not have been read, and the lab has {format_bytes(disk.size_bytes)}."
+            yield Problem("size", text, "Enter a larger size, or read the cluster again.", cause=RESTS_ON_ASSUMPTION)
+        elif self.size_bytes <= disk.size_bytes:
             yield Problem("size", f"{disk.name} already has {format_bytes(disk.size_bytes)}.", "Enter a larger size.")
         elif self.new_bytes > most_bytes:
             text = f"A {'VHD' if is_vhd(cluster, disk) else 'VHDX'} file can't be larger than"
@@ -142,7 +147,8 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             if needed_bytes > free_bytes:
                 needed, free = format_compared_bytes(needed_bytes, free_bytes)
                 text = f"{disk.name} needs another {needed}, and {name} has"
-                yield Problem("no-room", f"{text} {free} free.", f"Extend {name} first.")
+                refusal = Problem("no-room", f"{text} {free} free.", f"Extend {name} first.")
+                yield unless_space_is_assumed(cluster, disk.volume, needed_bytes, refusal)
                 return
             option = volume_option(cluster, StoragePlace.of(disk), needed_bytes)
             if option.concern:

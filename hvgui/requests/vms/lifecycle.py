@@ -23,6 +23,7 @@ from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
+from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
@@ -182,7 +183,8 @@ class ShutDownVm(VmRequest, frozen=True, tag="shut-down"):
         if IntegrationService.SHUTDOWN in vm.services_off:
             text = f"Can't shut down {vm.name} because its shutdown integration service is turned off."
             return (Problem("shutdown-service-off", text, "Turn on the service, or turn off the virtual machine."),)
-        return (*super().further_problems(cluster, vm), *slow_storage_problems(cluster, vm))
+        doubts = heartbeat_warnings(vm, "it doesn't shut down")
+        return (*super().further_problems(cluster, vm), *doubts, *slow_storage_problems(cluster, vm))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The guest shuts itself down. Before 2012, its integration service is called."""

@@ -16,6 +16,7 @@ from hvgui.cluster.rules.effects import (
     starting,
 )
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import NOTHING
@@ -63,7 +64,10 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         return tuple(dict.fromkeys(problems))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return with_findings(self, cluster, super().check(cluster))
+        problems = super().check(cluster)
+        if not blockers(problems):
+            problems += tuple(heartbeat_warnings(cluster.vms[self.vm], "it doesn't shut down"))
+        return with_findings(self, cluster, problems)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]

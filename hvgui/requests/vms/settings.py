@@ -23,7 +23,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.guests import may_lack_components, system_of
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import (
     PRODUCTION_CHECKPOINTS_VERSION,
@@ -36,7 +36,7 @@ from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move
-from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, name_problems, spelling_problems
+from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, name_problems, spelling_problems, taken_roles
 from hvgui.requests.checks.storage_checks import save_room_problems
 from hvgui.requests.core.powershell import (
     NOTHING,
@@ -121,10 +121,9 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
         if not vm.highly_available:
             return
         role = self.role_after(vm)
-        for other in cluster.vms.values():
-            if other.id != vm.id and other.highly_available and other.role_name.casefold() == role.casefold():
-                text = f"Can't rename {vm.name} because the role of {other.name} is named {other.role_name}."
-                yield Problem("name-taken", text, "Enter another name.")
+        if role.casefold() in taken_roles(cluster, besides=vm.id):
+            text = f"Can't rename {vm.name} because the cluster already has a role named {role}."
+            yield Problem("name-taken", text, "Enter another name.")
 
     def role_after(self, vm: VirtualMachine) -> str:
         """Return the new name of the VM's role. It keeps a pattern such as VMM's `SCVMM X Resources`."""
@@ -418,7 +417,7 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
 
     @staticmethod
     def _why_not(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
-        if vm.guest.integration_components:
+        if vm.guest.integration_components and not may_lack_components(vm):
             return Problem("installed", f"Integration services are already installed in {vm.name}.")
         if vm.guest.components_at_restart:
             text = f"Integration services are installed in {vm.name}, but not active yet."

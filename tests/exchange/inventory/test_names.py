@@ -17,6 +17,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.releases.profiles import PROFILES, Transport
+from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.values.ids import NetworkId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.imported import ImportedInventory
@@ -85,10 +86,12 @@ def test_quorum_type_numbers_changed_in_2016(
     assert read(tmp_path, cluster=cluster, quorum=quorum).record.quorum.model is meant
 
 
-@pytest.mark.parametrize(("heartbeat", "has_components"), [(1, False), (2, False), (4, True), (5, True), (6, True)])
-def test_heartbeat_values(heartbeat: int, has_components: bool, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("heartbeat", "is_doubted"), [(1, False), (2, True), (4, False), (5, False), (6, False)])
+def test_heartbeat_values(heartbeat: int, is_doubted: bool, tmp_path: Path) -> None:
     vm = {"ComputerName": "N1", "Name": "SQL01", "Id": GUID, "State": 2, "MemoryStartup": 2**30, "Heartbeat": heartbeat}
-    assert read(tmp_path, vms=[vm]).record.vms[0].guest.integration_components is has_components
+    (imported,) = read(tmp_path, vms=[vm]).record.vms
+    assert imported.guest.integration_components
+    assert may_lack_components(imported) is is_doubted
 
 
 @pytest.mark.parametrize(

@@ -89,9 +89,10 @@ def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) ->
     assert first_look(read(with_cluster_disk)).finding("pass-through:sql1") is None
 
 
-def test_generation_2_has_no_emulated_devices(read: Read) -> None:
-    (finding,) = first_look(read(lambda content: content["vms"][SQL1].update(Heartbeat="NoContact"))).findings
-    assert finding.details[0].endswith("It has no heartbeat and can't be shut down.")
+def test_missing_heartbeat_is_not_told_as_missing_services(read: Read) -> None:
+    silent = {"Heartbeat": "NoContact", "GuestSystem": None, "IPAddresses": []}
+    (finding,) = first_look(read(lambda content: content["vms"][SQL1].update(silent))).findings
+    assert "If its guest lacks integration services" in finding.details[0]
 
 
 def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:

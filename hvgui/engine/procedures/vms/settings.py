@@ -68,7 +68,9 @@ def _change_tags(world: World, request: ChangeTags) -> None:
 def install_integration_services(world: World, request: InstallIntegrationServices) -> None:
     """Install integration services, which become active when the guest restarts."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, guest=replace(vm.guest, components_at_restart=True)))
+    guest = replace(vm.guest, components_at_restart=True)
+    # A heartbeat that was missing on the real cluster says nothing about the guest any more.
+    register.keep_vm(world, replace(vm, guest=guest, reported=replace(vm.reported, heartbeat=None)))
     text = f"Integration services were installed in {vm.name}. They are used after the next restart"
     world.log_event("integration-services-installed", text, vm=vm.id, node=vm.owner)
 

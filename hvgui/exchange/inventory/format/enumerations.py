@@ -147,7 +147,7 @@ NO_HEARTBEAT = _table(
     ),
     ((8, "paused"), False),
 )
-"""Whether a running guest's heartbeat is permanently missing, which indicates a guest without integration components.
+"""Whether a running guest's heartbeat is missing. In a lab's own inventory, it then has no integration components.
 12 is WMI's number, the others are the module's.
 """
 LOST_HEARTBEAT = (4, 13, "lostcommunication")

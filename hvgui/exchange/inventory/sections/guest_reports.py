@@ -23,7 +23,7 @@ _HEARTBEATS: dict[int | str, GuestHeartbeat] = {
 
 
 def guest_report_of(vm: VirtualMachine, listed: PsObject) -> GuestReport:
-    """Return what a VM's entry has. An odd value is no finding, because no answer depends on it."""
+    """Return what a VM's entry has. An odd value is no finding, because no verdict depends on it."""
     entry = listed.quietly()
     adapters = list(entry.quiet_objects("NetworkAdapters"))
     has_every_vlan = all(adapter.count("VlanId", most=HIGHEST_VLAN) is not None for adapter in adapters)

@@ -10,6 +10,8 @@ from itertools import zip_longest
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import Node, NumaNode
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
@@ -19,11 +21,17 @@ from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.enumerations import CONTROLLERS
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, Value
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_of
+from hvgui.requests.checks.storage_checks import memory_file_room
 
 _MAX_SCSI_CONTROLLERS = 4
 _LAST_LOCATION = 63
 _MAX_NUMA_MEGABYTES = 2**32
 _MEMORY_STATUSES = {status.value.lower(): status for status in ReportedMemoryStatus}
+_MAY_BE_SHORT = (ReportedMemoryStatus.WARNING, ReportedMemoryStatus.OTHER)
+_LEAST_SHORTAGE = 0.05
+"""A smaller share of its memory may be a rise of the last seconds. An estimate."""
+_BOOT_SECONDS = 300
+"""A guest that has just started may not have loaded its memory driver yet. An estimate."""
 
 
 def with_host_hardware(node: Node, host: PsObject | None) -> Node:
@@ -105,6 +113,31 @@ def _memory_status(vm: VirtualMachine, entry: PsObject) -> ReportedMemoryStatus 
     if entry.quietly().memory("MemoryDemand"):
         return ReportedMemoryStatus.OTHER
     return ReportedMemoryStatus.SILENT
+
+
+def with_stuck_memory(record: ClusterRecord, listed: Mapping[VmId, PsObject]) -> ClusterRecord:
+    """Return the cluster with the guests marked that were read as starving, although they could have had memory.
+
+    Hyper-V adds memory within seconds. The lab would do the same, and so promise what the real guest doesn't do.
+    """
+    short = [vm for vm in record.vms if vm.memory_status in _MAY_BE_SHORT and vm.id in listed]
+    if not short:
+        return record
+    cluster = Cluster(record)
+    stuck = {vm.id for vm in short if _takes_no_memory(cluster, vm, listed[vm.id].quietly())}
+    vms = (replace(vm, memory_status=ReportedMemoryStatus.STUCK) if vm.id in stuck else vm for vm in record.vms)
+    return replace(record, vms=tuple(vms))
+
+
+def _takes_no_memory(cluster: Cluster, vm: VirtualMachine, entry: PsObject) -> bool:
+    wanted_bytes = min(entry.memory("MemoryDemand") or 0, vm.memory.settings.most_bytes)
+    lacking_bytes = wanted_bytes - vm.assigned_bytes
+    if lacking_bytes < _LEAST_SHORTAGE * vm.assigned_bytes or lacking_bytes > cluster.free_bytes_on(vm.owner):
+        return False
+    file_room = memory_file_room(cluster, vm)
+    if file_room is not None and file_room[1] < lacking_bytes:
+        return False  # The lab simulates that, and it ends when there is space again.
+    return vm.reported.uptime_seconds is None or vm.reported.uptime_seconds > _BOOT_SECONDS
 
 
 def if_read(name: str, value: Value) -> dict[str, Value]:

@@ -380,11 +380,22 @@ class InventorySwitches:
         default.
         """
         name = adapter.text("SwitchName")
-        switch = self._by_name.get(name)
+        switch = self._by_name.get(name) or self._unlisted(name, vm)
         if switch is None:
             return self._networks.of_switch(name, vm), ""
         own = {one.name for one in self._networks.records if one.id == switch.network}
-        return switch.network, "" if name in own else name
+        return switch.network, "" if switch.name in own else switch.name
+
+    def _unlisted(self, name: str, vm: str) -> VirtualSwitch | None:
+        """Return the switch for a name that no host lists in this spelling. None: no host's switches were read."""
+        if not name or not self._told or len(self._by_name) >= MAX_SWITCHES:
+            return None
+        for switch in self._by_name.values():
+            if switch.name.casefold() == name.casefold():
+                return switch
+        # It keeps its name, so that a refusal names it. Only hosts whose switches weren't read may have it.
+        self._by_name[name] = VirtualSwitch(name, network=self._networks.of_switch(name, vm), nodes=())
+        return self._by_name[name]
 
 
 def with_host_networks(

@@ -24,7 +24,13 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_
 from hvgui.cluster.rules.sources import ASSUMED_HOST_RESERVE
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
-from hvgui.exchange.building.hardware import MEMORY_STEPS, assumed_features, assumed_slat, processor_vendor
+from hvgui.exchange.building.hardware import (
+    MEMORY_STEPS,
+    assumed_features,
+    assumed_slat,
+    is_recognized,
+    processor_vendor,
+)
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import FAULT_DOMAINS, NODE_STATES
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
@@ -34,6 +40,7 @@ from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
 MAX_NODES = 4_096
 _UNKNOWN = "unknown"
 _LIKE_ANOTHER = Origin(Source.ASSUMED, "the same as another node")
+_WITHOUT_THREADS = Origin(Source.ASSUMED, "one logical processor for each core")
 _MAX_UPDATES = 500
 _CORE_EDITIONS = frozenset((12, 13, 14, 29, 39, 40, 41, 42))
 """Win32_OperatingSystem.OperatingSystemSKU of Server Core installations up to 2008 R2, and of Hyper-V Server (42)."""
@@ -57,6 +64,8 @@ _BY_BUILD = (
 """The first build of Windows of each profile; 9200 is 2012."""
 
 _FIRST_BUILD_OF_HYPER_V_R2 = 7600
+_FIRST_VM_VERSION = 5.0
+"""That of 2012 R2."""
 
 _MAX_SYSTEMS = 1_000
 _DEEPEST = 8
@@ -114,6 +123,17 @@ class InventoryNodes:
             for key, name in names.items()
         ]
         self.records = [self._like_its_neighbours(node, described) for node in described]
+        self._doubt_unrecognized(described)
+
+    def _doubt_unrecognized(self, described: Sequence[Node]) -> None:
+        """Processors of one model have the same features, whichever these are. Others can't be compared."""
+        read = [node for node in described if node.processor.model != _UNKNOWN]
+        if len({node.processor.model for node in read}) < 2:
+            return
+        for node in read:
+            if not is_recognized(node.processor.vendor, node.processor.model):
+                text = f"The features of its {node.processor.model} aren't known, and other nodes have another model."
+                self._findings.unsure(Topic.PROCESSOR_MODELS, node.name, text)
 
     def find(self, name: str) -> NodeId | None:
         """Return the node with a name, with or without its domain, or None."""
@@ -246,7 +266,10 @@ class InventoryNodes:
         model = " ".join(_TRADE_MARKS.sub("", first.text("Name")).split())
         vendor = processor_vendor(first.text("Manufacturer"), model)
         cores = first.count("NumberOfCores", most=10_000) or 1
-        threads = max(1, (first.count("NumberOfLogicalProcessors", most=100_000) or cores) // cores)
+        of_socket = first.count("NumberOfLogicalProcessors", most=100_000) or (logical or 0) // len(sockets)
+        if not of_socket:
+            self._findings.came_from(Input.NODE_PROCESSORS, self._ids[short_name(name)], _WITHOUT_THREADS)
+        threads = max(1, of_socket // cores)
         self._compare_counts(name, sockets, len(sockets) * cores * threads, logical)
         self._findings.assumed(
             "Windows doesn't list processor features. They were inferred from the processor name.",
@@ -387,10 +410,13 @@ def _with_memory(node: Node, installed: int, reserve: int) -> Node:
     return msgspec.structs.replace(node, memory_bytes=installed, root_reserve_bytes=reserve)
 
 
-def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings) -> Profile:
+def profile_of(
+    cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings, vm_version: float = 0.0
+) -> Profile:
     """Choose the profile by the functional level, else by the oldest node's Windows version, else by the VM files.
 
-    `versions` is the version of Windows by node, `modern_files` whether a VM has features introduced in 2012.
+    `versions` is the version of Windows by node, `modern_files` whether a VM has features introduced in 2012, and
+    `vm_version` the newest configuration version of a VM.
     """
     level = cluster.number("ClusterFunctionalLevel")
     if level is not None:
@@ -411,6 +437,10 @@ def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, 
         build = min(builds.values())
         return _told(_profile_name(build), build == 9200, findings)
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
+    if vm_version > max(profile.vm_version, _FIRST_VM_VERSION):
+        # An older release would refuse to run the VMs that it has.
+        later = map(profile_named, _BY_LEVEL.values())
+        profile = next((release for release in later if release.vm_version >= vm_version), profile)
     findings.came_from(Input.RELEASE, 0, Origin(Source.ASSUMED, "the inventory doesn't specify it"))
     findings.missing(
         cluster.where,

@@ -13,7 +13,9 @@ from hvgui.cluster.records.protection import (
     CertificateCopy,
     DiskChain,
     Replication,
+    ReplicationHealth,
     ReplicationRole,
+    ReplicationState,
     VmProtection,
 )
 from hvgui.cluster.records.snapshots import checkpoints_below
@@ -139,6 +141,7 @@ class InventoryProtection:
             self._age_seconds(table.moment("LastReplicationTime")),
             table.count("ReplicationFrequencySec") or None,
         )
+        replication = _without_contradiction(replication)
         if replication.role is not ReplicationRole.PRIMARY:
             return replace(replication, partner=table.text("PrimaryServerName"))
         replicated = set(map(_slot_of, table.objects("ReplicatedDisks")))
@@ -152,6 +155,15 @@ class InventoryProtection:
             thumbprint=thumbprint,
             certificates=tuple(self._certificates.get(thumbprint.lower(), ())),
         )
+
+
+def _without_contradiction(replication: Replication) -> Replication:
+    """On some hosts, Get-VM calls a working replication one that waits for its first copy. Its last cycle decides."""
+    if replication.state is not ReplicationState.NOT_STARTED or replication.age_seconds is None:
+        return replication
+    if replication.health is ReplicationHealth.NORMAL:
+        return replace(replication, state=ReplicationState.REPLICATING)
+    return replace(replication, state=None)
 
 
 def _unless_off(entry: PsObject, name: str, meanings: Mapping[int | str, _Meaning]) -> _Meaning | None:

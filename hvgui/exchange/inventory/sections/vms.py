@@ -107,7 +107,11 @@ class InventoryVms:
         migration_order: tuple[NetworkId, ...],
         profile: Profile,
         findings: Findings,
+        *,
+        is_of_lab: bool = False,
     ) -> None:
+        """`is_of_lab`: hvgui has written the inventory."""
+        self._is_of_lab = is_of_lab
         self._nodes = nodes
         self._roles = roles
         self._devices = devices
@@ -208,7 +212,7 @@ class InventoryVms:
             storage_pause_seconds=storage_pause_of(entry, self._profile),
             migration_networks=self._migration_order,
             highly_available=clustered,
-            generation=2 if entry.count("Generation") == 2 else 1,
+            generation=self._generation(entry),
             notes=entry.text("Notes", longest=LONGEST_NOTE),
             unread_memory=None if _startup_bytes(entry) else UnreadMemory.INVENTORY,
             services_off=disabled_integration_services(entry, self._findings),
@@ -227,6 +231,14 @@ class InventoryVms:
         if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
             made = self._left_failed(made)
         return with_checkpoints(with_coded_doubt(made), entry, self._devices, self._findings)
+
+    def _generation(self, entry: PsObject) -> int:
+        """Generation 1 only starts from IDE, so a VM with nothing but SCSI disks is of generation 2."""
+        if entry.has("Generation") or not self._profile.functional_level:
+            return 2 if entry.count("Generation") == 2 else 1
+        drives = entry.quiet_objects("HardDrives")
+        controllers = {drive.one_of(CONTROLLERS, "ControllerType") for drive in drives}
+        return 2 if controllers == {Controller.SCSI} else 1
 
     def _note_differences(self, vm: VirtualMachine, entry: PsObject) -> None:
         """Note where the VM works in the lab although it may not in the real cluster."""
@@ -419,9 +431,10 @@ class InventoryVms:
         return count or 1
 
     def _has_components(self, entry: PsObject, state: VmState) -> bool:
-        """Assume that integration components are installed, unless a running guest shows no sign of them."""
-        version = entry.text("IntegrationServicesVersion")
-        return not (state is VmState.RUNNING and version in ("", "0.0") and NO_HEARTBEAT.get(_heartbeat(entry), False))
+        """Only a lab knows that a guest has no integration components. A real one may just not send a heartbeat."""
+        if not self._is_of_lab or state is not VmState.RUNNING:
+            return True
+        return bool(entry.text("IntegrationServicesVersion")) or not NO_HEARTBEAT.get(_heartbeat(entry), False)
 
     def _possible_owners(self, role: Role | None, name: str) -> tuple[NodeId, ...] | None:
         """Only the nodes count that both the VM's resource and that of its configuration allow."""
@@ -554,7 +567,9 @@ class InventoryDevices:
         kind = drive.one_of(DISK_KINDS, "VhdType") or self._kind_of(path)
         file_bytes = drive.size("FileSize")
         name = path.replace("/", "\\").rpartition("\\")[2] or drive.text("Name") or self._name_without_path(vm)
-        shared = bool(drive.flag("SupportPersistentReservations")) and place.volume is not None
+        # A VHD Set is always shared, whatever the flag of its drive says.
+        is_for_sharing = bool(drive.flag("SupportPersistentReservations")) or path.lower().endswith(".vhds")
+        shared = is_for_sharing and place.volume is not None
         return VirtualDisk(
             name,
             size,

@@ -24,7 +24,7 @@ from hvgui.requests.checks.host_needs import binding_device, binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.stays import Stay
-from hvgui.requests.core.problems import Problem, capitalized
+from hvgui.requests.core.problems import Problem, blockers, capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
@@ -298,7 +298,7 @@ def _held_otherwise(evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequen
     with_processors: dict[NodeId, list[VmId]] = {}
     by_cause: dict[tuple[NodeId, Hashable], list[VmId]] = {}
     for vm in map(cluster.vms.__getitem__, vms):
-        if all(processor_problems(cluster, vm, node) for node in nodes if node != vm.owner):
+        if all(blockers(processor_problems(cluster, vm, node)) for node in nodes if node != vm.owner):
             with_processors.setdefault(vm.owner, []).append(vm.id)
         else:
             by_cause.setdefault((vm.owner, _cause(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)

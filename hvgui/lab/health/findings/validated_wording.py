@@ -379,8 +379,8 @@ WORDING: dict[str, dict[str, CauseWording]] = {
     "cluster.integration": {
         "no-integration-services": CauseWording(
             "install the integration",
-            "Integration services aren't installed in {about}",
-            "It has no heartbeat and can't be shut down.",
+            "No integration services answer in {about}",
+            "Without them, it can't be shut down.",
         ),
     },
 }

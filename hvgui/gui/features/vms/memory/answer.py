@@ -35,7 +35,7 @@ _MAX_TOLD_PROBLEMS = 100
 _SLOW_TO_TAKE_BACK = "On real Hyper-V, taking memory back can take minutes."
 """After a guest has refused, the host tries again every 300 s (linux-hyperv mailing list, 13 October 2020)."""
 _CLEARLY_LESS = 0.9
-_NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver")
+_NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver", "stuck-memory")
 
 
 def answer_of(job: MemoryJob) -> Brief:

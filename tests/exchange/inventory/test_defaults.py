@@ -1,0 +1,331 @@
+"""What each default of the import decides: it never refuses a request, and never lets a check pass."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.storage import Controller, DiskKind
+from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.building.hardware import assumed_features, is_recognized
+from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.conditions.checked import ConditionState, check_conditions
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_restart import RestartWithMemory
+from read_in_full import Json, full_inventory, imported, vm_in
+
+OAK, ELM, YEW = map(NodeId, range(3))
+BIG, WEB, DYN, IDLE = map(VmId, range(4))
+Change = Callable[[Json], None]
+Probe = Callable[[Cluster], Request]
+
+
+def without(*paths: str) -> Change:
+    """Return the change that removes properties, such as `hosts.VMHost`, from all objects that have them."""
+
+    def remove(value: Any, names: list[str]) -> None:
+        if isinstance(value, list):
+            for entry in value:
+                remove(entry, names)
+        elif len(names) == 1:
+            value.pop(names[0], None)
+        elif names[0] in value:
+            remove(value[names[0]], names[1:])
+
+    def change(inventory: Json) -> None:
+        for path in paths:
+            remove(inventory, path.split("."))
+
+    return change
+
+
+def silent_guests(inventory: Json) -> None:
+    for vm in inventory["vms"]:
+        vm.update(Heartbeat="NoContact", GuestSystem=None)
+        vm.pop("MemoryStatus", None)
+
+
+def nearly_full(inventory: Json) -> None:
+    vm_in(inventory, "WEB").update(MemoryStartup=58 * GIB, MemoryAssigned=58 * GIB)
+
+
+def processors(*models: str) -> Change:
+    def change(inventory: Json) -> None:
+        for host, model in zip(inventory["hosts"], models, strict=True):
+            host["Processors"][0]["Name"] = f"Intel(R) Xeon(R) {model}"
+
+    return change
+
+
+def migrate(vm: VmId, to: NodeId) -> Probe:
+    return lambda _: LiveMigrate(vm, to)
+
+
+def memory(vm: VmId, **sizes_gib: int) -> Probe:
+    sizes = {f"{name}_bytes": size * GIB for name, size in sizes_gib.items()}
+    return lambda cluster: SetMemory(vm, replace(cluster.vms[vm].memory.settings, **sizes))
+
+
+def add_disk(size_gib: int, slot: tuple[Controller, int, int] | None = None) -> Probe:
+    disk = NewDisk(DiskKind.FIXED, "data", size_gib * GIB, volume=VolumeId(0), slot=slot)
+    return lambda _: AddDisks(WEB, (disk,))
+
+
+def expand(size_gib: int) -> Probe:
+    return lambda _: ExpandDisk(WEB, (Controller.SCSI, 0, 0), size_gib * GIB)
+
+
+def copy(vm: VmId) -> Probe:
+    return lambda _: CloneVm(vm, "COPY", "5a5a5a5a-0000-4000-8000-0000000000ff", generalised=True)
+
+
+def restart(cluster: Cluster) -> Request:
+    return RestartWithMemory(WEB, replace(cluster.vms[WEB].memory.settings, startup_bytes=6 * GIB))
+
+
+class Effect(enum.Enum):
+    """What a default does to a request."""
+
+    NOTHING = enum.auto()
+    """The answer is the same as with the real value."""
+    WARNS = enum.auto()
+    UNKNOWN = enum.auto()
+    """It is accepted, and one of its conditions is listed as unknown."""
+    NOT_SIMULATED = enum.auto()
+    """The lab can't do it with that value, and says so."""
+
+
+class Default(NamedTuple):
+    """One row of the table."""
+
+    what: Input | str
+    change: Change
+    probe: Probe
+    effect: Effect
+    code: str = ""
+    """Of the warning, or the key of the condition."""
+
+
+NO_MEMORY = without("vms.MemoryStartup", "vms.MemoryAssigned")
+NO_NODE_MEMORY = without("hosts.VMHost.MemoryCapacity")
+NO_VOLUME_SIZE = without("sharedVolumes.SharedVolumeInfo.Partition")
+NO_RELEASE = without("cluster.ClusterFunctionalLevel", "hosts.OperatingSystem")
+NO_STATE = without("vms.State", "vms.MemoryAssigned", "groups.State")
+NEWER_UNKNOWN = processors("E-2236", "E-2388G", "E-2236")
+ONE_UNKNOWN = processors("Gold 6330", "Gold 6330", "W-3375")
+WARNS, UNKNOWN, NOT_SIMULATED = Effect.WARNS, Effect.UNKNOWN, Effect.NOT_SIMULATED
+
+DEFAULTS = (
+    Default(Input.VM_MEMORY, NO_MEMORY, migrate(WEB, OAK), UNKNOWN, "M1"),
+    Default(Input.VM_PROCESSORS, without("vms.ProcessorCount", "vms.Processor"), migrate(WEB, OAK), UNKNOWN, "M2"),
+    Default(Input.DISK_SIZES, without("vms.HardDrives.Size"), expand(40), NOT_SIMULATED),
+    Default(Input.MEMORY_DEMAND, without("vms.MemoryDemand"), memory(WEB, startup=4), WARNS, "memory-use-not-read"),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, migrate(BIG, YEW), NOT_SIMULATED),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, memory(WEB, startup=100), NOT_SIMULATED),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, migrate(DYN, YEW), UNKNOWN, "M1"),
+    Default(Input.HOST_RESERVE, nearly_full, migrate(WEB, OAK), UNKNOWN, "M1"),
+    Default(Input.NODE_PROCESSORS, without("hosts.Processors"), migrate(BIG, YEW), WARNS, "too-few-processors"),
+    Default(Input.NODE_PROCESSORS, without("hosts.Processors"), copy(BIG), WARNS, "too-few-processors"),
+    Default(Input.PROCESSOR_FEATURES, NEWER_UNKNOWN, migrate(WEB, YEW), WARNS, "processor-unknown"),
+    Default(Input.PROCESSOR_FEATURES, ONE_UNKNOWN, migrate(WEB, YEW), WARNS, "processor-unknown"),
+    Default(Input.PROCESSOR_FEATURES, ONE_UNKNOWN, migrate(WEB, OAK), Effect.NOTHING),
+    Default(Input.PROCESSOR_FEATURES, processors(*["E-2236"] * 3), migrate(WEB, YEW), Effect.NOTHING),
+    Default(Input.VOLUME_SIZE, NO_VOLUME_SIZE, add_disk(3000), WARNS, "not-read"),
+    Default(Input.VOLUME_SIZE, NO_VOLUME_SIZE, add_disk(3), WARNS, "not-read"),
+    Default(Input.RELEASE, NO_RELEASE, migrate(WEB, YEW), UNKNOWN, "M4"),
+    Default(Input.LINK_SPEED, without("hosts.Adapters.Speed"), migrate(WEB, YEW), Effect.NOTHING),
+    Default("heartbeat", silent_guests, add_disk(3), WARNS, "no-heartbeat"),
+    Default("heartbeat", silent_guests, memory(WEB, startup=12), WARNS, "no-heartbeat"),
+    Default("heartbeat", silent_guests, memory(DYN, maximum=16), WARNS, "no-heartbeat"),
+    Default("heartbeat", silent_guests, lambda _: ShutDownVm(WEB), WARNS, "no-heartbeat"),
+    Default("heartbeat", silent_guests, restart, WARNS, "no-heartbeat"),
+    Default("guest system", without("vms.GuestSystem"), memory(WEB, startup=12), UNKNOWN, "Y12"),
+    Default("memory status", without("vms.MemoryStatus"), memory(DYN, maximum=16), UNKNOWN, "Y5"),
+    Default("nesting", without("vms.Processor"), memory(DYN, maximum=16), UNKNOWN, "Y4"),
+    Default("generation", without("vms.Generation"), memory(IDLE, startup=2000), Effect.NOTHING),
+    Default("version", without("vms.Version"), memory(WEB, startup=12), Effect.NOTHING),
+    Default("state", NO_STATE, migrate(WEB, YEW), NOT_SIMULATED),
+    Default("state", NO_STATE, memory(WEB, startup=12), UNKNOWN, "Y1"),
+    Default("disk path", without("vms.HardDrives.Path"), migrate(WEB, YEW), NOT_SIMULATED),
+    Default("controllers", without("vms.ScsiControllers"), add_disk(3, (Controller.SCSI, 1, 0)), NOT_SIMULATED),
+    Default("DVD drives", without("vms.DvdDrives"), add_disk(3), UNKNOWN, "D1"),
+    Default("NUMA spanning", without("hosts.VMHost.NumaSpanningEnabled"), migrate(BIG, YEW), UNKNOWN, "M20"),
+    Default("switches", without("hosts.Switches"), migrate(WEB, YEW), UNKNOWN, "M5"),
+    Default("possible owners", without("resources.PossibleOwners"), migrate(WEB, YEW), UNKNOWN, "M12"),
+)
+ONLY_IN_FORECASTS = (
+    Input.CPU_LOAD,
+    Input.DISK_LOAD,
+    Input.NETWORK_LOAD,
+    Input.MEMORY_WRITES,
+    Input.CLIENTS,
+    Input.STORAGE_SPEED,
+    Input.MIGRATION_SPEED,
+)
+"""No check reads these. They make durations and loads, which name their sources."""
+
+
+def cluster_of(folder: Path, *changes: Change) -> Cluster:
+    inventory = full_inventory()
+    for change in changes:
+        change(inventory)
+    return imported(inventory, folder).world.cluster
+
+
+def test_table_has_every_input() -> None:
+    assert {row.what for row in DEFAULTS if isinstance(row.what, Input)} == set(Input) - set(ONLY_IN_FORECASTS)
+
+
+@pytest.mark.parametrize("row", DEFAULTS, ids=lambda row: f"{row.what}-{row.effect.name}-{row.code}")
+def test_default_decides_what_the_table_says(row: Default, tmp_path: Path) -> None:
+    read = cluster_of(tmp_path)
+    with_real_value = row.probe(read).check(read)
+    assert not blockers(with_real_value)
+    cluster = cluster_of(tmp_path, row.change)
+    request = row.probe(cluster)
+    problems = request.check(cluster)
+    if row.effect is Effect.NOT_SIMULATED:
+        assert {problem.cause for problem in blockers(problems)} == {RESTS_ON_ASSUMPTION}
+        return
+    assert not blockers(problems)
+    if row.effect is Effect.WARNS:
+        assert row.code in {problem.code for problem in problems} - {problem.code for problem in with_real_value}
+    elif row.effect is Effect.UNKNOWN:
+        states = {checked.condition.key: checked.state for checked in check_conditions(cluster, request, problems)}
+        assert states[row.code] is ConditionState.UNKNOWN
+    else:
+        assert problems == with_real_value
+
+
+# Any property can be missing
+
+ACCEPTED = (
+    migrate(BIG, YEW),
+    migrate(WEB, OAK),
+    memory(WEB, startup=4),
+    memory(WEB, startup=100),
+    memory(DYN, maximum=16),
+    memory(IDLE, startup=2000),
+    add_disk(3000),
+    add_disk(3, (Controller.SCSI, 1, 0)),
+    expand(40),
+    copy(BIG),
+    lambda _: StartVm(IDLE),
+    lambda _: ShutDownVm(WEB),
+)
+REFUSED = (migrate(BIG, OAK), memory(WEB, startup=1), memory(WEB, startup=400), add_disk(19_000))
+IDENTITIES = (
+    *("vms", "vms.Name", "vms.Id", "vms.HardDrives", "hosts.Switches.Name"),
+    *("networks.Name", "networkInterfaces.Node", "networkInterfaces.Network"),
+)
+"""No default stands in for these. Their object is left out, or is another one than the probes mean."""
+
+
+def _paths(value: Any, above: str = "") -> Iterator[str]:
+    if isinstance(value, list):
+        for entry in value:
+            yield from _paths(entry, above)
+    elif isinstance(value, dict):
+        for name, inner in value.items():
+            yield above + name
+            yield from _paths(inner, f"{above}{name}.")
+
+
+@pytest.mark.quick_cases("hosts.VMHost", "vms.MemoryDemand")
+@pytest.mark.parametrize("path", sorted(set(_paths(full_inventory())) - {"format", "version", *IDENTITIES}))
+def test_missing_property_neither_refuses_nor_passes(path: str, tmp_path: Path) -> None:
+    cluster = cluster_of(tmp_path, without(path))
+    for probe in ACCEPTED:
+        refusals = blockers(probe(cluster).check(cluster))
+        assert [problem for problem in refusals if problem.cause != RESTS_ON_ASSUMPTION] == []
+    for probe in REFUSED:
+        request = probe(cluster)
+        assert request.check(cluster), request
+
+
+def test_probes_are_accepted_and_refused_with_the_real_values(tmp_path: Path) -> None:
+    cluster = cluster_of(tmp_path)
+    assert not any(blockers(probe(cluster).check(cluster)) for probe in ACCEPTED)
+    for probe in REFUSED:
+        assert {problem.cause for problem in blockers(probe(cluster).check(cluster))} == {""}
+
+
+# What the lab does with a default
+
+
+def test_volume_of_unknown_size_takes_a_large_disk_and_stays_unknown(tmp_path: Path) -> None:
+    inventory = full_inventory()
+    NO_VOLUME_SIZE(inventory)
+    lab = imported(inventory, tmp_path)
+    lab.ask("add-disks", vm="WEB", disks=[{"kind": "fixed", "name": "data", "size": "1500 GB", "volume": "Volume1"}])
+    lab.run_until_idle()
+    cluster = lab.world.cluster
+    volume = cluster.volumes[VolumeId(0)]
+    assert len(cluster.vms[WEB].disks) == 2
+    assert cluster.vms[WEB].is_running
+    assert volume.used_bytes < volume.size_bytes
+    origin = origin_of(cluster, Input.VOLUME_SIZE, volume)
+    assert origin is not None
+    assert origin.source is Source.ASSUMED
+
+
+@pytest.mark.parametrize("sign", [{"GuestSystem": "Debian 12"}, {"IPAddresses": ["10.0.0.50"]}])
+def test_guest_without_heartbeat_is_not_doubted_if_another_service_answers(sign: Json, tmp_path: Path) -> None:
+    def change(inventory: Json) -> None:
+        silent_guests(inventory)
+        vm_in(inventory, "WEB").update(sign)
+
+    assert ShutDownVm(WEB).check(cluster_of(tmp_path, change)) == ()
+
+
+def test_drain_is_in_doubt_only_if_an_unknown_processor_has_other_ones_beside_it(tmp_path: Path) -> None:
+    assert doubts(cluster_of(tmp_path, NEWER_UNKNOWN), Question.DRAIN)
+    assert not doubts(cluster_of(tmp_path, processors(*["E-2236"] * 3)), Question.DRAIN)
+
+
+def test_known_processors_still_refuse(tmp_path: Path) -> None:
+    cluster = cluster_of(tmp_path, processors("W-3375", "Gold 6330", "Gold 6230"))
+    assert [problem.code for problem in blockers(LiveMigrate(WEB, YEW).check(cluster))] == ["processor-features"]
+
+
+def test_processor_is_not_taken_for_one_with_a_similar_name() -> None:
+    assert "avx2" in assumed_features("Intel", "Intel Xeon CPU E5-2687W v4")
+    assert not any(is_recognized("Intel", f"Intel Xeon {model}") for model in ("6780E", "6369P", "Gold 6328H"))
+    assert not is_recognized("AMD", "AMD EPYC 4564P")
+
+
+@pytest.mark.parametrize(
+    ("entry", "node_gib", "is_stuck"),
+    [({}, 64, True), ({"MemoryStatus": "Warnung"}, 64, True), ({"Uptime": 20}, 64, False), ({}, 4, False)],
+    ids=["stuck", "other language", "starting", "node is full"],
+)
+def test_starving_guest_only_grows_if_something_explains_it(
+    entry: Json, node_gib: int, is_stuck: bool, tmp_path: Path
+) -> None:
+    inventory = full_inventory()
+    vm_in(inventory, "DYN").update({"MemoryStatus": "Warning", "MemoryDemand": 5000 * MIB} | entry)
+    inventory["hosts"][0]["VMHost"]["MemoryCapacity"] = node_gib * GIB
+    lab = imported(inventory, tmp_path)
+    cluster = lab.world.cluster
+    assert ("stuck-memory" in [problem.code for problem in memory(DYN, maximum=16)(cluster).check(cluster)]) is is_stuck
+    lab.run(minutes=1)
+    assert (cluster.vms[DYN].assigned_bytes == 2 * GIB) is is_stuck
