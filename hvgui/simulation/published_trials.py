@@ -283,7 +283,7 @@ def _copy(row: PublishedRow) -> float:
 def _dynamic_memory(row: PublishedRow) -> float:
     """Return the time from the start until the VM first gains memory, or first loses some."""
     _need(row, "memory_gb")
-    limits = {key: _size(_fact(row, key)) for key in ("minimum", "maximum") if key in row.facts}
+    limits: dict[str, str] = {key: _size(_fact(row, key)) for key in ("minimum", "maximum") if key in row.facts}
     memory: dict[str, object] = {"startup": _size(row.memory_gb), "dynamic": True}
     memory.update(limits)
     lab = _lab(row, state="off", memory=memory)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from disk_cases import Grove
-from hvgui import Lab
+from hvgui import Lab, cli
 from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.happenings import JobOutcome
@@ -13,6 +15,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.migration.live_migration import LiveMigrate
+from realistic_inventory import write_realistic_inventory
 
 FIXED_DISK = [{"kind": "fixed", "name": "data", "size": "20 GB", "volume": "Volume1"}]
 
@@ -162,3 +165,30 @@ def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
     assert (tight.fits_window, tight.answer) == (False, "unknown" if roomy.can_work else "no")
     assert tight.verdict.startswith("It may not fit.")
     assert any("at the slow end" in finding.text for finding in tight.findings)
+
+
+@pytest.mark.thorough
+def test_runbook_and_its_json_give_the_range_beside_the_old_keys(lab: Lab, tmp_path, capsys) -> None:
+    lab.ask("add-disks", vm="ERP", disks=FIXED_DISK)
+    lab.run_until_idle()
+    path = tmp_path / "own.hvlab"
+    lab.save(path)
+    assert cli.main(["runbook", str(path), "-o", str(tmp_path / "steps.ps1"), "--json"]) == 0
+    (step,) = json.loads(capsys.readouterr().out)["steps"]
+    low_seconds, high_seconds = step["range_seconds"]
+    assert low_seconds < step["seconds"] < high_seconds == pytest.approx(20 * GIB / 18e6)
+    script = (tmp_path / "steps.ps1").read_text(encoding="utf-8-sig")
+    assert "1 s to 20 min" in script
+    assert "The speed of SAN isn't known." in script
+
+
+@pytest.mark.thorough
+def test_rehearsal_gives_the_range_of_a_drain_in_its_json(tmp_path, capsys) -> None:
+    inventory = write_realistic_inventory(tmp_path)
+    scenario = tmp_path / "drain.toml"
+    request = '[[request]]\nat = "1s"\ndo = "drain-node"\nnode = "OAK*"\n'
+    scenario.write_text(f'inventory = "{inventory.name}"\n{request}', encoding="utf-8")
+    cli.main(["rehearse", str(scenario), "--json"])
+    (drain,) = json.loads(capsys.readouterr().out)["requests"]
+    low_seconds, high_seconds = drain["range_seconds"]
+    assert low_seconds < drain["duration_seconds"] < high_seconds

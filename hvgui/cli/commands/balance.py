@@ -22,7 +22,10 @@ from hvgui.cluster.labels import label, result_label
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
+from hvgui.cluster.results.time_range import blackout_text, format_time_range
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, one_line
 from hvgui.engine.balancing.planner import Wish
@@ -43,6 +46,7 @@ def add_balance_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             JSON keys:
               policy, score_before, score_after (hbal's cluster score: 0 is a perfect balance), seconds, rounds
+              range_seconds: the fast and the slow end, if a real cluster's speed is a guess
               moves: list of round, vm, from, to, seconds, blackout_seconds, memory_bytes, on_the_way
               left_out: list of vm, from, to (the same node if no other can host the VM), reason
               nodes: list of node, vms_before, vms_after, memory_before, memory_after, processor_before,
@@ -175,6 +179,7 @@ def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         "score_before": plan.score_before,
         "score_after": plan.score_after,
         "seconds": plan.seconds,
+        "range_seconds": migration_range_seconds(cluster, plan.seconds),
         "rounds": plan.rounds,
         "moves": [
             {
@@ -252,7 +257,8 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield from format_table(
             ("Round", "VM", "From", "To", "Memory", "Time", "Blackout"), [_row(cluster, move) for move in plan.moves]
         )
-        total = format_seconds(plan.seconds)
+        ends = migration_range_seconds(cluster, plan.seconds)
+        total = format_seconds(plan.seconds) if ends is None else format_time_range(*ends)
         moves = "1 migration" if len(plan.moves) == 1 else f"{len(plan.moves)} migrations"
         rounds = "1 round" if plan.rounds == 1 else f"{plan.rounds} rounds"
         yield f"{moves} in {rounds}, expected duration {total}."
@@ -286,5 +292,5 @@ def _row(cluster: Cluster, move: PlannedMove) -> tuple[str, ...]:
         f"{names['to']} (temporary)" if move.on_the_way else str(names["to"]),
         format_bytes(move.memory_bytes),
         format_seconds(move.seconds),
-        format_seconds(move.blackout_seconds),
+        blackout_text(move.blackout_seconds, is_real=is_imported(cluster)),
     )

@@ -17,12 +17,12 @@ from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.brief import Detail, Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import sans_of
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.time_ranges import time_range_of, unmeasured_speed_text
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, nanoseconds
@@ -117,6 +117,9 @@ def forecast_drain(
     gaps = doubts(world.cluster, Question.DRAIN)
     unread = [f"This forecast isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
     notes += (Remark(Rating.UNKNOWN, sentence) for sentence in unread)
+    basis = rests_on(worse)
+    if estimate := unmeasured_speed_text(world.cluster, ended):
+        basis = Detail(basis.link, (estimate, *basis.lines))
     draft = Forecast(
         result,
         " ".join(filter(None, (text, doubt_of(time_range), *unread, *left, worse.warning, drives))),
@@ -130,7 +133,7 @@ def forecast_drain(
             f"{text.removesuffix('.')}, but not all can leave." if result == "failed" and left else text,
             RATINGS.get(result, Rating.BAD),
             (*stays, *forecast_remarks(worse), *notes),
-            (rests_on(worse),),
+            (basis,),
         ),
         aftermath=aftermath_of(world.cluster, fork),
     )

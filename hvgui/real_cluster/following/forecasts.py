@@ -184,8 +184,9 @@ def _with_open_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRe
     return replace(record, nodes=tuple(map(opened, record.nodes)), links=links)
 
 
-def _start(move: AnnouncedMove) -> tuple[int, str]:
-    return move.started_ns, move.key
+def _start(move: AnnouncedMove) -> int:
+    """Moves of the same millisecond keep the order of the reading, in which their source has set them up."""
+    return move.started_ns
 
 
 def _request(world: World, vm: VmId, target: NodeId, told: Recorder) -> TaskId | None:

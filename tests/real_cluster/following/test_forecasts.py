@@ -19,6 +19,7 @@ from hvgui.real_cluster.following.copy_course import expected_seconds
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from stepped_source import SteppedSource
 
@@ -145,14 +146,15 @@ def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_secon
     told = Recorder()
     run.advance_to(fork, fork.now_ns + 100 * 10**9, told)
     (truth,) = told.tasks
-    for _ in range(3):
+    for _ in range(4):
         followed.read(5)
         expected.append(expected_seconds(followed.jobs[0].outcome))
     (outcome,) = followed.finish(step_seconds)
     passes = truth.result.memory_passes
     assert outcome.setup_seconds == pytest.approx((passes[0].started_ns - truth.started_ns) / 1e9, abs=0.05)
     assert outcome.blackout_seconds == truth.result.blackout_seconds
-    assert [each.number for each in outcome.passes if each.seconds][:2] == [1, 2]
+    # The second pass takes a second, so it falls between two readings that are five seconds apart.
+    assert [each.number for each in outcome.passes if each.seconds] == {1: [1, 2], 5: [1]}[step_seconds]
     for measured in outcome.passes:
         real = passes[measured.number - 1]
         assert measured.memory_bytes == real.memory_bytes
@@ -263,3 +265,14 @@ def test_readings_go_on_while_a_forecast_is_calculated(monkeypatch):
     finally:
         may_end.set()
         session.close()
+
+
+@pytest.mark.thorough
+def test_a_storage_migration_that_was_seen_gives_the_speed_of_the_storage(follow):
+    followed = follow()
+    vm = next(vm for vm in followed.simulated.world.cluster.vms.values() if vm.name == "APP01")
+    assert followed.simulated.apply(MoveStorage(vm.id, volume=0)).accepted
+    (outcome,) = followed.finish(5)
+    followed.read()
+    (speed,) = followed.record.sans[0].copy_speeds
+    assert speed == pytest.approx(sum(disk.file_bytes for disk in vm.disks) / outcome.seconds, rel=0.01)

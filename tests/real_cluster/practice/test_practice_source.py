@@ -53,16 +53,16 @@ def test_first_migration_comes_soon_and_differs_from_its_forecast(tmp_path: Path
     assert (practice.source.origin.is_practice, practice.pause_seconds) == (True, 2)
     assert [job.kind for job in practice.read(20).jobs] == [TaskKind.LIVE_MIGRATION]
     assert practice.pause_seconds == 1
-    (job,) = practice.read(55).jobs
+    (job,) = practice.read(20).jobs
     assert job.state is TaskState.SUCCEEDED
-    assert 30_000 < job.elapsed_ms < 60_000
+    assert 15_000 < job.elapsed_ms < 30_000
     (tmp_path / "practice.json").write_bytes(full.inventory)
     imported = import_inventory(tmp_path / "practice.json").record
     assert [gap for gap in imported.gaps.gaps if gap.nodes or gap.vms or gap.volumes] == []
     lab = SimulatedCluster(imported)
     vm = next(vm for vm in imported.vms if vm.guid == job.vm)
     lab.apply(LiveMigrate(vm.id, next(node.id for node in imported.nodes if node.name == job.target)))
-    lab.advance(70)
+    lab.advance(35)
     assert 1.03 < job.elapsed_ms / lab.light_reading().jobs[0].elapsed_ms < 1.3
 
 

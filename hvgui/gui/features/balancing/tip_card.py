@@ -13,7 +13,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, Tip, TipState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.results.time_range import blackout_text, format_time_range
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.cluster_view import ClusterView
@@ -228,7 +231,7 @@ def card_contents(
         tone="bad" if share > tip.limit else "warning",
         reason=f"{tip.reason}.",
         move=move_text(cluster, tip),
-        costs=". ".join((_costs(tip), *_dangers(cluster, tip)[:1])) if has_move else "",
+        costs=". ".join((_costs(cluster, tip), *_dangers(cluster, tip)[:1])) if has_move else "",
         state=_state(cluster_view, tip, task),
         evidence=_evidence(watch, tip, samples, share),
         changes=_changes(cluster, tip, share) if has_move else (),
@@ -269,12 +272,12 @@ def _changes(cluster: Cluster, tip: Tip, share: float) -> tuple[LoadChange, ...]
     )
 
 
-def _costs(tip: Tip) -> str:
-    return tr(
-        "Will take about {seconds}, with a blackout of {blackout}",
-        seconds=format_seconds(tip.seconds),
-        blackout=format_seconds(tip.blackout_seconds),
-    )
+def _costs(cluster: Cluster, tip: Tip) -> str:
+    time = tr("about {seconds}", seconds=format_seconds(tip.seconds))
+    if ends := migration_range_seconds(cluster, tip.seconds):
+        time = format_time_range(*ends)
+    blackout = blackout_text(tip.blackout_seconds, is_real=is_imported(cluster))
+    return tr("Will take {time}, with a blackout of {blackout}", time=time, blackout=blackout)
 
 
 def _state(cluster_view: ClusterView, tip: Tip, task: Task | None) -> str:

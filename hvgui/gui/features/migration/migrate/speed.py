@@ -5,10 +5,12 @@ from __future__ import annotations
 from hvgui.cluster.records.tasks import MigrationResult
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.metrics import MigrationProgress, SpeedLimit
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.migration_checks import added_networks
 
 _LIMITS = {
     SpeedLimit.LINK: "The link is the limit.",
@@ -30,7 +32,10 @@ def speed_text(job: MigrateJob, scene: MigrationScene) -> str:
     progress = job.last_copying.get(task.vm) or _middle_of_forecast(scene)
     if progress is None or progress.limit is None:
         return ""
-    network = job.cluster.networks[task.network].name
+    networks = [task.network]
+    if all((node, task.network) in job.cluster.links for node in (task.source, task.target)):
+        networks += added_networks(job.cluster, scene.vm, task.source, task.target, task.network)
+    network = list_names([job.cluster.networks[used].name for used in networks])
     speed = tr("{rate} over {network}.", rate=format_rate(progress.link_bytes_per_second), network=network)
     limit = _LIMITS[progress.limit]
     if progress.limit is SpeedLimit.STREAM and job.transport is Transport.SMB:
