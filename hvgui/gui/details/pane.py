@@ -555,6 +555,7 @@ class DetailsPane(QWidget):
         report = push_button(tr("Problem report..."), "problem report", self._context.window.show_report)
         sentence = tr("This page has stopped because of an error in hvgui. The other pages still work.")
         self._error_cover = ErrorCover(sentence, (again, report), self._home)
+        self._error_cover.lower()  # The status line goes on.
 
     def _try_again(self) -> None:
         self._remove_error_cover()

@@ -60,6 +60,7 @@ class StatusLine(QFrame):
         self._second = -1
         """The simulated second for which the countdown was last shown."""
         self._trouble = ""
+        self._is_stopped = False
         self._ways: tuple[StatusAction, ...] = ()
         self.buttons: tuple[QPushButton, ...] = ()
         self.details: StatusDetails | None = None
@@ -128,7 +129,19 @@ class StatusLine(QFrame):
         if ref != self._ref:
             self._ref = ref
             self._ended = None
+            self._is_stopped = False
         self._refresh()
+
+    def stop_after_error(self) -> None:
+        """Say that the status isn't known, and stop refreshing until another object is shown."""
+        if self._is_stopped:
+            return
+        self._is_stopped = True
+        self.calm.stop()
+        advice = tr("Select another object to start it again.")
+        self._show(
+            Status(tr("This line has stopped because of an error in hvgui."), advice, "warning", "alert-triangle")
+        )
 
     def follow(self, refresh: Refresh) -> None:
         """Update after the cluster has changed."""
@@ -177,6 +190,8 @@ class StatusLine(QFrame):
 
     def _refresh(self) -> None:
         view = self._cluster_view
+        if self._is_stopped:
+            return
         if not exists(view.cluster, self._ref):
             return  # The page is about to show another object.
         status = status_of(view, self._ref, self._ended)

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def stop_source_of(error: UncaughtError, window: MainWindow) -> None:
-    """Stop the tab or the dialog whose code has raised the error. The tree, the clock and the menus go on."""
+    """Stop the tab, status line or dialog whose code has raised the error. The tree, the clock and the menus go on."""
     sources = [source for source in error.sources if isValid(source)]
     for source in sources:
         dialog = _dialog_with(source)
@@ -29,8 +29,12 @@ def stop_source_of(error: UncaughtError, window: MainWindow) -> None:
             _disconnect_from_updates(source, dialog, window)
             _cover(dialog, window)
         return
-    if window.panes is not None:
-        window.panes.details.stop_tab_with(sources)
+    if window.panes is None:
+        return
+    status_line = window.panes.page.status_line
+    if any(is_part_of(source, status_line) for source in sources):
+        status_line.stop_after_error()
+    window.panes.details.stop_tab_with(sources)
 
 
 def _dialog_with(source: QObject) -> QDialog | None:

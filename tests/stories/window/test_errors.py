@@ -14,6 +14,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
+from hvgui.gui.details import status_line
 from hvgui.gui.details.summary_tab import SummaryTab
 from hvgui.gui.features.storage.volume.tab import VolumeTab
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
@@ -49,7 +50,7 @@ def _covers(holder: QWidget) -> list[ErrorCover]:
     return [cover for cover in holder.findChildren(ErrorCover) if cover.isVisible()]
 
 
-def _break(monkeypatch: pytest.MonkeyPatch, kind: type, method: str) -> list[object]:
+def _break(monkeypatch: pytest.MonkeyPatch, kind: object, method: str) -> list[object]:
     """Let a method raise another text each time. Return the list of its calls."""
     calls: list[object] = []
 
@@ -128,6 +129,24 @@ def test_error_while_painting_stops_the_page(qtbot: QtBot, app: Application, exp
         _play(qtbot, app)
     assert "ZeroDivisionError" in app.window.notice.text
     assert _covers(app.window)
+
+
+@pytest.mark.thorough
+def test_error_stops_the_status_line_until_another_object_is_shown(
+    qtbot: QtBot, app: Application, monkeypatch: pytest.MonkeyPatch, expect_log: Expectation
+) -> None:
+    line = app.window.panes.page.status_line
+    select_object(app, _VM)
+    with monkeypatch.context() as broken, expect_log("Uncaught error"):
+        calls = _break(broken, status_line, "status_of")
+        _play(qtbot, app)
+        calls.clear()
+        _play(qtbot, app)
+    assert calls == []
+    assert "has stopped" in line.text
+    assert not _covers(app.window)
+    select_object(app, _VOLUME)
+    assert "has stopped" not in line.text
 
 
 @pytest.mark.thorough
