@@ -65,7 +65,7 @@ def shrink(cluster: Cluster, vms: Sequence[OversizedVm]) -> CapacityChange:
     """Give oversized VMs their advised size."""
     requests = tuple(request for vm in vms for request in shrink_requests(cluster, vm))
     restarts = [vm.name for vm in vms if vm.needs_restart]
-    notes = (f"On the real cluster, {list_names(restarts)} must be shut down for this.",) if restarts else ()
+    notes = (f"{list_names(restarts)} must be shut down for this.",) if restarts else ()
     return CapacityChange(
         f"Shrink {len(vms):,} oversized VM{'s' * (len(vms) > 1)} by {freed_text(vms)}", (requests,), notes
     )

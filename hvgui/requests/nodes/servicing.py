@@ -23,7 +23,7 @@ def _is_update(name: str) -> bool:
 
 
 def _not_simulated(node: Node, what: str) -> tuple[Problem, ...]:
-    text = f"On the real cluster, {node.name} has to be drained and {what}. The lab leaves that out."
+    text = f"{node.name} would have to be drained and {what}. The lab leaves that out."
     return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),) if node.has_power else ()
 
 

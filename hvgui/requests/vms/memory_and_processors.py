@@ -257,7 +257,7 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             text = f"Can't give {vm.name} {format_bytes(more)} more memory because its node has less free."
             yield Problem("memory", text, "Enter a smaller size.")
         else:
-            yield warning("restart", f"On the real cluster, {vm.name} is unavailable while it's shut down for this.")
+            yield warning("restart", f"{vm.name} would have to be shut down for this. The lab leaves that out.")
             yield from problems
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:

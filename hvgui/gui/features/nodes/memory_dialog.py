@@ -28,7 +28,7 @@ def node_memory(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestPa
         tr("&Leave out the shutdown"),
         True,
         shown=lambda: any(node.has_power for node in records()),
-        tip=tr("A real server has to be shut down before you add memory. The lab can skip that step."),
+        tip=tr("A server has to be shut down before it gets more memory. The lab can skip that step."),
     )
 
     def request(node: Node) -> NodeMemoryRequest:

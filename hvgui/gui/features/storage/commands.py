@@ -222,7 +222,7 @@ COMMANDS = (
         run=opens("features.storage.dialogs:new_lun"),
         reason=_no_san,
         changes=True,
-        explanation="Creates a LUN. On a real cluster, use the management tools of the SAN.",
+        explanation="Creates a LUN on a SAN, and presents it to all nodes.",
     ),
     Command(
         "san.fail",

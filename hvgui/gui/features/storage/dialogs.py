@@ -6,6 +6,7 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, VolumeState
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import SanId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
@@ -149,8 +150,9 @@ def _add_storage_on_new_lun(context: CommandContext) -> RequestPage:
     fields, creation = _lun_fields(context, size_bytes)
     about = tr(
         "There is no available storage, so a new LUN is created. All nodes will access it as a folder below "
-        "C:\\ClusterStorage. On a real cluster, create the LUN with the management tools of the SAN."
+        "C:\\ClusterStorage."
     )
+    about = _with_san_advice(about, context.cluster)
     title = tr("Add storage")
     return _NewStoragePage(context, title, fields, creation, name="add storage", verb=title, about=about)
 
@@ -214,11 +216,15 @@ def new_lun(context: CommandContext) -> RequestPage:
         creation,
         name="new lun",
         verb=tr("Create"),
-        about=tr(
-            "The new LUN is presented to all nodes as available storage. On a real cluster, use the management tools "
-            "of the SAN."
-        ),
+        about=_with_san_advice(tr("The new LUN is presented to all nodes as available storage."), context.cluster),
     )
+
+
+def _with_san_advice(about: str, cluster: Cluster) -> str:
+    """A made-up lab has no real SAN to give advice on."""
+    if not is_imported(cluster):
+        return about
+    return f"{about} {tr('On the real cluster, create the LUN with the management tools of the SAN.')}"
 
 
 def _sans(cluster: Cluster) -> dict[SanId, str]:
