@@ -18,6 +18,7 @@ from pathlib import Path
 
 import msgspec
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, GapCause, Topic
 from hvgui.cluster.records.guest_report import guest_addresses
 from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
@@ -26,6 +27,7 @@ from hvgui.cluster.rules.own_shares import LOOPBACK_SERVERS
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
+from hvgui.exchange.inventory.accounting.written import lost_faults, lost_gaps
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
@@ -41,7 +43,7 @@ from hvgui.exchange.inventory.history.anonymous_events import EventNames, anonym
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_in, excerpt_table
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
-from hvgui.exchange.inventory.reading import inventory_sections
+from hvgui.exchange.inventory.reading import inventory_sections, read_inventory
 from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
 
 _LONGEST = 4_096
@@ -137,7 +139,29 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         if value is not None:
             told[section] = _section(names, section, value)
     told["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
+    _add_lost_doubts(names, root, told)
     return msgspec.json.format(msgspec.json.encode(told), indent=indent)
+
+
+def _add_lost_doubts(names: ReplacedNames, root: PsObject, sections: dict[str, Value]) -> None:
+    """Write down the doubts and faults that went away with the texts that caused them.
+
+    An unknown state is left out, and a name loses the space at its end. Without them, a question that the original
+    leaves open would be answered with yes.
+    """
+    try:
+        original = _cluster_in({name: root.raw(name) for name in root.property_names()})
+        copy = _cluster_in(sections)
+    except InventoryError:
+        return  # It answers no question, but can still be shared to find out why.
+    faults = as_list(_section(names, "faults", lost_faults(original, copy)))
+    for section, entries in (("gaps", lost_gaps(original, copy)), ("faults", faults)):
+        if entries:
+            sections[section] = [*as_list(sections.get(section)), *entries]
+
+
+def _cluster_in(sections: dict[str, Value]) -> Cluster:
+    return Cluster(read_inventory(Path("inventory.json"), content=msgspec.json.encode(sections)).record)
 
 
 def event_names(names: ReplacedNames) -> EventNames:
@@ -300,7 +324,7 @@ def _replaced(names: ReplacedNames, rule: Rule, value: Value) -> Value:
     if plain is None or isinstance(plain, bool):
         return plain
     if isinstance(plain, int | float):
-        return plain if rule is keep_windows_word else rule(names, f"{plain:g}")
+        return plain if rule in (keep_windows_word, _quorum_type) else rule(names, f"{plain:g}")
     return rule(names, plain[:_LONGEST])
 
 
@@ -496,6 +520,13 @@ def _kind_of_role(names: ReplacedNames, text: str) -> str:
     return keep_windows_word(names, text) or "Other"
 
 
+def _quorum_type(names: ReplacedNames, text: str) -> str:
+    """Keep an unknown type unknown. Without any, the import would conclude it from the witness."""
+    if not text.strip():
+        return ""
+    return keep_windows_word(names, text) or "Other"
+
+
 def _computer(names: ReplacedNames, text: str) -> str:
     """Replace a computer name, treating it as the same with or without its domain."""
     short, _, domain = text.strip().partition(".")
@@ -609,6 +640,7 @@ _EVERYWHERE: dict[str, Rule] = {
     "netadapternames": _adapter,
     "component": lambda _names, text: text if text.upper() in {one.guid for one in IntegrationService} else "0",
     "grouptype": _kind_of_role,
+    "quorumtype": _quorum_type,
     "version": lambda names, text: _like(_VERSION)(names, text) or keep_windows_word(names, text),
     "integrationservicesversion": _like(_VERSION),
     "caption": _like(_SYSTEM),
@@ -628,7 +660,7 @@ _TECHNICAL = word_set(
     resiliencydefaultperiod quarantinethreshold quarantineduration maximumparallelmigrations
     setsmbbandwidthlimit smbbandwidthlimitfactor autobalancermode autobalancerlevel clusterenforcedantiaffinity
     drainonshutdown movetypethreshold state enabledstate statusinformation drainstatus nodeweight dynamicweight
-    quorumtype resourcetype priority autofailbacktype failoverthreshold failoverperiod failbackwindowstart
+    resourcetype priority autofailbacktype failoverthreshold failoverperiod failbackwindowstart
     failbackwindowend resiliencyperiod coldstartsetting maintenancemode redirectedaccess faultstate size
     freespace usedspace iswitness role metric automatic autometric type totalphysicalmemory numberofprocessors
     csdversion osarchitecture operatingsystemsku installationtype hotfixid numberofcores

@@ -10,15 +10,17 @@ from pathlib import Path
 
 import pytest
 
+from collected_inventories import Json
 from contradictions import DOUBTS, FAULTS, HARMLESS, complete
 from dormant_conditions import Change, both, setting
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import GapCause
-from hvgui.cluster.rules.gaps import open_gaps
+from hvgui.cluster.rules.gaps import open_faults, open_gaps
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory import reading
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
@@ -57,6 +59,56 @@ def test_fault_has_its_own_finding(kind: str) -> None:
     assert kind in kinds
     # For which node a volume is repaired remains a doubt.
     assert ("not-read" in kinds) == (kind == "pool")
+
+
+def doubts_lost_by_anonymizing(inventory: Json, path: Path) -> set[object]:
+    """Return the gaps and faults that only the original has. An inventory that is refused has none."""
+
+    def doubts_in(content: bytes) -> set[object]:
+        cluster = Cluster(reading.read_inventory(path, content=content).record)
+        gaps = {(gap.topic, gap.cause is GapCause.NOT_ASKED) for gap in open_gaps(cluster)}
+        return gaps | {fault.kind for fault in open_faults(cluster)}
+
+    path.write_text(json.dumps(inventory), encoding="utf-8")
+    try:
+        before = doubts_in(path.read_bytes())
+    except InventoryError:
+        return set()
+    content, _ = anonymize_inventory(path)
+    assert [word for word in (b"wirr", b"hv1", b"kessel", b"rolle 1") if word in content.lower()] == []
+    return before - doubts_in(content)
+
+
+@pytest.mark.quick_cases("a space after a switch's name")
+@pytest.mark.parametrize("name", [*DOUBTS, *FAULTS])
+def test_anonymizing_keeps_each_doubt_and_fault(name: str, tmp_path: Path) -> None:
+    inventory = complete(has_pool=name in FAULTS)
+    change = FAULTS.get(name) or DOUBTS[name][1]
+    change(inventory)
+    assert doubts_lost_by_anonymizing(inventory, tmp_path / "inventory.json") == set()
+
+
+def places_in(value: object) -> Iterator[tuple[Json, str]]:
+    """Yield each object and key of an inventory. Of a list, the first entry stands for all."""
+    if isinstance(value, list) and value:
+        yield from places_in(value[0])
+    elif isinstance(value, dict):
+        for key in value:
+            yield value, key
+            yield from places_in(value[key])
+
+
+@pytest.mark.thorough
+def test_anonymizing_keeps_the_doubt_about_any_unreadable_value(tmp_path: Path) -> None:
+    inventory = complete(has_pool=True)
+    lost = {}
+    for holder, key in list(places_in(inventory)):
+        sound_value = holder[key]
+        holder[key] = ["Wirr warr"] if isinstance(sound_value, list) else "Wirr warr"
+        if doubts := doubts_lost_by_anonymizing(inventory, tmp_path / "inventory.json"):
+            lost[key] = doubts
+        holder[key] = sound_value
+    assert lost == {}
 
 
 @pytest.mark.quick_cases("no format")

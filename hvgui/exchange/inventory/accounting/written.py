@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import FactGap, ReportedFault, Topic
 from hvgui.cluster.rules.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.gaps import open_faults, open_gaps
 from hvgui.exchange.inventory.format.powershell_json import Value
@@ -14,26 +18,54 @@ _DERIVED = (*FAULT_TOPICS, Topic.NUMA)
 
 def gap_sections(cluster: Cluster) -> dict[str, Value]:
     """Return the sections `gaps` and `faults`, as far as the lab has any."""
-    gaps: list[Value] = [
-        {
-            "Topic": gap.topic.value,
-            "Cause": gap.cause.value,
-            "Nodes": [cluster.nodes[node].name for node in gap.nodes],
-            "VmIds": [cluster.vms[vm].guid for vm in gap.vms],
-            "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
-        }
-        for gap in open_gaps(cluster)
-        if gap.topic not in _DERIVED
-    ]
-    faults: list[Value] = [
-        {
-            "Kind": fault.kind.value,
-            "Name": fault.name,
-            "VmId": None if fault.vm is None else cluster.vms[fault.vm].guid,
-            "State": fault.state,
-            "Part": fault.part,
-            "Amount": fault.amount,
-        }
-        for fault in open_faults(cluster)
-    ]
+    gaps = [_gap_entry(cluster, gap) for gap in open_gaps(cluster) if gap.topic not in _DERIVED]
+    faults = [_fault_entry(cluster, fault) for fault in open_faults(cluster)]
     return {name: entries for name, entries in (("gaps", gaps), ("faults", faults)) if entries}
+
+
+def lost_gaps(original: Cluster, copy: Cluster) -> list[Value]:
+    """Return entries of `gaps`, in the names of the copy, for the doubts that only the original has."""
+    kept = {(gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) for gap in open_gaps(copy)}
+    has_same_objects = (
+        original.nodes.keys() == copy.nodes.keys()
+        and original.vms.keys() == copy.vms.keys()
+        and original.volumes.keys() == copy.volumes.keys()
+    )
+    entries = []
+    for gap in open_gaps(original):
+        if gap.topic in _DERIVED or (gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) in kept:
+            continue
+        if has_same_objects:
+            entries.append(_gap_entry(copy, gap))
+        else:
+            # Without its objects, the doubt is about all.
+            entries.append(_gap_entry(copy, replace(gap, nodes=(), vms=(), volumes=())))
+    return entries
+
+
+def lost_faults(original: Cluster, copy: Cluster) -> list[Value]:
+    """Return entries of `faults`, in the names of the original, for the kinds of which the copy has fewer."""
+    lost_kinds = Counter(fault.kind for fault in open_faults(original))
+    lost_kinds -= Counter(fault.kind for fault in open_faults(copy))
+    return [_fault_entry(original, fault) for fault in open_faults(original) if fault.kind in lost_kinds]
+
+
+def _gap_entry(cluster: Cluster, gap: FactGap) -> Value:
+    return {
+        "Topic": gap.topic.value,
+        "Cause": gap.cause.value,
+        "Nodes": [cluster.nodes[node].name for node in gap.nodes],
+        "VmIds": [cluster.vms[vm].guid for vm in gap.vms],
+        "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
+    }
+
+
+def _fault_entry(cluster: Cluster, fault: ReportedFault) -> Value:
+    return {
+        "Kind": fault.kind.value,
+        "Name": fault.name,
+        "VmId": None if fault.vm is None else cluster.vms[fault.vm].guid,
+        "State": fault.state,
+        "Part": fault.part,
+        "Amount": fault.amount,
+    }
