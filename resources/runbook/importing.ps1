@@ -20,15 +20,38 @@ function Assert-Export([string] $Node, [string] $Folder, [string] $Name, [string
     }
 }
 
+function Get-UsedPath([string] $Node) {
+    # The folder and the disk files of each VM on a node. Hyper-V's cmdlets ask for each VM apart, which takes minutes
+    # on a large cluster, while WMI lists them all at once. An InstanceID begins with Microsoft: and the ID of the VM.
+    $namespace = 'root\virtualization\v2'
+    $names = @{}
+    $used = @(foreach ($settings in @(Get-CimInstance -ComputerName $Node -Namespace $namespace -ClassName Msvm_VirtualSystemSettingData)) {
+        if ($settings.VirtualSystemType -ne 'Microsoft:Hyper-V:System:Realized') { continue }
+        $names["$($settings.InstanceID)"] = $settings.ElementName
+        @{ Name = $settings.ElementName; Path = $settings.ConfigurationDataRoot }
+    })
+    $disks = @(foreach ($disk in @(Get-CimInstance -ComputerName $Node -Namespace $namespace -ClassName Msvm_StorageAllocationSettingData)) {
+        $owner = "$($disk.InstanceID)" -replace '\\.*'
+        if (-not $names.ContainsKey($owner) -or $disk.ResourceSubType -notlike '*Hard Disk') { continue }
+        foreach ($path in @($disk.HostResource)) { @{ Name = $names[$owner]; Path = $path } }
+    })
+    if ($disks) { return $used + $disks }
+    # No answer isn't the same as no disks, so the cmdlets are asked. For a node without VMs, that takes no time.
+    foreach ($vm in @(Get-NodeVM $Node)) {
+        foreach ($drive in @($vm | Get-VMHardDiskDrive)) { @{ Name = $vm.Name; Path = $drive.Path } }
+        @{ Name = $vm.Name; Path = $vm.ConfigurationLocation }
+    }
+}
+
 function Assert-NoVMUses([string] $Node, [string[]] $Folder) {
     # A VM that is off doesn't lock its files. The same local path on another node is another folder.
-    foreach ($vm in @(Get-NodeVM (Get-RunningNodes))) {
-        $paths = @($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path }) + $vm.ConfigurationLocation
-        if ($vm.ComputerName -ne $Node) { $paths = @($paths -match '^(.:\\ClusterStorage|\\)\\') }
-        foreach ($wanted in $Folder) {
-            $prefix = $wanted.TrimEnd('\') + '\'
-            foreach ($path in @($paths | Where-Object { "$_\".StartsWith($prefix, 'OrdinalIgnoreCase') })) {
-                throw "$($vm.Name) uses $path. An export and a copy each need a folder that no VM uses."
+    foreach ($name in @(Get-RunningNodes)) {
+        foreach ($used in @(Get-UsedPath $name)) {
+            if ($name -ne $Node -and $used.Path -notmatch '^(.:\\ClusterStorage|\\)\\') { continue }
+            foreach ($wanted in $Folder) {
+                if ("$($used.Path)\".StartsWith($wanted.TrimEnd('\') + '\', 'OrdinalIgnoreCase')) {
+                    throw "$($used.Name) uses $($used.Path). An export and a copy each need a folder that no VM uses."
+                }
             }
         }
     }

@@ -33,6 +33,7 @@ RUNS = {
     "event_floods.py": "holds the window",
     "health_speed.py --vms 8": "troubled",
     "imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
+    "import_step.py": "operations",
     "incident_nights.py --nights 3": ", 0 went wrong",
     "incident_speed.py": "times as long",
     "inventory_speed.py": "to open 8 VMs",

@@ -46,7 +46,6 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
     if incoming.export.guid:
         check += f" -Id {export_ids(cluster, incoming)}"
     yield check
-    yield f"Assert-NoVMUses {node} $ExportFolder"
     if incoming.copies_files:
         yield f"Assert-ImportFits {quoted(home_folder(cluster, incoming.vm))} (Get-FolderSize {node} $ExportFolder)"
 
@@ -68,8 +67,13 @@ def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iter
     yield f"Assert-NoPlannedVM {node} {quoted(vm.name)}"
     if vm.highly_available:
         yield f"Assert-NoRoleNamed {quoted(vm.name)}"
-    if folders := _own_folders(cluster, incoming):
-        yield f"Assert-NoVMUses {node} {quoted_list(folders)}"
+    folders = _own_folders(cluster, incoming)
+    # One check for all folders, because it asks every node.
+    unused = [quoted(folder) for folder in folders]
+    if isinstance(request, ImportVm):
+        unused.insert(0, "$ExportFolder")
+    if unused:
+        yield f"Assert-NoVMUses {node} {', '.join(unused)}"
     for folder in folders:
         yield f"Assert-EmptyFolder {node} {quoted(folder)}"
     for disk in vm.disks:

@@ -29,6 +29,7 @@
 #   lacksImages = $true          no ISO file exists; otherwise all do
 #   readOnly = $true             the current folder takes no files
 #   skipsPreflight = $true       saves half of a short run, where an earlier run has passed it on the same cluster
+#   noSettingData = $true        WMI lists no settings of VMs, without an error
 #   interruptAt = 5              Ctrl+C comes right after the fifth change, pause or saving of the progress
 #   cutAt = 1                    the connection breaks before the answer to the first change; with 0, it never works
 $ErrorActionPreference = 'Stop'
@@ -335,6 +336,7 @@ function Invoke-StandIn([string] $Command, $b) {
     $isCut = $null -ne $Real.quirks.cutAt -and $Command -notmatch '^Write-|-(Date|Sleep|Module)$'
     if ($isCut -and $global:Log.Count -ge $Real.quirks.cutAt) { throw 'The RPC server is unavailable.' }
     if ($isChange) { $global:Log.Add($Command) }
+    if ($Command -notmatch '^(Write|Read)-|-(Date|Sleep|Module)$') { $global:Operations += 1 }
     if ($Command -eq $Real.quirks.fails) { throw "$Command was refused." }
     if ($Command -eq $Real.quirks.ignores -and $isChange -or $Command -eq $Real.quirks.silent) { return }
     # Windows writes these as functions, which may do nothing under -WhatIf, and ask under -Confirm.
@@ -432,6 +434,7 @@ $Commands = @{
                 foreach ($planned in $Real.planned.Where({ $_.ComputerName -eq $node.Name })) { @{ Name = $planned.Id; ElementName = $planned.Name } }
                 continue
             }
+            if ($b.ClassName -like 'Msvm_*SettingData') { Get-SettingData $node $b.ClassName; continue }
             if ($b.ClassName -ne 'Msvm_MigrationJob') { @{ LastBootUpTime = "boot $($node.boots)"; TotalVisibleMemorySize = $node.memoryBytes / 1KB - 1024 }; continue }
             @{ JobState = 7 }
             if ($Real.moves -and $Real.moves[0].hasBegun -and $Real.moves[0].to -eq $node.Name) { @{ JobState = 4 } }

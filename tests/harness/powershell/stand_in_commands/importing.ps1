@@ -9,6 +9,20 @@ function Get-Incompatibility($Planned) {
     if ($Real.quirks.incompatible) { @{ MessageId = 40010; Message = $Real.quirks.incompatible } }
 }
 
+function Get-SettingData($Node, [string] $Class) {
+    if ($Real.quirks.noSettingData) { return }
+    foreach ($one in $Real.vms.Where({ $_.ComputerName -eq $Node.Name })) {
+        $id = "Microsoft:$($one.Id)".ToUpper().Replace('MICROSOFT', 'Microsoft')
+        if ($Class -eq 'Msvm_VirtualSystemSettingData') {
+            @{ InstanceID = $id; ElementName = $one.Name; VirtualSystemType = 'Microsoft:Hyper-V:System:Realized'; ConfigurationDataRoot = $one.ConfigurationLocation }
+            continue
+        }
+        foreach ($drive in Get-DiskViews $one) {
+            @{ InstanceID = "$id\83F8638B\0\0\L"; ResourceSubType = 'Microsoft:Hyper-V:Virtual Hard Disk'; HostResource = @($drive.Path) }
+        }
+    }
+}
+
 function Complete-Sysprep {
     # What an administrator does who is asked to generalize the VM that was just imported.
     $copy = $Real.vms[-1]

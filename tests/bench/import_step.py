@@ -1,0 +1,40 @@
+"""How many remote operations the real step that imports a VM takes: `python tests/bench/import_step.py`.
+
+The cluster has 16 nodes and 500 VMs. The exit code is 1 if the step takes more than 100, or doesn't finish.
+"""
+
+from __future__ import annotations
+
+import site
+import sys
+import tempfile
+from contextlib import closing
+from pathlib import Path
+
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
+
+from measuring import say, sized
+
+from counted_import import run_import
+from powershell_stand_ins import PWSH, StandInCluster
+
+NODES, VMS = sized((16, 500), (2, 4))
+MAX_OPERATIONS = 100
+
+
+def main() -> int:
+    """Count, and return the exit code."""
+    if not PWSH:
+        say("No operations were counted, because there is no PowerShell here.")
+        return 0
+    with tempfile.TemporaryDirectory() as folder, closing(StandInCluster(Path(folder))) as stand_ins:
+        output, operations = run_import(stand_ins, NODES, VMS)
+    if "hvgui-step finished" not in output:
+        say(output)
+        return 1
+    say(f"an import with {NODES} nodes and {VMS} VMs: {operations} operations")
+    return int(operations > MAX_OPERATIONS)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
