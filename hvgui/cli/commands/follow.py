@@ -62,7 +62,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
             A state that nobody has answered for is "unknown".
 
             JSON keys with --check:
-              version, cluster, simulated, ok
+              version, cluster, simulated, ok (no check failed), can_follow (at most details are missing)
               checks: list of node, name, ok, message, seconds, query, error, missing, remedy
 
             """
@@ -77,6 +77,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     add("--json", action="store_true", help="print each reading as a line of JSON, instead of events as text")
     add("--check", action="store_true", help="only check the connection: send each query once, and list the results")
     add("--anonymize", action="store_true", help="with --check, leave out all names, so that the result can be shared")
+    add("--fail", choices=("detail", "access"), help="with --practice --check, let a detail or all access fail")
     parser.set_defaults(run=run_follow)
 
 
@@ -84,6 +85,8 @@ def run_follow(options: argparse.Namespace) -> int:
     """Follow until the time is over or a signal comes. Raises BadInputError if the cluster can't be read at all."""
     if (options.cluster is not None) == options.practice:
         raise BadInputError("enter either the name of a cluster or --practice.")
+    if options.fail and not (options.practice and options.check):
+        raise BadInputError("--fail only applies to the check of the practice cluster. Add --practice and --check.")
     if options.check:
         return _check_connection(options)
     if options.anonymize:
@@ -103,7 +106,7 @@ def _check_connection(options: argparse.Namespace) -> int:
         raise BadInputError("--check sends each query once and records nothing. Leave out --record and --seconds.")
     from hvgui.cli.commands.follow_check import run_check
 
-    return run_check(options.cluster, as_json=options.json, is_anonymized=options.anonymize)
+    return run_check(options.cluster, as_json=options.json, is_anonymized=options.anonymize, failure=options.fail)
 
 
 def _check_recording(path: Path) -> None:

@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.real_cluster.checking.practice_check import check_practice_cluster
+from hvgui.real_cluster.checking.practice_check import PracticeFailure, check_practice_cluster
 from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.checking.report import ConnectionReport
 
 
-def run_check(cluster: str | None, *, as_json: bool, is_anonymized: bool) -> int:
+def run_check(cluster: str | None, *, as_json: bool, is_anonymized: bool, failure: str | None = None) -> int:
     """Check a cluster, or without a name the practice cluster. Raises BadInputError for an invalid name."""
-    report = _report(cluster)
+    report = _report(cluster, PracticeFailure(failure) if failure else None)
     if is_anonymized:
         report = report.anonymized()
     if as_json:
@@ -23,14 +23,14 @@ def run_check(cluster: str | None, *, as_json: bool, is_anonymized: bool) -> int
     return FAILURE if report.failed else SUCCESS
 
 
-def _report(cluster: str | None) -> ConnectionReport:
+def _report(cluster: str | None, failure: PracticeFailure | None) -> ConnectionReport:
     with progress("Checking the connection") as bar:
 
         def show(text: str, done_share: float) -> None:
             bar.reached(done_share, 1.0, text)
 
         if cluster is None:
-            return check_practice_cluster(show)
+            return check_practice_cluster(show, failure)
         try:
             return check_connection(cluster, show)
         except InventoryError as error:

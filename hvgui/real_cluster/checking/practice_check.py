@@ -2,19 +2,45 @@
 
 from __future__ import annotations
 
+import enum
 import time
 from collections import Counter
 
+from msgspec.structs import replace
+
 from hvgui.real_cluster.checking.collector_checks import collector_checks, inventory_root
 from hvgui.real_cluster.checking.comparisons import reading_comparisons
+from hvgui.real_cluster.checking.query_checks import query_check
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
+from hvgui.real_cluster.powershell.powershell_lines import Answer, QueryFailure
 from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
 from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
 from hvgui.real_cluster.practice.practice_setup import PRACTICE_NAME, PRACTICE_SEED, practice_record
 
 
-def check_practice_cluster(on_progress: OnProgress) -> ConnectionReport:
+class PracticeFailure(enum.Enum):
+    """What can be made to fail, to see how the check tells it."""
+
+    DETAIL = "detail"
+    """One node lacks its disk counters."""
+    ACCESS = "access"
+    """The cluster denies access."""
+
+
+_NO_COUNTERS = QueryFailure(id="HRESULT 0x80041010,GetCimInstanceCommand", message="Invalid class")
+_DENIED = QueryFailure(id="HRESULT 0x80070005,GetCimInstanceCommand", message="Access is denied")
+
+
+def _failed_check(computer: str, query: str, failure: QueryFailure) -> ConnectionCheck:
+    """Return what the real check makes of this failure."""
+    return query_check(computer, query, Answer(0, failures={query: failure}))
+
+
+def check_practice_cluster(on_progress: OnProgress, failure: PracticeFailure | None = None) -> ConnectionReport:
     """Read a new practice cluster once in each way, and compare the two."""
+    if failure is PracticeFailure.ACCESS:
+        denied = replace(_failed_check(PRACTICE_NAME, "Nodes", _DENIED), name="Connection")
+        return ConnectionReport(PRACTICE_NAME, (denied,), is_simulated=True)
     on_progress("Starting the practice cluster", 0.0)
     simulated = SimulatedCluster(practice_record(), PRACTICE_SEED)
     simulated.advance(1)
@@ -40,4 +66,6 @@ def check_practice_cluster(on_progress: OnProgress) -> ConnectionReport:
         *collector_checks(PRACTICE_NAME, root, full_seconds),
         *reading_comparisons(PRACTICE_NAME, reading, root),
     )
+    if failure is PracticeFailure.DETAIL:
+        checks += (_failed_check(reading.nodes[1].name, "Disks", _NO_COUNTERS),)
     return ConnectionReport(PRACTICE_NAME, checks, is_simulated=True)

@@ -36,7 +36,9 @@ _RESULTS = {
 def query_checks(computer: str, answers: Mapping[Part, Answer]) -> list[ConnectionCheck]:
     """Return a check for each query, or a single one if the computer wasn't reached at all."""
     checks = [
-        _check(computer, name, answers[query.part]) for name, query in WATCH_QUERIES.items() if query.part in answers
+        query_check(computer, name, answers[query.part])
+        for name, query in WATCH_QUERIES.items()
+        if query.part in answers
     ]
     causes = {cause_of(failure) for answer in answers.values() for failure in answer.failures.values()}
     is_shut_out = all(cause.is_unreached or cause is FailureCause.DENIED for cause in causes)
@@ -45,9 +47,12 @@ def query_checks(computer: str, answers: Mapping[Part, Answer]) -> list[Connecti
     return checks
 
 
-def _check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
+def query_check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
+    """Return the check of one query, by its name in the script."""
     query = WATCH_QUERIES[name]
-    check = ConnectionCheck(computer, query.title, True, "", query=query.wmi_class)
+    # Following begins with this part, and doesn't go on without it.
+    is_needed = query.part is Part.CLUSTER
+    check = ConnectionCheck(computer, query.title, True, "", query=query.wmi_class, stops_following=is_needed)
     if name in answer.took_ms:
         check = replace(check, seconds=answer.took_ms[name] / 1000)
     rows = getattr(answer.rows, _FIELDS[name])

@@ -37,10 +37,11 @@ from hvgui.real_cluster.checking.single_round import SingleRound, StartScript
 from hvgui.real_cluster.powershell.powershell_lines import Part
 from hvgui.real_cluster.powershell.powershell_names import collected_sections, known_names
 from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
-from hvgui.real_cluster.powershell.powershell_queries import CLUSTER_PARTS
+from hvgui.real_cluster.powershell.powershell_queries import CLUSTER_PARTS, WATCH_QUERIES
 from hvgui.real_cluster.powershell.powershell_troubles import RPC_REMEDY
 
 _NODE_PARTS = tuple(part for part in Part if part not in CLUSTER_PARTS)
+_STATES_OF_VMS = WATCH_QUERIES["Summaries"]
 _OPTIONS = CollectorOptions(sample_seconds=2)
 _MAJOR_VERSION_OF_2016 = 10
 
@@ -71,7 +72,8 @@ def check_connection(
             asked.ask(product([cluster], CLUSTER_PARTS), on_progress)
             asked.ask(product(asked.nodes, _NODE_PARTS), on_progress)
     except ScriptError as error:
-        return ConnectionReport(cluster, (script_failure(cluster, "PowerShell", error, "the cluster"),))
+        failure = script_failure(cluster, "PowerShell", error, "the cluster")
+        return ConnectionReport(cluster, (replace(failure, stops_following=True),))
     checks = list(_watch_checks(cluster, asked))
     began_seconds = clock_seconds()
     try:
@@ -88,14 +90,21 @@ def _tell(on_progress: OnProgress, step: CollectorStep) -> None:
 
 def _watch_checks(cluster: str, asked: SingleRound) -> Iterator[ConnectionCheck]:
     yield from query_checks(cluster, {part: asked.answers[cluster, part] for part in CLUSTER_PARTS})
+    # One silent node is something that following shows. If no node lists its VMs, there is nothing to follow.
+    is_blind = all(asked.answers[node, Part.STATES].rows.summaries is None for node in asked.nodes)
     for node in asked.answers[cluster, Part.CLUSTER].rows.nodes or ():
         if 0 < node.major_version < _MAJOR_VERSION_OF_2016:
             result, remedy = (
                 "Following requires Windows Server 2016 or later.",
                 "Import the cluster into a lab instead.",
             )
-            yield ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
-        yield from query_checks(node.name, {part: asked.answers[node.name, part] for part in _NODE_PARTS})
+            release = ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
+            yield replace(release, stops_following=True)
+        for check in query_checks(node.name, {part: asked.answers[node.name, part] for part in _NODE_PARTS}):
+            if is_blind and check.query == _STATES_OF_VMS.wmi_class:
+                yield replace(check, stops_following=True)
+            else:
+                yield check
 
 
 def _inventory_checks(cluster: str, asked: SingleRound, inventory: bytes, seconds: float) -> Iterator[ConnectionCheck]:

@@ -9,6 +9,8 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui import __version__
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import list_names
 
 OnProgress = Callable[[str, float], object]
 """Gets the present part and its share that is done, several times a second. An error that it raises cancels."""
@@ -32,6 +34,8 @@ class ConnectionCheck(msgspec.Struct, frozen=True):
     missing: str = ""
     """Completes "hvgui can't show"."""
     remedy: str = ""
+    stops_following: bool = False
+    """Whether its failure keeps hvgui from following the cluster at all."""
 
     @property
     def sentences(self) -> list[str]:
@@ -69,6 +73,20 @@ class ConnectionReport(msgspec.Struct, frozen=True):
         return [check for check in self.checks if not check.is_ok]
 
     @property
+    def can_follow(self) -> bool:
+        """Return whether hvgui can follow the cluster, perhaps without some details."""
+        return not any(check.stops_following for check in self.failed)
+
+    @property
+    def rating(self) -> Rating:
+        """Return the color of the verdict."""
+        if not self.can_follow:
+            return Rating.BAD
+        if self.failed:
+            return Rating.WARNING
+        return Rating.GOOD
+
+    @property
     def sentence(self) -> str:
         """Return the verdict."""
         cluster = self.cluster
@@ -76,9 +94,16 @@ class ConnectionReport(msgspec.Struct, frozen=True):
             cluster += " (simulated)"
         if not self.failed:
             return f"All {len(self.checks):,} checks of {cluster} passed."
-        if len(self.failed) == len(self.checks):
-            return f"Can't read {cluster}."
-        return f"{len(self.failed):,} of {len(self.checks):,} checks of {cluster} failed."
+        count = f"{len(self.failed):,} of {len(self.checks):,} checks failed."
+        if not self.can_follow:
+            return f"hvgui can't follow {cluster}. {count}"
+        missing = list(dict.fromkeys(check.missing for check in self.failed if check.missing))
+        if len(missing) != 1:
+            return f"hvgui can follow {cluster}, but some details will be missing. {count}"
+        nodes = dict.fromkeys(check.node for check in self.failed)
+        if self.cluster in nodes:
+            return f"hvgui can follow {cluster}, but can't show {missing[0]}. {count}"
+        return f"hvgui can follow {cluster}, but on {list_names(list(nodes))} it can't show {missing[0]}. {count}"
 
     def by_node(self) -> dict[str, list[ConnectionCheck]]:
         """Return the checks of the cluster, and then those of each node."""
@@ -106,6 +131,7 @@ class ConnectionReport(msgspec.Struct, frozen=True):
             "cluster": self.cluster,
             "simulated": self.is_simulated,
             "ok": not self.failed,
+            "can_follow": self.can_follow,
             "checks": [_for_programs(check) for checks in self.by_node().values() for check in checks],
         }
 

@@ -39,7 +39,8 @@ _BY_NUMBER = {
     **dict.fromkeys((0x80338012, 0x80338126), FailureCause.NO_CONNECTION),
     **dict.fromkeys((0x8004100E, 0x80041010), FailureCause.NO_CLASS),
     0x80338029: FailureCause.TIMEOUT,
-    0x80338111: FailureCause.TOO_LARGE,
+    # Two for an answer, and one for a request.
+    **dict.fromkeys((0x80338047, 0x80338048, 0x80338111), FailureCause.TOO_LARGE),
     0x80041017: FailureCause.NO_COLUMN,
 }
 _BY_CATEGORY = {

@@ -20,8 +20,8 @@ MAX_LINE_BYTES = 16 * MIB
 """The longest answer, the roles of 8,000 VMs, has about 1 MB."""
 _ASK = re.compile(rb'\{"ask":(\d{1,18}),')
 _HRESULT = re.compile(r"0x([0-9a-f]{8})", re.IGNORECASE)
-_DENIED = frozenset((0x80070005, 0x80041003, 0x80338104))
-"""Access was denied by Windows, by WMI, and by WMI behind WinRM."""
+_DENIED = frozenset((0x80070005, 0x80041003, 0x80338104, 0x80338105, 0x80338106))
+"""Access was denied by Windows, by WMI, and in three forms by WMI behind WinRM."""
 _DENIED_IDS = ("AccessDenied,", "System.UnauthorizedAccessException,")
 """By a remote shell, and by an event log."""
 

@@ -55,6 +55,11 @@ def test_practice_cluster_is_checked_without_powershell(qtbot, monkeypatch: pyte
     assert window.verdict.words.text().endswith("checks of PRACTICE (simulated) passed.")
     with_logs = [check.node for check in window.report.checks if check.name == "Events of incidents"]
     assert with_logs == ["HV01", "HV02", "HV03", "HV04"]
+    for row, tone, words in ((1, "warning", "hvgui can follow"), (2, "bad", "hvgui can't follow")):
+        window.variant.setCurrentIndex(row)
+        qtbot.waitUntil(window.save_button.isEnabled)
+        assert window.verdict.property("tone") == tone
+        assert window.verdict.words.text().startswith(words)
     window.close()
 
 

@@ -9,8 +9,10 @@ import pytest
 
 from checked_cluster import CheckedCluster
 from hvgui.cli import main
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
-from hvgui.real_cluster.powershell.powershell_lines import Part
+from hvgui.real_cluster.powershell.powershell_failures import remedy_for
+from hvgui.real_cluster.powershell.powershell_lines import Part, QueryFailure
 from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
 from simulated_wmi import DENIED, RAW, UNREACHABLE
 
@@ -60,6 +62,60 @@ def test_node_that_lets_nothing_through_fails_once(cluster: CheckedCluster, erro
 def test_lost_or_damaged_answer_fails_its_query(cluster: CheckedCluster, kept: int, said: str) -> None:
     cluster.garble = lambda question, line: line[:kept] if question.part is Part.LOG else line
     assert [(check.name, said in check.message) for check in cluster.check().failed] == [("Event log", True)] * 3
+
+
+def test_missing_detail_is_named_and_the_cluster_can_be_followed(cluster: CheckedCluster) -> None:
+    cluster.wmi.failures["HV02", f"{RAW}Counters"] = BROKEN
+    report = cluster.check()
+    assert report.sentence.startswith("hvgui can follow PRACTICE, but on HV02 it can't show the disk traffic")
+    assert report.rating is Rating.WARNING
+    keys = report.anonymized().for_programs()
+    assert (keys["ok"], keys["can_follow"]) == (False, True)
+
+
+@pytest.mark.parametrize(
+    ("computers", "wmi_class", "can_follow"),
+    [
+        (["HV01", "HV02", "HV03"], "MSCluster_Node", False),
+        (["HV01", "HV02", "HV03"], "MSCluster_DiskPartition", True),
+        (["HV03"], "", True),
+        (["HV01", "HV02", "HV03"], "", False),
+        (["HV01", "HV02", "HV03"], "Msvm_SummaryInformation", False),
+        (["HV01", "HV02", "HV03"], "Msvm_MigrationJob", True),
+    ],
+)
+def test_following_needs_the_nodes_and_the_vms_of_one(
+    cluster: CheckedCluster, computers: list[str], wmi_class: str, can_follow: bool
+) -> None:
+    for computer in computers:
+        cluster.wmi.failures[computer, wmi_class] = DENIED
+    report = cluster.check()
+    assert report.failed
+    assert report.can_follow == can_follow
+    assert report.sentence.startswith("hvgui can follow" if can_follow else "hvgui can't follow")
+    assert report.rating is (Rating.WARNING if can_follow else Rating.BAD)
+
+
+@pytest.mark.parametrize(
+    ("failure", "can_follow"), [pytest.param("detail", True, marks=pytest.mark.thorough), ("access", False)]
+)
+def test_practice_cluster_can_fail_its_check(
+    capsys: pytest.CaptureFixture[str], failure: str, can_follow: bool
+) -> None:
+    assert main(["follow", "--practice", "--check", "--json", "--fail", failure]) == 1
+    keys = json.loads(capsys.readouterr().out)
+    assert (keys["ok"], keys["can_follow"], keys["simulated"]) == (False, can_follow, True)
+
+
+@pytest.mark.parametrize(
+    ("number", "remedy"),
+    [
+        *((number, "MaxEnvelopeSizekb") for number in ("80338047", "80338048", "80338111")),
+        *((number, "local administrator") for number in ("80338104", "80338105", "80338106")),
+    ],
+)
+def test_numbers_of_winrm_have_their_remedies(number: str, remedy: str) -> None:
+    assert remedy in remedy_for(WATCH_QUERIES["JobOwners"], QueryFailure(f"HRESULT 0x{number},GetCimInstanceCommand"))
 
 
 def test_closed_rpc_is_told_from_a_wrong_name(cluster: CheckedCluster) -> None:

@@ -87,7 +87,14 @@ class ConnectPage(Page):
         ConnectionCheckWindow(self, partial(_check, self.name.currentText())).open()
 
     def _open_practice_check(self) -> None:
-        ConnectionCheckWindow(self, _check_practice).open()
+        checks: dict[str, Callable[[OnProgress], ConnectionReport]] = {
+            tr("None"): partial(_check_practice, None),
+            tr("A node lacks its disk counters"): partial(_check_practice, "detail"),
+            tr("Access is denied"): partial(_check_practice, "access"),
+        }
+        window = ConnectionCheckWindow(self, checks[tr("None")])
+        window.offer_variants(checks)
+        window.open()
 
     def rest(self) -> None:
         for window in self.findChildren(ConnectionCheckWindow):
@@ -104,10 +111,10 @@ def _check(cluster: str, on_progress: OnProgress) -> ConnectionReport:
     return check_connection(cluster, on_progress)
 
 
-def _check_practice(on_progress: OnProgress) -> ConnectionReport:
-    from hvgui.real_cluster.checking.practice_check import check_practice_cluster  # noqa: PLC0415  as above
+def _check_practice(failure: str | None, on_progress: OnProgress) -> ConnectionReport:
+    from hvgui.real_cluster.checking.practice_check import PracticeFailure, check_practice_cluster  # noqa: PLC0415
 
-    return check_practice_cluster(on_progress)
+    return check_practice_cluster(on_progress, PracticeFailure(failure) if failure else None)
 
 
 def ask_for_cluster(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:

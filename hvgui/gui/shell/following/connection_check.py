@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QPlainTextEdit, QProgressBar, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QComboBox, QPlainTextEdit, QProgressBar, QTreeWidgetItem, QWidget
 
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.forms.lists import tree_listing
@@ -54,7 +54,7 @@ class ConnectionCheckWindow(SecondaryWindow):
         self.buttons.setProperty("role", "bottom row")
         self.again_button = self.buttons.add(tr("Check &again"), "check again", self._begin, left=True)
         self.save_button = self.buttons.add(tr("&Save anonymized..."), "save check", self._ask_for_file, left=True)
-        parts = vbox(
+        parts = self._parts = vbox(
             self.verdict, self._progress, (self.list, 1), self.explanation, margins=(20, 16, 20, 12), spacing=10
         )
         self.setLayout(vbox((parts, 1), self.buttons, margins=0, spacing=0))
@@ -64,6 +64,23 @@ class ConnectionCheckWindow(SecondaryWindow):
         self._work.heard.connect(self._show_progress)
         self._work.succeeded.connect(self._show_report)
         self._work.raised.connect(self._show_error)
+        self._begin()
+
+    def offer_variants(self, checks: dict[str, Callable[[OnProgress], ConnectionReport]]) -> None:
+        """Let the user choose among simulated checks, by their titles. The first is the one that has begun."""
+        self.variant = with_name(QComboBox(self), "simulated failure", tr("Simulated failure"))
+        self.variant.addItems(list(checks))
+        self._variants = checks
+        self.variant.currentTextChanged.connect(self._choose_variant)
+        caption = Label(tr("Simulated &failure"), self)
+        caption.setBuddy(self.variant)
+        row = QWidget(self)
+        row.setLayout(hbox(caption, self.variant, spring(), margins=0, spacing=12))
+        self._parts.insertWidget(0, row)
+
+    def _choose_variant(self, title: str) -> None:
+        self._check = self._variants[title]
+        self._work.abandon(lambda _: None)
         self._begin()
 
     def done(self, result: int) -> None:
@@ -121,7 +138,7 @@ class ConnectionCheckWindow(SecondaryWindow):
 
     def _show_report(self, report: ConnectionReport) -> None:
         self.report = report
-        self.verdict.show_message(report.sentence, "bad" if report.failed else "good")
+        self.verdict.show_message(report.sentence, report.rating.value)
         for node, checks in report.by_node().items():
             self._add_node(node, checks)
         if not report.failed:
@@ -133,7 +150,7 @@ class ConnectionCheckWindow(SecondaryWindow):
         passed = [check for check in checks if check.is_ok]
         summary = tr("{passed} of {count} passed", passed=len(passed), count=len(checks))
         group = QTreeWidgetItem(self.list, [node, "", summary])
-        _mark(group, is_ok=not failed)
+        _mark(group, failed)
         group.setExpanded(bool(failed))
         for check in failed:
             item = _add_check(group, check)
@@ -142,7 +159,7 @@ class ConnectionCheckWindow(SecondaryWindow):
         if failed and passed:
             # Folded, so that they don't push the failures of the next node out of sight.
             group = QTreeWidgetItem(group, [tr("Passed checks")])
-            _mark(group, is_ok=True)
+            _mark(group, ())
         for check in passed:
             _add_check(group, check)
 
@@ -154,7 +171,7 @@ class ConnectionCheckWindow(SecondaryWindow):
 
 def _add_check(group: QTreeWidgetItem, check: ConnectionCheck) -> QTreeWidgetItem:
     item = QTreeWidgetItem(group, [check.name, check.time_text, check.result])
-    _mark(item, is_ok=check.is_ok)
+    _mark(item, () if check.is_ok else (check,))
     lines = check.sentences
     if check.query:
         lines.append(tr("Query: {query}", query=check.query))
@@ -162,9 +179,13 @@ def _add_check(group: QTreeWidgetItem, check: ConnectionCheck) -> QTreeWidgetIte
     return item
 
 
-def _mark(item: QTreeWidgetItem, *, is_ok: bool) -> None:
-    if is_ok:
+def _mark(item: QTreeWidgetItem, failed: Sequence[ConnectionCheck]) -> None:
+    """Give a row the sign of the worst of its failed checks."""
+    if not failed:
         item.setIcon(0, icon("circle-check", "good"))
-    else:
+        return
+    if any(check.stops_following for check in failed):
         item.setIcon(0, icon("circle-x", "bad"))
-        item.setData(0, Qt.ItemDataRole.AccessibleDescriptionRole, tr("Failed"))
+    else:
+        item.setIcon(0, icon("alert-triangle", "warning"))
+    item.setData(0, Qt.ItemDataRole.AccessibleDescriptionRole, tr("Failed"))
