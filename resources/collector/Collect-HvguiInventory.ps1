@@ -192,7 +192,7 @@ function Get-Reason {
     if (Test-ErrorCode $Failure @('ConstrainedNode')) {
         return 'constrained'
     }
-    if (Test-ErrorCode $Failure @('80070005', '80041003', '80338104', 'AccessDenied', 'ClusterAccessDenied', 'PermissionDenied')) {
+    if (Test-ErrorCode $Failure @('80070005', '80041003', '80338104', '80338105', '80338106', 'AccessDenied', 'ClusterAccessDenied', 'PermissionDenied')) {
         return 'denied'
     }
     if (Test-ErrorCode $Failure @('800706BA', 'ClusterRpcConnection')) {
@@ -271,6 +271,42 @@ function Get-Fields {
         }
     }
     return $fields
+}
+
+# The build in a version of Windows, or 0 if it isn't known.
+function Get-Build {
+    param([string] $Version)
+    if ($Version -match '^\d+\.\d+\.(\d{1,6})') {
+        return [int] $Matches[1]
+    }
+    return 0
+}
+
+# Newer modules have properties that fail on an older cluster or node. If its build isn't known, all are asked for.
+function Select-ExistingNames {
+    param([string[]] $Names, [int] $Build)
+    $missing = @()
+    if ($Build -gt 0 -and $Build -lt 20348) {
+        $missing += 'MaximumParallelMigrations', 'SetSMBBandwidthLimit', 'SMBBandwidthLimitFactor', 'CompatibilityForMigrationMode'
+    }
+    if ($Build -gt 0 -and $Build -lt 14393) {
+        $missing += 'S2DEnabled', 'CrossSiteDelay', 'CrossSiteThreshold', 'ResiliencyLevel', 'ResiliencyDefaultPeriod'
+        $missing += 'QuarantineThreshold', 'QuarantineDuration', 'AutoBalancerMode', 'AutoBalancerLevel', 'PreferredSite'
+        $missing += 'ExposeVirtualizationExtensions'
+    }
+    , @($Names | Where-Object { $missing -notcontains $_ })
+}
+
+# The build of the newest node, which the functional level may lag behind. 0 if neither tells it.
+function Get-ClusterBuild {
+    param($Cluster, $Nodes)
+    $buildsByLevel = @{ 8 = 9600; 9 = 14393; 10 = 17763; 11 = 20348 }
+    $level = [int] $Cluster.ClusterFunctionalLevel
+    $build = [int] $buildsByLevel[[math]::Min($level, 11)]
+    foreach ($node in $Nodes) {
+        $build = [math]::Max($build, [int] $node.BuildNumber)
+    }
+    return $build
 }
 
 # The name of an object, or the value itself if the module already returns a name.
@@ -1080,9 +1116,13 @@ function Add-Protection {
 
 # What the VMs of a node have in common, and what one query tells of all of them.
 function Get-VmContext {
-    param([string] $Node, [bool] $HasDevices)
+    param([string] $Node, [string] $Version)
     # Hyper-V gives virtual machines devices of the node from 2016 on, and parts of a GPU from 2022 on.
+    $HasDevices = $Version -notlike '6.*'
+    $processorNames = @('Count', 'Reserve', 'Maximum', 'RelativeWeight', 'CompatibilityForMigrationEnabled',
+        'CompatibilityForMigrationMode', 'ExposeVirtualizationExtensions')
     @{
+        ProcessorNames = Select-ExistingNames $processorNames (Get-Build $Version)
         HasDevices = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMAssignableDevice -ErrorAction SilentlyContinue)
         HasPartitions = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)
         HasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
@@ -1164,8 +1204,7 @@ function Get-VmTable {
     $memory = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMMemory' $Vm)
     $table['Memory'] = Get-Fields $memory @('Startup', 'Minimum', 'Maximum', 'Buffer', 'Priority')
     $processor = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMProcessor' $Vm)
-    $table['Processor'] = Get-Fields $processor @('Count', 'Reserve', 'Maximum', 'RelativeWeight',
-        'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode', 'ExposeVirtualizationExtensions')
+    $table['Processor'] = Get-Fields $processor $Context['ProcessorNames']
     $table['GuestSystem'] = $Context['GuestSystems'][[string] $Vm.Id]
     if ($null -ne $Context['GuestAddresses']) {
         $table['IPAddresses'] = @($Context['GuestAddresses'][[string] $Vm.Id] | Where-Object { $_ })
@@ -1180,11 +1219,11 @@ function Get-VmTable {
 
 # The module has no bulk query, and fetches a VM's settings again after 5 seconds. So one VM is finished before the next.
 function Get-VmTables {
-    param([string] $Node, $Vms, [bool] $WithoutNotes, [bool] $HasDevices)
+    param([string] $Node, $Vms, [bool] $WithoutNotes, [string] $Version)
     if ($Vms.Count -eq 0) {
         return
     }
-    $context = Get-VmContext $Node $HasDevices
+    $context = Get-VmContext $Node $Version
     $tables = @(foreach ($vm in $Vms) { Get-VmTable $Node $vm $WithoutNotes $context })
     Add-IsoFiles $Node $tables
     $tables
@@ -1466,7 +1505,7 @@ function Get-NodeAnswers {
         if (Get-Command -Name Hyper-V\Get-VMSan -ErrorAction SilentlyContinue) {
             Add-VirtualSans $Node $table
         }
-        $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node @(Hyper-V\Get-VM -ComputerName (Get-Address $Node)) $WithoutNotes $hasDevices }
+        $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node @(Hyper-V\Get-VM -ComputerName (Get-Address $Node)) $WithoutNotes $version }
     }
     else {
         if ($version -notlike '6.1*') {
@@ -1600,6 +1639,19 @@ function Assert-FullLanguage {
     }
 }
 
+# Get-WinEvent with the same arguments. For an event whose text Windows can't build, that writes an error without a
+# category, and still returns the event. No text is needed here, so such errors only count if no event came.
+function Read-Events {
+    $failures = @()
+    $records = @(Get-WinEvent @args -ErrorAction SilentlyContinue -ErrorVariable failures)
+    foreach ($failure in $failures) {
+        if ($records.Count -eq 0 -or $failure.CategoryInfo.Category -ne 'NotSpecified') {
+            throw $failure
+        }
+    }
+    $records
+}
+
 # Returns one result, with the Entries or a Failure. Messages are translated, so only the properties of events are read.
 function Get-MigrationEvents {
     $ErrorActionPreference = 'Stop'
@@ -1607,7 +1659,7 @@ function Get-MigrationEvents {
     # With -FilterHashtable, a log that denies access would look empty.
     $filter = '*[System[EventID=20413 or EventID=20415 or EventID=20417 or EventID=20418]]'
     try {
-        $records = @(Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 1000)
+        $records = @(Read-Events -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 1000)
     }
     catch {
         if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
@@ -1635,7 +1687,7 @@ function Get-CheckpointEvents {
     $entries = @()
     foreach ($log in @('Microsoft-Windows-Hyper-V-Worker-Admin', 'Microsoft-Windows-Hyper-V-VMMS-Admin')) {
         try {
-            $records = @(Get-WinEvent -LogName $log -FilterXPath $filter -MaxEvents 5000)
+            $records = @(Read-Events -LogName $log -FilterXPath $filter -MaxEvents 5000)
         }
         catch {
             if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
@@ -1697,7 +1749,7 @@ function Get-MaintenanceEvents {
         $provider = $prefix + $query['Provider']
         $ids = [string]::Join(' or ', [string[]] @($query['Ids'] | ForEach-Object { "EventID=$_" }))
         try {
-            $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath "*[System[Provider[@Name='$provider'] and ($ids)]]" -MaxEvents $query['Most'])
+            $records = @(Read-Events -LogName $query['Log'] -FilterXPath "*[System[Provider[@Name='$provider'] and ($ids)]]" -MaxEvents $query['Most'])
         }
         catch {
             # A node without the tools of Cluster-Aware Updating lacks their logs.
@@ -1728,7 +1780,7 @@ function Get-MaintenanceEvents {
     $logs = foreach ($log in @('System', 'Setup', ($prefix + 'Hyper-V-VMMS-Admin'))) {
         if ($hasSystemLog -or $log -ne 'System') {
             try {
-                $oldest = Get-WinEvent -LogName $log -Oldest -MaxEvents 1
+                $oldest = Read-Events -LogName $log -Oldest -MaxEvents 1
                 @{ MachineName = [string] $oldest.MachineName; LogName = $log; Oldest = $oldest.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
             }
             catch {
@@ -1755,7 +1807,7 @@ function Get-ErrorEvents {
     $failure = $null
     $entries = foreach ($query in $queries) {
         try {
-            $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath ('*[System[' + $query['Filter'] + ' and ' + $recent + ']]') -MaxEvents 500)
+            $records = @(Read-Events -LogName $query['Log'] -FilterXPath ('*[System[' + $query['Filter'] + ' and ' + $recent + ']]') -MaxEvents 500)
         }
         catch {
             if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
@@ -1832,6 +1884,19 @@ function Get-IncidentEvents {
         '{0:s}.{0:fff}Z' -f $Utc
     }
 
+    # Get-WinEvent with the same arguments. For an event whose text Windows can't build, that writes an error without a
+    # category, and still returns the event. No text is needed here, so such errors only count if no event came.
+    function Read-Events {
+        $failures = @()
+        $records = @(Get-WinEvent @args -ErrorAction SilentlyContinue -ErrorVariable failures)
+        foreach ($failure in $failures) {
+            if ($records.Count -eq 0 -or $failure.CategoryInfo.Category -ne 'NotSpecified') {
+                throw $failure
+            }
+        }
+        $records
+    }
+
     # The newest records with this condition, without the skipped IDs.
     function Get-LogRecords {
         param($Log, [string] $Condition, $Skipped, [int] $Most)
@@ -1865,7 +1930,7 @@ function Get-IncidentEvents {
         }
         $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
         try {
-            Get-WinEvent -FilterXml $xml -MaxEvents $Most
+            Read-Events -FilterXml $xml -MaxEvents $Most
         }
         catch {
             if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
@@ -1924,8 +1989,8 @@ function Get-IncidentEvents {
     function Get-LogExcerpt {
         param($Log, [datetime] $Now)
         # Unlike a structured query, these fail if access is denied.
-        $oldest = Get-WinEvent -LogName $Log.Name -MaxEvents 1 -Oldest
-        $newest = Get-WinEvent -LogName $Log.Name -MaxEvents 1
+        $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
+        $newest = Read-Events -LogName $Log.Name -MaxEvents 1
         $begins = $oldest.TimeCreated.ToUniversalTime()
         $from = $Now.AddDays(-7)
         $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
@@ -2003,6 +2068,7 @@ function Get-NodeLogs {
         'try { & {' + $readers[$subject] + '} | ForEach-Object { $_ + @{ Subject = $subject } } }'
         'catch { @{ Subject = $subject; Failure = $_.Exception.Message } }'
     }
+    $lines = @('function Read-Events {' + ${function:Read-Events} + '}') + $lines
     Invoke-OnNode $Node ([scriptblock]::Create($lines -join "`n")) @{}
 }
 
@@ -3303,7 +3369,7 @@ function Write-OnlyVms {
     $vms = @(foreach ($id in $Ids) {
         Hyper-V\Get-VM -Id $id -ComputerName (Get-Address $Node) | Where-Object { [string] $_.Id -eq $id }
     })
-    $vmTables = @(Get-VmTables $Node $vms $WithoutNotes ($system.Version -notlike '6.*'))
+    $vmTables = @(Get-VmTables $Node $vms $WithoutNotes $system.Version)
     $groups = @($vms | Where-Object { $_.IsClustered } | ForEach-Object {
         Get-FirstOf @(FailoverClusters\Get-ClusterGroup -VMId $_.Id -Cluster $clusterAddress)
     })
@@ -3417,12 +3483,13 @@ try {
 
     $inventory = New-Inventory
     $inventory['utcOffsetMinutes'] = [int] [datetimeoffset]::Now.Offset.TotalMinutes
-    $inventory['cluster'] = Get-Fields $found @('Name', 'Id', 'Domain', 'ClusterFunctionalLevel', 'S2DEnabled', 'DynamicQuorum',
+    $clusterProperties = @('Name', 'Id', 'Domain', 'ClusterFunctionalLevel', 'S2DEnabled', 'DynamicQuorum',
         'WitnessDynamicWeight', 'SameSubnetDelay', 'SameSubnetThreshold', 'CrossSubnetDelay', 'CrossSubnetThreshold',
         'CrossSiteDelay', 'CrossSiteThreshold', 'RouteHistoryLength', 'ResiliencyLevel', 'ResiliencyDefaultPeriod',
         'QuarantineThreshold', 'QuarantineDuration', 'MaximumParallelMigrations', 'SetSMBBandwidthLimit',
         'SMBBandwidthLimitFactor', 'AutoBalancerMode', 'AutoBalancerLevel', 'PreferredSite', 'ClusterEnforcedAntiAffinity',
         'DrainOnShutdown', 'AdministrativeAccessPoint')
+    $inventory['cluster'] = Get-Fields $found (Select-ExistingNames $clusterProperties (Get-ClusterBuild $found $nodes))
 
     # Which networks live migration takes, as lists of ids with semicolons between them.
     $settings = Invoke-Question 'networks for live migration' {

@@ -125,15 +125,11 @@ $Answerer = {
         $option = New-PSSessionOption -NoMachineProfile -OpenTimeout (1000 * $TimeoutSeconds) -OperationTimeout (1000 * $TimeoutSeconds)
         Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock {
             $filter = '*[System[(EventID=20415 or EventID=20417) and TimeCreated[timediff(@SystemTime) <= 300000]]]'
-            try {
-                $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction Stop
-            }
-            catch {
-                # An empty result is an error too.
-                if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
-                    throw
-                }
-                return
+            $failures = @()
+            $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction SilentlyContinue -ErrorVariable failures
+            # An empty result is an error too, and so is an event whose text Windows can't build, although it is returned.
+            if (-not $records -and $failures -and $failures[0].FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                throw $failures[0]
             }
             foreach ($record in $records) {
                 @{ TimeCreated = $record.TimeCreated; VmId = [string] $record.Properties[1].Value; Seconds = [string] $record.Properties[2].Value }
@@ -192,6 +188,19 @@ $Answerer = {
             '{0:s}.{0:fff}Z' -f $Utc
         }
 
+        # Get-WinEvent with the same arguments. For an event whose text Windows can't build, that writes an error without a
+        # category, and still returns the event. No text is needed here, so such errors only count if no event came.
+        function Read-Events {
+            $failures = @()
+            $records = @(Get-WinEvent @args -ErrorAction SilentlyContinue -ErrorVariable failures)
+            foreach ($failure in $failures) {
+                if ($records.Count -eq 0 -or $failure.CategoryInfo.Category -ne 'NotSpecified') {
+                    throw $failure
+                }
+            }
+            $records
+        }
+
         # The newest records with this condition, without the skipped IDs.
         function Get-LogRecords {
             param($Log, [string] $Condition, $Skipped, [int] $Most)
@@ -225,7 +234,7 @@ $Answerer = {
             }
             $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
             try {
-                Get-WinEvent -FilterXml $xml -MaxEvents $Most
+                Read-Events -FilterXml $xml -MaxEvents $Most
             }
             catch {
                 if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
@@ -284,8 +293,8 @@ $Answerer = {
         function Get-LogExcerpt {
             param($Log, [datetime] $Now)
             # Unlike a structured query, these fail if access is denied.
-            $oldest = Get-WinEvent -LogName $Log.Name -MaxEvents 1 -Oldest
-            $newest = Get-WinEvent -LogName $Log.Name -MaxEvents 1
+            $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
+            $newest = Read-Events -LogName $Log.Name -MaxEvents 1
             $begins = $oldest.TimeCreated.ToUniversalTime()
             $from = $Now.AddDays(-7)
             $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)

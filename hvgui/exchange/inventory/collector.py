@@ -18,6 +18,8 @@ from typing import IO
 
 import msgspec
 
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.dll_folder import without_own_dlls
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.shipped import shipped_file
 
@@ -189,7 +191,8 @@ def collect(cluster: str, path: Path, told: Told, options: CollectorOptions = US
             unexplained = "without writing an inventory. Run the collector on a node."
             raise script_error(name, code, said, unexplained)
         try:
-            shutil.move(written, path)
+            # A moved file would keep the rights of the temporary folder. After elevation, those shut out the user.
+            write_files_atomically({path: written.read_bytes()})
         except OSError as error:
             why = (error.strerror or str(error)).lower()
             raise InventoryError(f"The inventory can't be written to {path}: {why}. Select another folder.") from None
@@ -231,6 +234,7 @@ def _run(arguments: list[str], folder: Path, told: Told) -> tuple[int, str]:
     return process.returncode, f"{_text(errors)}\n{_text(output)}"
 
 
+@without_own_dlls()
 def start_process(
     arguments: Sequence[str], stdin: int, stdout: int | IO[bytes], stderr: int | IO[bytes]
 ) -> subprocess.Popen[bytes]:

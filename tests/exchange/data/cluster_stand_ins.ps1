@@ -233,7 +233,9 @@ function Get-WinEvent {
             New-StandInRecord 1 ([datetime]::UtcNow.AddDays(-9)) 'Microsoft-Windows-FailoverClustering' 1135 'HV2'
             New-StandInRecord 2 ([datetime]::UtcNow.AddDays(-1)) 'Microsoft-Windows-FailoverClustering' 1135 'HV3'
         }
-        return Select-StandInRecords $records $FilterXml $MaxEvents $Oldest
+        $records = Select-StandInRecords $records $FilterXml $MaxEvents $Oldest
+        if ($env:OFFICE_TEXTLESS) { Write-NoText $PSCmdlet }
+        return $records
     }
     if ($env:OFFICE_MORE -and $NodeHere -eq 'HV1' -and $LogName -like '*Worker*') {
         $values = 'COPY', 'A1B2C3D4-0001-4000-8000-000000000004' | ForEach-Object { New-Answer @{ Value = $_ } }
@@ -243,6 +245,7 @@ function Get-WinEvent {
     $logged = if ($LogName -ne 'System') { '21024;WEB01;A1B2C3D4-0001-4000-8000-000000000001', '19050;WEB01' }
     elseif ($FilterXPath -match 'EventID=5120') { '5120;Volume1;STATUS_CLUSTER_CSV_AUTO_PAUSE_ERROR(c0130021)' }
     foreach ($line in $logged) {
+        if ($env:OFFICE_TEXTLESS) { Write-NoText $PSCmdlet }
         $id, $values = $line.Split(';')
         New-Answer @{ Id = [int] $id; TimeCreated = [datetime]::Now; Properties = @($values | ForEach-Object { New-Answer @{ Value = $_ } }) }
     }

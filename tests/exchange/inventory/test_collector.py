@@ -38,6 +38,13 @@ def test_modules_of_powershell_7_are_not_passed_on(stand_in: Path, tmp_path: Pat
     assert (tmp_path / "our.json").read_text() == "[]\n"
 
 
+def test_inventory_does_not_keep_the_rights_that_it_had_in_the_temporary_folder(stand_in: Path, tmp_path: Path) -> None:
+    set_script(stand_in, 'echo "{}" > "$out"', 'chmod 400 "$out"')
+    collect("OFFICE", tmp_path / "our.json", lambda _: None)
+    (tmp_path / "usual").touch()
+    assert (tmp_path / "our.json").stat().st_mode == (tmp_path / "usual").stat().st_mode
+
+
 def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path, tmp_path: Path) -> None:
     set_script(
         stand_in,

@@ -333,7 +333,8 @@ def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
 def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "neglected.json"
     command = f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
-    assert run(command, OFFICE_NEGLECTED="yes").stderr == ""
+    # Windows can't build the texts of its events either, which must not cost a log.
+    assert run(command, OFFICE_NEGLECTED="yes", OFFICE_TEXTLESS="yes").stderr == ""
     inventory = json.loads(path.read_bytes())
     assert (without_a_row(inventory), len(inventory["problems"])) == (set(), 5)
     assert [host["ClockOffsetSeconds"] for host in inventory["hosts"]] == pytest.approx([420, 0, 0], abs=30)
@@ -408,3 +409,23 @@ def test_constrained_language_is_named_here_and_on_a_node(tmp_path: Path) -> Non
     }
     assert "constrained language" in problems["HV1: event log"]["message"]
     assert problems["HV1: event log"]["remedy"].startswith("Have the policy of HV1 allow the collector")
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_properties_of_2022_are_not_asked_of_2019(tmp_path: Path) -> None:
+    path = tmp_path / "older.json"
+    newer_tools = (
+        "function Add-Failing($Object, $Name) { "
+        "$Object | Add-Member ScriptProperty $Name { throw 'Fehlt.' } -PassThru }; "
+        "function Get-Cluster { "
+        "Add-Failing (New-Answer @{ Name = 'OFFICE'; ClusterFunctionalLevel = 10 }) MaximumParallelMigrations }; "
+        "function Get-VMProcessor($VM) { "
+        "New-Part $VM @{ Count = 4 } | ForEach-Object { Add-Failing $_ CompatibilityForMigrationMode } }"
+    )
+    collecting = f"& '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
+    assert run(f". '{STAND_INS}'; {newer_tools}; {collecting}").stderr == ""
+    inventory = json.loads(path.read_bytes())
+    assert [problem for problem in inventory["problems"] if problem["where"].startswith("property")] == []
+    assert "MaximumParallelMigrations" not in inventory["cluster"]
+    assert inventory["vms"][0]["Processor"] == {"Count": 4}

@@ -37,7 +37,7 @@ _MADE_OF = {
     "VMIntegrationService": "VMIntegrationComponent",
 }
 """The output types of the Hyper-V cmdlets, by noun."""
-_COMMON = {"confirm", "whatif", "erroraction", "warningaction"}
+_COMMON = {"confirm", "whatif", "erroraction", "errorvariable", "warningaction"}
 """Parameters that every command has."""
 _BUILT_IN_NOUNS = """
     Alias ChildItem Command Computer Connection Content Date Host Item Json Location Module Null Object Path PSSession

@@ -5,6 +5,11 @@ function New-StandInRecord([long] $RecordId, [datetime] $Utc, [string] $Provider
     @{ RecordId = $RecordId; TimeCreated = $Utc.ToLocalTime(); ProviderName = $Provider; Id = $Id; Version = $Version; Level = $Level; Properties = $properties }
 }
 
+function Write-NoText($Cmdlet) {
+    # What Get-WinEvent writes beside an event whose text Windows can't build. Its ID is the translated text.
+    $Cmdlet.WriteError([Management.Automation.ErrorRecord]::new([exception] 'Kein Text.', 'Kein Text.', 'NotSpecified', $null))
+}
+
 function Select-StandInRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [bool] $Oldest) {
     $chosen = @($Records | Where-Object { $_ })
     if ($FilterXml) {

@@ -54,6 +54,10 @@ def read(script, events, *known, log=WindowsLog.SYSTEM, **settings) -> LogExcerp
 @pytest.mark.thorough
 @needs_powershell
 class TestInPowerShell:
+    def test_events_are_read_although_windows_cannot_build_their_texts(self, script) -> None:
+        excerpt = read(script, [logged(1, 0, 1135, "HV02"), logged(2, 1, 1177)], HasNoTexts=True)
+        assert [event.number for event in excerpt.events] == [1135, 1177]
+
     def test_week_is_read_by_provider_and_id_with_plain_fields(self, script) -> None:
         events = [
             logged(1, -8 * 86_400),

@@ -25,6 +25,7 @@ COMMANDS = {
     *("CimCmdlets\\Get-CimInstance", "Get-WinEvent", "CimCmdlets\\New-CimSession", "New-PSSessionOption"),
     *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
     *("Get-Logs", "Get-LogExcerpt", "Get-LogRecords", "Get-EventEntries", "Get-FrequentIds", "Get-UtcText"),
+    "Read-Events",
 }
 WHOLE_COMMANDS = (
     r"Import-Module -Name CimCmdlets",

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QProcess
 
+from hvgui.exchange.files.dll_folder import without_own_dlls
 from hvgui.exchange.inventory.collector import checked_name
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.gui.style.translate import tr
@@ -58,7 +59,8 @@ def start_vmconnect(context: CommandContext) -> None:
         words = "Can't connect to {vm} because its ID or its node's name isn't valid. Use Hyper-V Manager."
         context.window.show_message(tr(words, vm=vm.name), "bad")
         return
-    has_started, _ = QProcess.startDetached(program, arguments)
+    with without_own_dlls():
+        has_started, _ = QProcess.startDetached(program, arguments)
     if has_started:
         context.window.show_message(tr("Opening the console of {vm} on {node}.", vm=vm.name, node=node.name))
     else:
