@@ -19,13 +19,13 @@ from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_acce
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
+from hvgui.gui.details.outage_repairs import ways_to_make_room
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status, weak_drives_status
 from hvgui.gui.details.status import (
     ALERT,
     FIX,
     ONLY_SHOW,
-    SHOW_OBJECT,
     Status,
     StatusAction,
     joined,
@@ -164,7 +164,7 @@ def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
             own = own or _starting(cluster_view, cluster.nodes[ref.node]) or _of_node(cluster, ref)
             return own or _tasks_on(cluster_view, ref) or pool_status(cluster_view)
         case Kind.CLUSTER:
-            return pool_status(cluster_view)
+            return _silent_nodes(cluster_view.cluster) or pool_status(cluster_view)
         case Kind.SERVICES:
             return _tasks_on(cluster_view, ref)
         case Kind.VOLUME | Kind.LUN | Kind.SAN:
@@ -228,20 +228,11 @@ def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
         if not vm.lacks_room:
             then = tr("It continues as soon as there is room.")
         text = joined(sentence(full_storage(cluster, vm)), then)
-        return Status(title, text, "bad", "circle-x", ways=_ways_to_make_room(cluster, vm, place))
+        return Status(title, text, "bad", "circle-x", ways=ways_to_make_room(cluster, vm, place))
     if refusals := ResumeVm(vm.id).refusals(cluster):
         return Status(title, str(refusals[0]), "bad", "circle-x")
     resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), is_main=True)
     return Status(title, tr("Its disks have room to grow again, so it can resume."), "warning", ALERT, ways=(resume,))
-
-
-def _ways_to_make_room(cluster: Cluster, vm: VirtualMachine, place: str) -> tuple[StatusAction, ...]:
-    for disk in vm.disks:
-        if disk.volume is not None and cluster.volumes[disk.volume].name == place:
-            volume = (Ref(Kind.VOLUME, disk.volume),)
-            extend = StatusAction(tr("Extend {name}...", name=place), "volume.extend", volume, is_main=True)
-            return extend, StatusAction(tr("Show {name}", name=place), SHOW_OBJECT, volume)
-    return ()
 
 
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
@@ -407,6 +398,17 @@ def _starting(cluster_view: ClusterView, node: Node) -> Status | None:
         text = tr("It joins the cluster in {span}.", span=span(up_ns - cluster_view.time_ns))
     title = tr("{name} is starting", name=node.name)
     return Status(title, text, icon="server-bolt", ways=(skip_way(),), next_ns=up_ns)
+
+
+def _silent_nodes(cluster: Cluster) -> Status | None:
+    """Report that a part of a followed cluster's picture is only the last known one."""
+    silent = [node for node in cluster.nodes.values() if node.is_up and node.unanswered_since_ns is not None]
+    if not silent:
+        return None
+    if len(silent) == 1:
+        return _unanswered(cluster, silent[0])
+    title = tr("{names} don't answer", names=listed([node.name for node in silent]))
+    return Status(title, tr("Their virtual machines are shown as they were last read."), "warning", "help")
 
 
 def _unanswered(cluster: Cluster, node: Node) -> Status | None:

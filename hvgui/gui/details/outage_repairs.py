@@ -13,14 +13,16 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.failover import ends_by_itself
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, places, sans_in
-from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.details.status import StatusAction, clock, joined, listed
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.details.status import SHOW_OBJECT, StatusAction, clock, joined, listed
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref, vm_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.old_events import failed_objects
+from hvgui.requests.checks.storage_checks import full_place
 from hvgui.requests.storage.sans import RestorePath
 
 _Id = TypeVar("_Id")
@@ -71,6 +73,33 @@ _OF_SEVERAL = {
     "link.restore": "Restore links",
     "path.restore": "Restore paths",
 }
+
+
+def ways_to_make_room(cluster: Cluster, vm: VirtualMachine, place: str) -> tuple[StatusAction, ...]:
+    """Return the buttons for the full volume that has paused a VM. A pool or a LUN has none."""
+    for disk in vm.disks:
+        if disk.volume is not None and cluster.volumes[disk.volume].name == place:
+            volume = (Ref(Kind.VOLUME, disk.volume),)
+            extend = StatusAction(tr("Extend {name}...", name=place), "volume.extend", volume, is_main=True)
+            return extend, StatusAction(tr("Show {name}", name=place), SHOW_OBJECT, volume)
+    return ()
+
+
+def with_space_repairs(cluster: Cluster, repairs: OpenRepairs, paused: Iterable[VmId]) -> OpenRepairs:
+    """Add what VMs need that were paused for lack of space: room, and after that to be resumed."""
+    vms = [cluster.vms[vm] for vm in paused if vm in cluster.vms and cluster.vms[vm].lacks_room]
+    if not vms:
+        return repairs
+    for vm in vms:
+        if place := full_place(cluster, vm):
+            still = tr("There is still no room on {place}.", place=place)
+            ways = ways_to_make_room(cluster, vm, place)
+            break
+    else:
+        still = tr("There is room again.")
+        title = counted(len(vms), "Resume {name}", "Resume {count} VMs", name=vms[0].name)
+        ways = (StatusAction(title, "vm.resume", tuple(vm_ref(vm.id) for vm in vms), is_main=True),)
+    return replace(repairs, still=joined(repairs.still, still), ways=(*repairs.ways, *ways))
 
 
 def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> OpenRepairs:

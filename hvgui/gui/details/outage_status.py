@@ -17,7 +17,7 @@ from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.rules.storage_access import Access, disk_access, has_failed, needed_disks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of
+from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of, with_space_repairs
 from hvgui.gui.details.status import (
     ALERT,
     Status,
@@ -67,6 +67,8 @@ class AffectedVms(msgspec.Struct):
     """When each unmonitored VM leaves its isolated node."""
     fail_at_ns: list[int] = msgspec.field(default_factory=list)
     """When each VM without its disks fails."""
+    without_room: list[VmId] = msgspec.field(default_factory=list)
+    """Those that were paused because their disks couldn't grow."""
     _is_lost: dict[object, bool] = msgspec.field(default_factory=dict)
     """By volume for all nodes, and by the way from one node to a disk."""
 
@@ -74,6 +76,8 @@ class AffectedVms(msgspec.Struct):
         """Count a VM that is unavailable, unmonitored or without its disks."""
         self.vms.add(vm.id)
         self.owners.add(vm.owner)
+        if vm.lacks_room:
+            self.without_room.append(vm.id)
         if not vm.is_running:
             self.unavailable += 1
             self.connections += vm.clients.connections
@@ -155,6 +159,7 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
         return _without_quorum(view, OpenRepairs(), _OutageWords(), [])
     repairs = incidents.of_outage(repairs_of, outage)
     affected = incidents.of_outage(_affected, outage)
+    repairs = with_space_repairs(cluster, repairs, affected.without_room)
     waiting = _waiting_vms(view, outage)
     is_settled = has_quorum and not (affected.vms or waiting or doubtful)
     if ref.kind is Kind.EVENTS or is_settled:

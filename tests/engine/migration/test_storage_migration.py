@@ -235,10 +235,12 @@ def test_cut_link_ends_the_storage_migration() -> None:
 # What prevents it
 
 
-def test_vm_without_space_is_told_to_free_some_before_moving() -> None:
+def test_vm_that_has_space_again_is_told_to_resume_before_moving() -> None:
     cluster = lab().world.cluster.fork()
     cluster.put(replace(cluster.vms[VM], state=VmState.PAUSED_CRITICAL, lacks_room=True))
-    assert [one.remedy for one in blockers(TO_2.check(cluster))] == ["Free some space, then resume it."]
+    assert [one.remedy for one in blockers(TO_2.check(cluster))] == [
+        "There is enough space again. Resume the virtual machine."
+    ]
 
 
 def test_conditions_that_prevent_storage_migration() -> None:

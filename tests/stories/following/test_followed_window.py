@@ -93,6 +93,8 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     card = details.overview.cards.placed.cards[silent.node].card
     assert (card.state, card.last_known[0], card.cpu_percent) == ("No answer for 40 s", "As it was at 09:01:00.", None)
     assert card.tiles
+    assert followed.panes.page.status_line.sentence.startswith(f"{last} doesn't answer.")
+    cards_size = details.overview.cards.size()
     count = len(followed.cluster.nodes)
     assert details.overview.graphs.graphs[0].title == f"CPU, {count - 1} of {count} nodes"
     volume = Ref(Kind.VOLUME, next(iter(followed.cluster.volumes)))
@@ -123,6 +125,8 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     assert controls.veil.isVisible()
     assert "Last reading 90 s ago" in controls.band.text
     assert "No connection" in controls.band.text
+    assert followed.panes.page.status_line.sentence.startswith("No connection.")
+    assert details.overview.cards.size() == cards_size
     assert [end - begin for begin, end in controls.time.strip.marks.gaps_ns][-1] == 90 * NANOSECONDS
     followed.simulated.reconnect()
     followed.read(5)

@@ -85,6 +85,16 @@ def _unnamed_tiles(cards, monkeypatch):
     ],
 )
 def test_overview_keeps_its_size_and_its_names(user, monkeypatch, width, height, text_percent):
+    _check_busy_overview(user, monkeypatch, width, height, text_percent)
+
+
+@pytest.mark.thorough
+@pytest.mark.usefixtures("each_font")
+def test_overview_keeps_its_size_and_its_names_in_other_fonts(user, monkeypatch):
+    _check_busy_overview(user, monkeypatch, 1280, 660, 100)
+
+
+def _check_busy_overview(user, monkeypatch, width, height, text_percent):
     user.app.theme.choose_text_percent(text_percent)
     user.app.window.resize(width, height)
     overview = _panes(user).details.overview

@@ -50,6 +50,18 @@ def test_paused_vm_asks_for_space_only_until_it_has_some(user):
 
 
 @pytest.mark.thorough
+def test_cluster_offers_to_make_room_and_then_to_resume(user):
+    line = user.app.window.panes.page.status_line
+    user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
+    user.reads(lambda: line.sentence, "still no room on Volume1")
+    assert line.buttons[0].text() == "Extend Volume1..."
+    user.bridge.submit(ExtendVolume(VOLUME1, 2048 * GIB))
+    user.reads(lambda: line.sentence, "There is room again.")
+    user.clicks("status vm.resume")
+    user.until(lambda: user.cluster.vms[0].is_running)
+
+
+@pytest.mark.thorough
 def test_refusal_stays_as_long_as_its_reason(user):
     notice = user.app.window.notice
     target = next(node for node in user.cluster.nodes if node != user.cluster.vms[2].owner)

@@ -98,7 +98,8 @@ def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -
     main_button(dialog).click()
     dialog.close()
     qtbot.waitUntil(lambda: panes.task_model.rowCount() == 1)
-    qtbot.waitUntil(panes.tasks.isVisible)
+    qtbot.waitUntil(lambda: len(panes.activity.chips.chips) == 1)
+    assert panes.activity.is_folded
     app.window.time_row.speed_wanted.emit(600.0)
     qtbot.waitUntil(lambda: panes.task_model.under_way == 0)
     assert app.bridge.cluster.vms[vm].owner != source

@@ -396,10 +396,15 @@ def with_findings(
     found = [
         _of_finding(finding)
         for finding in findings.values()
-        if finding.severity.rating.is_trouble and not finding.is_accepted
+        if finding.severity.rating.is_trouble and not finding.is_accepted and not _is_over(finding, assessed)
     ]
     line = (*_about_real_cluster(report), *verdicts, *found)
     return tuple(sorted(line, key=_place_in_line))
+
+
+def _is_over(unmatched: HealthFinding, assessed: Sequence[ClusterVerdict]) -> bool:
+    """A node's state changes faster than Health looks. Without a verdict on it, the finding is from before."""
+    return bool(assessed) and unmatched.kind == _OF_THE_MOMENT[Aspect.NODE_STATE]
 
 
 def _place_in_line(verdict: ClusterVerdict) -> int:
