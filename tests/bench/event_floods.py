@@ -68,6 +68,13 @@ def _took_ms(app: Opened, act: Callable[[], object]) -> float:
     return 1000 * (time.thread_time() - began)
 
 
+def _wait_until_idle(app: Opened) -> None:
+    """After a lab has opened, the window loads its other pages in the background."""
+    for _ in range(60):
+        if _took_ms(app, lambda: app.wait(1.0)) < _FRAME_MS:
+            return
+
+
 def measure_window(folder: Path) -> bool:
     """Return whether All events meets its goals."""
     write_crash_loop(folder / "flood.json", sized(50_000, 50))
@@ -82,7 +89,7 @@ def measure_window(folder: Path) -> bool:
         events = panes.details.shown_tab.windows_events
         while not events.model.rowCount():
             app.wait(0.1)
-        app.wait(0.5)
+        _wait_until_idle(app)
         rows = events.model.rowCount()
         bar = events.table.verticalScrollBar()
         steps = range(0, bar.maximum(), max(1, bar.maximum() // 500))

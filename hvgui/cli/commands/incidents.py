@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import argparse
+import gc
 import textwrap
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
@@ -93,6 +95,11 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run_incidents(options: argparse.Namespace) -> int:
     """Tell the incidents of a file. Raises BadInputError."""
+    with _without_collecting():
+        return _tell(options)
+
+
+def _tell(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (Path(options.file),), overwrite=options.force)
     try:
@@ -113,6 +120,18 @@ def run_incidents(options: argparse.Namespace) -> int:
     if options.html is not None:
         print_line(f"The report was saved as {options.html}.")
     return SUCCESS
+
+
+@contextmanager
+def _without_collecting() -> Iterator[None]:
+    """A flood of events makes millions of objects without cycles. Searching them would take a third of the time."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 def _read(named: str) -> DatedIncidents:

@@ -123,7 +123,7 @@ class StateSpan(msgspec.Struct, frozen=True, gc=False):
         return self.ended_ns is None or time_ns < self.ended_ns
 
 
-class IncidentPart(msgspec.Struct, frozen=True, kw_only=True):
+class IncidentPart(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """Something that failed, or a node that was drained."""
 
     kind: IncidentPartKind
@@ -174,7 +174,7 @@ class VmRecovery(enum.Enum):
     UNKNOWN = "unknown"
 
 
-class VmOutage(msgspec.Struct, frozen=True, kw_only=True):
+class VmOutage(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """A VM that was interrupted, or may have been."""
 
     name: str
@@ -199,7 +199,7 @@ class EvidenceSource(enum.Enum):
     WINDOWS_EVENT = "windows-event"
 
 
-class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True):
+class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """One line of how hvgui knows."""
 
     time_ns: int
@@ -234,7 +234,7 @@ class BlindSpotKind(enum.Enum):
     """The log doesn't reach back, or a limit cut the list."""
 
 
-class BlindSpot(msgspec.Struct, frozen=True, kw_only=True):
+class BlindSpot(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """A time for which a source of evidence is missing."""
 
     kind: BlindSpotKind
@@ -256,7 +256,7 @@ class WorkEnding(enum.Enum):
     UNKNOWN = "unknown"
 
 
-class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
+class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """Everything that is known about one incident."""
 
     key: str
@@ -333,7 +333,7 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_simulated(self) -> bool:
         """Return whether it happened in a lab. An imported one also has the incidents of its real cluster."""
-        return any(line.source is EvidenceSource.SIMULATION for line in self.evidence)
+        return EvidenceSource.SIMULATION in [line.source for line in self.evidence]
 
     @property
     def nodes(self) -> tuple[str, ...]:

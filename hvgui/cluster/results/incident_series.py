@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
-from itertools import chain
+from itertools import chain, groupby
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -13,7 +13,6 @@ from msgspec.structs import replace
 from hvgui.cluster.results.incident import (
     IncidentAccount,
     IncidentEvidence,
-    IncidentKind,
     IncidentPartKind,
 )
 from hvgui.cluster.results.incident_text import (
@@ -80,13 +79,20 @@ class IncidentSeries(NamedTuple):
         sentence = incident_sentence(self.latest, moment)
         if not self.is_repeated:
             return sentence
-        return f"{self.title()}, beginning at {moment(self.incidents[0].began_ns)}. The last time: {sentence}"
+        repeats = f"{self.title()}, beginning at {moment(self.incidents[0].began_ns)}."
+        opening = f"{plain_title(self.latest)} at "
+        if sentence.startswith(opening):
+            return f"{repeats} The last time was at {sentence.removeprefix(opening)}"
+        return f"{repeats} The last time: {sentence}"
 
     def rating(self) -> Rating:
         """Return that of the worst incident."""
         if not self.is_repeated:
             return incident_rating(self.latest)
-        return worst_rating(*set(map(incident_rating, self.incidents)))
+        rating = incident_rating(self.latest)
+        if rating is Rating.BAD:
+            return rating
+        return worst_rating(*map(incident_rating, self.incidents))
 
     def evidence(self, moment: MomentText) -> Sequence[IncidentEvidence]:
         """Return the evidence of all its incidents, with repeats as one line."""
@@ -96,8 +102,10 @@ class IncidentSeries(NamedTuple):
 def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
     """Return each incident in one series. A series has the place of its latest incident."""
     alike: dict[Hashable, list[IncidentAccount]] = {}
-    for number, incident in enumerate(incidents):
-        alike.setdefault(_likeness(incident) or number, []).append(incident)
+    # Most repeats follow each other, and comparing is quicker than looking up.
+    for likeness, run in groupby(incidents, _likeness):
+        if likeness is not None:
+            alike.setdefault(likeness, []).extend(run)
     repeated: dict[int, list[IncidentAccount]] = {}
     for members in alike.values():
         least = _MIN_REPEATS
@@ -107,9 +115,11 @@ def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
             repeated.update(dict.fromkeys(map(id, members), members))
     series = []
     for incident in incidents:
-        members = repeated.get(id(incident), [incident])
-        if incident is members[-1]:
-            series.append(IncidentSeries(tuple(members)))
+        of_series = repeated.get(id(incident))
+        if of_series is None:
+            series.append(IncidentSeries((incident,)))
+        elif incident is of_series[-1]:
+            series.append(IncidentSeries(tuple(of_series)))
     return series
 
 
@@ -117,14 +127,14 @@ def _likeness(incident: IncidentAccount) -> tuple[Hashable, ...] | None:
     """Return what its repeats have in common. None: it always stands alone, as what a user has done in a lab does."""
     if not incident.parts or not (incident.is_failure or incident.has_vm_stops) or incident.is_simulated:
         return None
-    parts = []
+    likeness: list[Hashable] = [incident.kind, incident.lost_quorum]
     for part in incident.parts:
+        likeness += (part.kind, part.name, part.cause, part.symptom, part.reached_from)
         # A broken guest crashes with changing codes, but those of a node are worth a look each.
-        code = part.stop_code * (part.kind is IncidentPartKind.NODE)
-        was_quarantined = part.quarantine is not None
-        parts.append((part.kind, part.name, part.cause, part.symptom, part.reached_from, code, was_quarantined))
-    names = frozenset([outage.name for outage in (*incident.vms, *incident.roles)])
-    return incident.kind is IncidentKind.OUTAGE, tuple(parts), names, incident.lost_quorum
+        if part.kind is IncidentPartKind.NODE:
+            likeness += (part.stop_code, part.quarantine is None)
+    names = frozenset([outage.name for outage in incident.vms + incident.roles])
+    return *likeness, names
 
 
 def condensed(lines: Sequence[IncidentEvidence], moment: MomentText) -> Sequence[IncidentEvidence]:

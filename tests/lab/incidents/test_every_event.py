@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
+from itertools import product
 from pathlib import Path
 from random import Random
 
@@ -17,7 +18,7 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.incident_series import condensed, series_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.lab.incidents.from_logs import forms
+from hvgui.lab.incidents.from_logs import forms, records
 from hvgui.lab.incidents.from_logs.account import what_logs_tell
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 from jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
@@ -143,3 +144,15 @@ def test_known_error_codes_are_said_in_words(number: int, fields: tuple[str, ...
     logs = WrittenLogs()
     logs.add(1, "A", number, *fields)
     assert event_sentence(logs.told().events[0]).endswith(words)
+
+
+def test_quick_account_of_a_guests_restart_equals_the_general_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    logs = WrittenLogs("NODE1 NODE2")
+    vm = RECORD.vms[0]
+    for turn, (crash, start) in enumerate(product((18590, 18560, 18617), (18514, 18512, 18500, 18596))):
+        logs.add(1000 * turn, "NODE1", crash, vm.name, vm.guid, "0x7e")
+        logs.add(1000 * turn + 5 * turn, ("NODE1", "NODE2")[turn % 2], start, vm.name, vm.guid)
+    quick = logs.told(cluster=Cluster(RECORD))
+    monkeypatch.setattr(records, "_is_plain_restart", lambda _: False)
+    assert quick == logs.told(cluster=Cluster(RECORD))
+    assert len(quick.outages) == 12

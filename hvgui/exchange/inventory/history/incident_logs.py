@@ -151,11 +151,11 @@ def _events_in(listed: list[Value]) -> Iterator[WindowsEvent]:
         yield from filter(None, map(_event_in, entries))
         return
     provider_of = cache(_provider)
-    fields_of = cache(_fields)
+    field_of = cache(_field)
     for event in written:
         if (time_ms := _time_ms(event.time_created)) is not None:
             provider = provider_of(event.provider_name)
-            fields = fields_of(*event.properties)
+            fields = tuple(map(field_of, event.properties))
             yield WindowsEvent(event.record_id, time_ms, provider, event.id, fields, event.version, event.level)
 
 

@@ -22,12 +22,11 @@ def logged_events(
 ) -> dict[LogEntry, LoggedEvent]:
     """Return the event of each entry, oldest first."""
     finder = _SubjectFinder(vms, cluster)
-    # Most events repeat others, except for their time.
     known: dict[tuple[object, ...], tuple[WindowsLevel, EventSubjects]] = {}
     events = {}
     for entry in logs.entries:
         event = entry.event
-        content = (entry.node, event.provider, event.number, event.version, event.level, event.fields)
+        content = entry.content
         if content not in known:
             known[content] = level_of(event), finder.subjects(entry)
         level, subjects = known[content]

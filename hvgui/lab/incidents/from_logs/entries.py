@@ -29,6 +29,15 @@ class LogEntry(msgspec.Struct, eq=False, gc=False):
     """The first one that had it."""
 
     @property
+    def content(self) -> tuple[object, ...]:
+        """Return what decides on its meaning. A flood repeats a few contents, so what follows from them is cached."""
+        event = self.event
+        fields = event.fields
+        if self.sign is Sign.GUEST_CRASHED:
+            fields = fields[:3]  # The parameters of a stop error differ each time.
+        return self.node, event.provider, event.number, event.version, event.level, fields
+
+    @property
     def named_node(self) -> str:
         """Return the node that an event about another node is about."""
         return node_key(self.event.fields[0])

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping
 
+from msgspec.structs import replace
+
 from hvgui.cluster.results.incident import EvidenceSource, IncidentEvidence
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.names import list_names
@@ -20,12 +22,13 @@ class EvidenceWriter:
         self._events = events
         self._cited: set[LogEntry] = set()
         self._sentences: dict[tuple[object, ...], str] = {}
-        """A flood repeats a few events."""
 
     def lines(self, entries: Iterable[LogEntry], cut_off: Container[str] = ()) -> tuple[IncidentEvidence, ...]:
         """Return the lines, oldest first. `cut_off` has the keys of the nodes that the others didn't hear."""
         distinct = sorted(dict.fromkeys(entries), key=BY_TIME)
         self._cited.update(distinct)
+        if len({entry.event.number for entry in distinct}) == len(distinct):
+            return tuple([self._single_line(entry, cut_off) for entry in distinct])
         groups: list[list[LogEntry]] = []
         latest: dict[tuple[int, str], list[LogEntry]] = {}
         for entry in distinct:
@@ -42,28 +45,39 @@ class EvidenceWriter:
         return self.lines([entry for entry in errors if entry not in self._cited])
 
     def _line(self, group: list[LogEntry], cut_off: Container[str]) -> IncidentEvidence:
-        events = tuple([self._events[entry] for entry in group])
-        first = events[0]
-        names = first_field(first)
-        nodes: tuple[str, ...] = (first.node,)
-        if len(events) > 1:
-            names = list_names(list(dict.fromkeys(map(first_field, events))))
-            nodes = tuple(sorted({event.node for event in events}))
+        line = self._single_line(group[0], cut_off)
+        if len(group) == 1:
+            return line
+        events = tuple(self._events[entry] for entry in group)
+        names = list_names(list(dict.fromkeys(map(first_field, events))))
+        nodes = tuple(sorted({event.node for event in events}))
+        return replace(line, sentence=self._sentence(group[0], names, cut_off), logged_on=nodes, events=events)
+
+    def _single_line(self, entry: LogEntry, cut_off: Container[str]) -> IncidentEvidence:
+        event = self._events[entry]
         return IncidentEvidence(
-            time_ns=first.time_ns,
-            sentence=self._sentence(group[0], names, cut_off),
+            time_ns=event.time_ns,
+            sentence=self._sentence(entry, None, cut_off),
             source=EvidenceSource.WINDOWS_EVENT,
-            event_number=first.number,
-            logged_on=nodes,
-            events=events,
-            is_unknown_form=group[0].sign is Sign.UNKNOWN_FORM,
+            event_number=event.number,
+            logged_on=(event.node,),
+            events=(event,),
+            is_unknown_form=entry.sign is Sign.UNKNOWN_FORM,
         )
 
-    def _sentence(self, entry: LogEntry, names: str, cut_off: Container[str]) -> str:
+    def _sentence(self, entry: LogEntry, names: str | None, cut_off: Container[str]) -> str:
+        """Without `names`, it's about the entry's own first field."""
+        is_accusation = entry.node in cut_off and entry.sign is Sign.REMOVED
+        key = (entry.content, names, is_accusation)
+        sentence = self._sentences.get(key)
+        if sentence is not None:
+            return sentence
         event = self._events[entry]
-        if entry.sign is Sign.REMOVED and entry.node in cut_off:
-            return f"{event.node}, which was cut off, reported {names} as removed."
-        key = (event.provider, event.number, event.version, event.fields, event.node, names)
-        if key not in self._sentences:
-            self._sentences[key] = sentence_of(event, event.node, names)
-        return self._sentences[key]
+        if names is None:
+            names = first_field(event)
+        if is_accusation:
+            sentence = f"{event.node}, which was cut off, reported {names} as removed."
+        else:
+            sentence = sentence_of(event, event.node, names)
+        self._sentences[key] = sentence
+        return sentence

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime, tzinfo
@@ -31,7 +31,13 @@ from hvgui.lab.incidents.from_logs.all_events import logged_events
 from hvgui.lab.incidents.from_logs.coverage import NEEDED_LOGS, UnreadSpan
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between, node_key
 from hvgui.lab.incidents.from_logs.evidence import EvidenceWriter
-from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, LoggedFailure, LoggedInterruption, StateChanges
+from hvgui.lab.incidents.from_logs.failures import (
+    BY_BEGINNING,
+    LoggedFailure,
+    LoggedInterruption,
+    LoggedVm,
+    StateChanges,
+)
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs, read_ms
@@ -65,7 +71,7 @@ class LogAccountWriter:
         self.evidence = EvidenceWriter(self.events)
         self._surroundings: list[LogEntry] = []
         self._zone: tzinfo | None = None
-        self._key_counts: Counter[str] = Counter()
+        self._key_counts: dict[str, int] = {}
         self._nodes: dict[str, Node] = {}
         if cluster is not None:
             self._nodes = {node_key(node.name): node for node in cluster.nodes.values()}
@@ -103,6 +109,8 @@ class LogAccountWriter:
         return [self._account(kind, failures) for kind, failures in gathered]
 
     def _account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
+        if failures[0].is_of_guest and _is_plain_restart(failures[0]):
+            return self._guest_restart(failures[0])
         hits = sorted([hit for failure in failures for hit in failure.interruptions], key=BY_BEGINNING)
         began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in hits])
         last_ms = _last_known_ms(kind, failures, hits)
@@ -125,7 +133,7 @@ class LogAccountWriter:
             has_all_vms=all(self._has_all_vms(failure, last_ms) for failure in failures),
             lost_quorum=any(failure.lost_quorum for failure in failures),
             stopped_seconds=_stopped_seconds(failures),
-            blind_spots=self.blind_spots(self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)),
+            blind_spots=self._blind_spots_between(began_ms, last_ms),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, hits, last_ms):
@@ -134,13 +142,50 @@ class LogAccountWriter:
             return replace(account, ending=_ending(failures))
         return account
 
+    def _guest_restart(self, crash: LoggedFailure) -> IncidentAccount:
+        """Return what `_account` would, in a third of the time. A guest in a crash loop has thousands of these."""
+        (hit,) = crash.interruptions
+        restart = crash.evidence[-1]
+        began_ns = self.in_ns(crash.began_ms)
+        ended_ns = self.in_ns(restart.time_ms)
+        part = IncidentPart(
+            kind=crash.kind, name=crash.name, cause=crash.cause, stop_code=crash.stop_code, failed_ns=began_ns
+        )
+        down_seconds = None
+        if hit.is_timed:
+            down_seconds = (restart.time_ms - crash.began_ms) / SECOND_MS
+        outage = VmOutage(
+            name=crash.name,
+            recovery=hit.recovery,
+            down_seconds=down_seconds,
+            is_estimate=True,
+            spans=(StateSpan(hit.states[0][1], began_ns, ended_ns),),
+            ran_on=self._name(hit.ran_on),
+            came_back_on=self._name(hit.came_back_on),
+        )
+        return IncidentAccount(
+            key=self._key(crash),
+            kind=IncidentKind.OUTAGE,
+            began_ns=began_ns,
+            ended_ns=ended_ns,
+            parts=(part,),
+            vms=(_with_record(outage, hit.vm),),
+            evidence=self.evidence.lines(crash.evidence),
+            blind_spots=self._blind_spots_between(crash.began_ms, restart.time_ms),
+        )
+
+    def _blind_spots_between(self, from_ms: int, until_ms: int) -> tuple[BlindSpot, ...]:
+        return self.blind_spots(self._logs.coverage.unread(self._logs.node_names, from_ms, until_ms))
+
     def _key(self, failure: LoggedFailure) -> str:
         """Logs that are read later may change the cause, the nodes and the clocks, but not the sign read first."""
-        sign = min(failure.first_signs, key=lambda entry: (read_ms(entry.excerpt), entry.node))
+        sign = failure.first_signs[0]
+        if len(failure.first_signs) > 1:
+            sign = min(failure.first_signs, key=lambda entry: (read_ms(entry.excerpt), entry.node))
         minute = (sign.event.time_ms - (sign.excerpt.clock_ahead_ms or 0)) // MINUTE_MS
         key = f"logs-{failure.kind.value}-{minute}"
-        self._key_counts[key] += 1
-        return f"{key}-{self._key_counts[key]}"
+        count = self._key_counts[key] = self._key_counts.get(key, 0) + 1
+        return f"{key}-{count}"
 
     def _name(self, node: str) -> str:
         return self._logs.node_names.get(node, node)
@@ -273,9 +318,7 @@ class LogAccountWriter:
             ran_on=self._name(hits[0].ran_on),
             came_back_on=self._name(hits[-1].came_back_on),
         )
-        if vm.record is None:
-            return outage
-        return replace(outage, priority=vm.record.priority, vm=vm.record.id)
+        return _with_record(outage, vm)
 
     def _vm_spans(self, hit: LoggedInterruption, last_ms: int) -> tuple[StateSpan, ...]:
         if hit.recovery is VmRecovery.UNKNOWN:
@@ -287,6 +330,20 @@ class LogAccountWriter:
         if spans and ended_ms is not None:
             spans[-1] = replace(spans[-1], ended_ns=max(spans[-1].began_ns, self.in_ns(ended_ms)))
         return _in_sequence(tuple(spans))
+
+
+def _is_plain_restart(crash: LoggedFailure) -> bool:
+    """Return whether a guest's crash has only its own event, and that of the next start."""
+    if len(crash.evidence) != 2 or crash.evidence[0] is not crash.first_signs[0]:
+        return False
+    (hit,) = crash.interruptions
+    return hit.recovery is VmRecovery.RESTARTED
+
+
+def _with_record(outage: VmOutage, vm: LoggedVm) -> VmOutage:
+    if vm.record is None:
+        return outage
+    return replace(outage, priority=vm.record.priority, vm=vm.record.id)
 
 
 def _in_sequence(spans: tuple[StateSpan, ...]) -> tuple[StateSpan, ...]:

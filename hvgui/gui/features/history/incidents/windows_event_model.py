@@ -20,7 +20,7 @@ from hvgui.gui.widgets.file_dialogs import Fields
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 
 _EVENTS_PER_STEP = 200
-_MAX_CELL_CHARACTERS = 300
+_MAX_CELL_CHARACTERS = 150
 _ICONS = {
     WindowsLevel.INFORMATION: ("info-circle", "accent"),
     WindowsLevel.UNKNOWN: ("help", "muted"),
@@ -46,7 +46,7 @@ WINDOWS_EVENT_TABLE = TableKind(
     rows="Windows' events",
     columns=(
         Column("time", "Time", time_text, 16),
-        Column("level", "Level", lambda _, event: tr(event.level.label), 14, icon=lambda _, event: _ICONS[event.level]),
+        Column("level", "Level", lambda _, event: tr(event.level.label), 17, icon=lambda _, event: _ICONS[event.level]),
         Column("node", "Node", lambda _, event: event.node, 12, is_name=True),
         Number("id", "ID", lambda _, event: event.number, 7),
         Column("event", "Event", lambda _, event: event_sentence(event), 50, takes_rest=True),
