@@ -93,6 +93,7 @@ def measure_window(folder: Path) -> bool:
         rows = events.model.rowCount()
         bar = events.table.verticalScrollBar()
         steps = range(0, bar.maximum(), max(1, bar.maximum() // 500))
+        # Each frame is a jump to rows that were never shown, as when the thumb is dragged.
         frames_ms = sorted(_took_ms(app, lambda value=value: bar.setValue(value)) for value in steps)
         median, p99 = frames_ms[len(frames_ms) // 2], frames_ms[len(frames_ms) * 99 // 100]
         say(f"{rows:,} events, a frame: median {median:.1f}, p99 {p99:.1f}, max {frames_ms[-1]:.1f} ms")

@@ -26,7 +26,10 @@ def event_sentence(event: LoggedEvent) -> str:
 def sentence_of(event: AnyEvent, node: str, names: str) -> str:
     """Return the sentence for an event of a node. `names` stands for the first fields of all that it's said of."""
     form = form_of(event)
-    fields = [_shortened(field) for field in event.fields[:_MAX_LISTED_FIELDS]]
+    field_count = _MAX_LISTED_FIELDS
+    if form.sign is Sign.GUEST_CRASHED:
+        field_count = form.min_fields  # These come in floods, and only their name is quoted.
+    fields = [_shortened(field) for field in event.fields[:field_count]]
     if form.sign in (Sign.UNCLEAN_END, Sign.STOP_ERROR) and leading_number(fields[0]):
         return f"{node} started again after stop error 0x{leading_number(fields[0]):X}."
     if form.sign is Sign.UNCLEAN_END and leading_number(fields[6]):

@@ -13,13 +13,16 @@ from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
 from hvgui.gui.features.history.incidents.moments import clock_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.gui.tables.cells import Cell
+from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
 from hvgui.gui.tables.table_view import NewestFirst
 from hvgui.gui.widgets.file_dialogs import Fields
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 
 _EVENTS_PER_STEP = 200
+_MAX_WORDED_ROWS = 500
 _MAX_CELL_CHARACTERS = 150
 _ICONS = {
     WindowsLevel.INFORMATION: ("info-circle", "accent"),
@@ -33,19 +36,14 @@ _SUBJECTS = {Kind.VM: attrgetter("vms"), Kind.NODE: attrgetter("nodes"), Kind.VO
 
 def fields_text(event: LoggedEvent) -> str:
     """Return all fields in one line."""
-    return " | ".join(" ".join(field.split()) for field in event.fields)
-
-
-def time_text(view: ClusterView, event: LoggedEvent) -> str:
-    """Return `20 Oct 03:12:20`."""
-    return clock_of(view).day_and_second(event.time_ns)
+    return " ".join(" | ".join(event.fields).split())
 
 
 WINDOWS_EVENT_TABLE = TableKind(
     id="windows events",
     rows="Windows' events",
     columns=(
-        Column("time", "Time", time_text, 16),
+        Column("time", "Time", lambda clock, event: clock.day_and_second(event.time_ns), 16),
         Column("level", "Level", lambda _, event: tr(event.level.label), 17, icon=lambda _, event: _ICONS[event.level]),
         Column("node", "Node", lambda _, event: event.node, 12, is_name=True),
         Number("id", "ID", lambda _, event: event.number, 7),
@@ -60,7 +58,7 @@ WINDOWS_EVENT_TABLE = TableKind(
     key=attrgetter("time_ns", "node", "number", "record_id"),
 )
 EXPORTED_FIELDS: Fields = {
-    "time": lambda view, event: clock_of(view).iso(event.time_ns),
+    "time": lambda clock, event: clock.iso(event.time_ns),
     "level": lambda _, event: event.level.label,
     "node": lambda _, event: event.node,
     "log": lambda _, event: event.log.value,
@@ -111,7 +109,10 @@ class WindowsEventModel(NewestFirst):
     """Gets its rows filtered, because filtering 100,000 of them has to be done in slices."""
 
     def __init__(self, view: ClusterView, parent: QObject) -> None:
-        super().__init__(WINDOWS_EVENT_TABLE, view, parent)
+        super().__init__(WINDOWS_EVENT_TABLE, clock_of(view), parent)
+        self._view = view
+        self._cells: dict[int, tuple[Cell, ...]] = {}
+        """Of the rows that were painted last, by the identity of their events."""
         self._matches: list[LoggedEvent] = []
         self._used_filter = WindowsEventFilter()
 
@@ -124,15 +125,43 @@ class WindowsEventModel(NewestFirst):
             return tr(self.kind.unmatched)
         return self.empty
 
+    def cell(self, index: Index) -> Cell | None:
+        """Return a cell. Scrolling paints all rows again, so each is worded once, and as a whole."""
+        event = self.row_at(index)
+        if event is None:
+            return None
+        cells = self._cells.get(id(event))
+        if cells is None:
+            if len(self._cells) > _MAX_WORDED_ROWS:
+                self.forget_cells()
+            cells = self._cells[id(event)] = tuple([self._cell(column, event) for column in self.columns])
+        return cells[index.column()]
+
+    def _cell(self, column: Column, event: LoggedEvent) -> Cell:
+        text = str(column.value(self.world, event))
+        if column.icon is None:
+            return Cell(text, None, column.numeric, is_name=column.is_name)
+        return Cell(text, icon(*_ICONS[event.level]))
+
+    def forget_cells(self) -> None:
+        """Word the rows anew, for example in the colors of another scheme."""
+        self._cells.clear()
+
+    def rearrange(self) -> None:
+        self.forget_cells()  # An event that is gone may have left its identity to a new one.
+        super().rearrange()
+
     def show_matches(self, matches: list[LoggedEvent], used_filter: WindowsEventFilter) -> None:
         """Show the result of a filter. If the logs have only grown, the selection and the position stay."""
         new_count = len(matches) - len(self._matches)
         has_grown = used_filter == self._used_filter and bool(self._matches) and new_count >= 0
+        self.world = clock_of(self._view)
+        self.forget_cells()
         self._matches = matches
         self._used_filter = used_filter
         if not has_grown:
             self.reset()
         elif self.is_held:
             self.note_new(new_count)
-        elif new_count:
+        else:
             self.rearrange()

@@ -84,12 +84,13 @@ class WindowsEventList(QWidget):
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
         self._export.setIcon(icon("download"))
+        self.model.forget_cells()
 
     def export_to(self, path: str) -> None:
         """Write the listed events, oldest first, and report the result."""
         self._filtering.finish()
         events = list(self.model.newest())[::-1]
-        save_at(path, writing(EXPORTED_FIELDS, self._view, events), self.said.emit)
+        save_at(path, writing(EXPORTED_FIELDS, self.model.world, events), self.said.emit)
 
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)
