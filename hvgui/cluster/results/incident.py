@@ -93,6 +93,9 @@ class IncidentPartKind(enum.Enum):
     RESOURCE = "resource"
 
 
+OF_ROLES = (IncidentPartKind.ROLE, IncidentPartKind.RESOURCE)
+
+
 class SpanState(enum.Enum):
     """The state of a part or a VM while it isn't simply up."""
 
@@ -316,8 +319,7 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     @property
     def is_only_of_roles(self) -> bool:
         """Return whether nothing but roles and resources that aren't VMs has failed."""
-        of_roles = (IncidentPartKind.ROLE, IncidentPartKind.RESOURCE)
-        return bool(self.parts) and not self.vms and all(part.kind in of_roles for part in self.parts)
+        return bool(self.parts) and not self.vms and all(part.kind in OF_ROLES for part in self.parts)
 
     @property
     def is_failure(self) -> bool:

@@ -10,11 +10,13 @@ import pytest
 from followed_night import VICTIM, FollowedNight
 from hvgui import Lab, cli
 from hvgui.cli.terminal import BAD_INPUT
+from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.exchange.recording.happenings import Change, SeenChange
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.shipped import shipped_file
 
 
 @pytest.fixture(scope="module")
@@ -136,3 +138,37 @@ def test_events_of_patch_nights_lie_in_the_period_and_rule_out_no_failure(capsys
     assert answer["read"]["began"] == answer["maintenance"][0]["began"] == answer["not_read"][0]["began"]
     assert "known whether anything failed" in answer["summary"]
     assert "known whether anything failed" in Path("out.html").read_text(encoding="utf-8")
+
+
+@pytest.mark.thorough
+def test_bad_night_has_its_repeats_gathered_except_in_json(capsys):
+    night = str(shipped_file(f"samples/{BAD_NIGHT_FILE}"))
+    values = told(capsys, night, "--html", "night.html")
+    assert [len(values[key]) for key in ("incidents", "problems", "changes", "unplaced")] == [25, 2, 1, 1]
+    merge = values["problems"][0]
+    assert (merge["ended"], merge["parts"][0]["error"]) == (None, "a file is in use by another process")
+    assert cli.main(["incidents", night]) == 0
+    report = Path("night.html").read_text(encoding="utf-8")
+    assert capsys.readouterr().out.count("The guest of BUILD2 crashed") == 1
+    assert report.count("<h2") == 6
+    assert "UTC+02:00" in report
+    assert "Simulated" not in report
+
+
+@pytest.mark.thorough
+def test_report_of_a_lab_says_that_it_is_simulated(capsys):
+    told(capsys, "small-business", "--html", "lab.html")
+    report = Path("lab.html").read_text(encoding="utf-8")
+    assert "nothing here happened on a real cluster" in report
+    assert "Times are on the lab" in report
+
+
+@pytest.mark.thorough
+def test_night_is_not_green_beside_a_failed_vm_that_no_event_explains(capsys):
+    inventory = json.loads(shipped_file(f"samples/{BAD_NIGHT_FILE}").read_text(encoding="utf-8"))
+    for log in inventory["incidentLogs"]:
+        log["Events"] = []
+    next(group for group in inventory["groups"] if group["Name"] == "TEST2")["State"] = "Failed"
+    Path("quiet.json").write_text(json.dumps(inventory), encoding="utf-8")
+    assert told(capsys, "quiet.json", "--html", "quiet.html")["summary"].endswith("TEST2 had failed.")
+    assert "conclusion good" not in Path("quiet.html").read_text(encoding="utf-8")

@@ -86,6 +86,16 @@ def test_outage_of_a_vm_that_was_off_begins_with_its_failed_start() -> None:
     assert (outage.vms[0].down_seconds, outage.known_end_ns) == (600, 5600e9)
 
 
+def test_vm_that_was_given_up_is_an_outage_beside_its_failed_merge() -> None:
+    logs = two_nodes()
+    logs.vm(1000, "NODE1", 19100, "SQL", *IN_USE)
+    logs.add(1001, "NODE1", 21502, "Virtual Machine SQL", "", "Startfehler (0x80070020).")
+    logs.add(1002, "NODE1", 1254, "SQL")
+    merge, outage = logs.told(cluster=cluster_with(VmState.CRITICAL)).incidents
+    assert merge.parts[0].symptom is Symptom.MERGE_FAILED
+    assert sentence(outage).endswith("a file is in use by another process. SQL wasn't restarted.")
+
+
 # Roles that aren't VMs
 
 
@@ -229,6 +239,15 @@ def test_quarantine_has_its_length_and_only_ends_when_the_node_joins(sign: tuple
     outage = logs.incident(cluster=cluster_with())
     assert "for 2 h, and was released after 20 min." in sentence(outage)
     assert outage.known_end_ns == (HOUR + 1200) * 10**9
+
+
+def test_quarantine_is_told_from_its_refusals_alone() -> None:
+    logs = two_nodes()
+    for seconds in (HOUR, HOUR + 900):
+        logs.add(seconds, "NODE2", 1676, "NODE1", "2026/11/02-04:00:00.446")
+    outage = logs.incident(cluster=cluster_with())
+    assert "NODE2 was quarantined at 3600 for 2 h." in sentence(outage)
+    assert (outage.began_earlier, outage.known_end_ns, len(outage.evidence)) == (True, None, 2)
 
 
 def test_restart_of_the_last_node_belongs_to_the_outage() -> None:

@@ -18,7 +18,7 @@ _FAILURE_LEAD_MS = 30 * MINUTE_MS
 """A node that has left longer before the last one keeps its own incident."""
 
 
-class _Absence(NamedTuple):
+class _TimeAway(NamedTuple):
     from_ms: int
     until_ms: int
     failure: LoggedFailure
@@ -39,7 +39,7 @@ def mark_cluster_stops(logs: JoinedLogs, failures: Sequence[LoggedFailure], stil
             if (absence := _certain_absence(failure, is_lasting=is_lasting)) is not None:
                 absences.append(absence)
     slack_ms = logs.slack_ms(*logs.node_names)
-    latest: dict[str, _Absence] = {}
+    latest: dict[str, _TimeAway] = {}
     for absence in sorted(absences, key=lambda absence: absence.from_ms):
         latest[absence.failure.name] = absence
         if len(latest) < len(logs.node_names):
@@ -49,7 +49,7 @@ def mark_cluster_stops(logs: JoinedLogs, failures: Sequence[LoggedFailure], stil
             _mark(list(latest.values()), absence, first_back)
 
 
-def _certain_absence(failure: LoggedFailure, *, is_lasting: bool) -> _Absence | None:
+def _certain_absence(failure: LoggedFailure, *, is_lasting: bool) -> _TimeAway | None:
     from_ms = failure.noticed_ms
     if failure.was_alive:
         # It may have been on the side that went on, unless it says itself that it has stopped.
@@ -62,13 +62,13 @@ def _certain_absence(failure: LoggedFailure, *, is_lasting: bool) -> _Absence | 
     elif not failure.has_known_beginning:
         from_ms -= _SHORTEST_RESTART_MS
     if failure.ended_ms is not None:
-        return _Absence(from_ms, failure.ended_ms, failure)
+        return _TimeAway(from_ms, failure.ended_ms, failure)
     if is_lasting:
-        return _Absence(from_ms, NEVER_MS, failure)
-    return _Absence(from_ms, from_ms + _SHORTEST_RESTART_MS, failure)
+        return _TimeAway(from_ms, NEVER_MS, failure)
+    return _TimeAway(from_ms, from_ms + _SHORTEST_RESTART_MS, failure)
 
 
-def _mark(absences: list[_Absence], last_to_leave: _Absence, first_back: _Absence) -> None:
+def _mark(absences: list[_TimeAway], last_to_leave: _TimeAway, first_back: _TimeAway) -> None:
     stop = ClusterStop(last_to_leave.from_ms, None)
     if all(absence.failure.has_known_beginning for absence in absences):
         stop = ClusterStop(last_to_leave.from_ms, first_back.failure.ended_ms)

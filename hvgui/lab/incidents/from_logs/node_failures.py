@@ -90,6 +90,8 @@ class _NodeHistory:
         self._find_ends(failures)
         failures += self._service_stops(FailureIndex(failures))
         self._find_ends(failures)
+        failures += self._unreported_quarantines(FailureIndex(failures))
+        self._find_ends(failures)
         next_beginnings_ms = [*(failure.began_ms for failure in failures[1:]), NEVER_MS]
         for failure, next_ms in zip(failures, next_beginnings_ms, strict=False):
             self._find_states(failure)
@@ -160,6 +162,17 @@ class _NodeHistory:
                 failure = LoggedFailure(IncidentPartKind.NODE, self._node, stop.time_ms, [stop], is_orderly=True)
                 failure.symptom = Symptom.SERVICE_STOPPED
                 yield failure
+
+    def _unreported_quarantines(self, others: FailureIndex) -> Iterator[LoggedFailure]:
+        """Yield a loss for the first refusal of each quarantine whose beginning isn't in the logs."""
+        told_ms = None
+        for refusal in self.about[Sign.KEPT_IN_QUARANTINE]:
+            during = others.latest(self._node, refusal.time_ms)
+            if during is not None and during.lasts_until(refusal.time_ms):
+                continue
+            if told_ms is None or first_between(self.about[Sign.JOINED], told_ms, refusal.time_ms):
+                told_ms = refusal.time_ms
+                yield LoggedFailure(IncidentPartKind.NODE, self._node, told_ms, [refusal], has_known_beginning=False)
 
     # Times
 

@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import (
+    OF_ROLES,
     BlindSpot,
     IncidentAccount,
     IncidentCause,
@@ -24,9 +25,9 @@ from hvgui.cluster.results.incident import (
     StateSpan,
     VmOutage,
     VmRecovery,
-    WorkEnding,
 )
 from hvgui.cluster.values.windows_errors import error_meaning
+from hvgui.lab.incidents.from_logs import ends
 from hvgui.lab.incidents.from_logs.all_events import logged_events
 from hvgui.lab.incidents.from_logs.coverage import NEEDED_LOGS, UnreadSpan
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between, node_key
@@ -57,7 +58,6 @@ _REPEATED = (
     *(Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
 )
 """Each of these events stands for one more failure of the same part."""
-_OF_ROLES = (IncidentPartKind.ROLE, IncidentPartKind.RESOURCE)
 _COUNTED = (IncidentPartKind.VM, IncidentPartKind.RESOURCE)
 
 
@@ -113,14 +113,14 @@ class LogAccountWriter:
             return self._guest_restart(failures[0])
         hits = sorted([hit for failure in failures for hit in failure.interruptions], key=BY_BEGINNING)
         began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in hits])
-        last_ms = _last_known_ms(kind, failures, hits)
+        last_ms = ends.last_known_ms(kind, failures, hits)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
             key=self._key(failures[0]),
             kind=kind,
             began_ns=self.in_ns(began_ms),
             ended_ns=self.in_ns(last_ms),
-            is_end_known=kind is IncidentKind.CHANGES or _is_end_known(failures),
+            is_end_known=kind is IncidentKind.CHANGES or ends.is_end_known(failures),
             parts=self._parts(failures, last_ms),
             evidence=self.evidence.lines(self._entries(kind, failures, began_ms, last_ms), cut_off),
         )
@@ -132,14 +132,14 @@ class LogAccountWriter:
             roles=self._vms([role for failure in failures for role in failure.roles], last_ms),
             has_all_vms=all(self._has_all_vms(failure, last_ms) for failure in failures),
             lost_quorum=any(failure.lost_quorum for failure in failures),
-            stopped_seconds=_stopped_seconds(failures),
+            stopped_seconds=ends.stopped_seconds(failures),
             blind_spots=self._blind_spots_between(began_ms, last_ms),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, hits, last_ms):
             return replace(account, ended_ns=None)
         if kind is IncidentKind.MAINTENANCE:
-            return replace(account, ending=_ending(failures))
+            return replace(account, ending=ends.maintenance_ending(failures))
         return account
 
     def _guest_restart(self, crash: LoggedFailure) -> IncidentAccount:
@@ -191,7 +191,7 @@ class LogAccountWriter:
         return self._logs.node_names.get(node, node)
 
     def _may_go_on(self, failures: list[LoggedFailure], hits: list[LoggedInterruption], last_ms: int) -> bool:
-        if any(hit.recovery is VmRecovery.WAITING for hit in hits) or any(map(_is_given_up, failures)):
+        if any(hit.recovery is VmRecovery.WAITING for hit in hits) or any(map(ends.is_given_up, failures)):
             return True
         if self._logs.coverage.until_ms - last_ms > RECOVERY_MS:
             return False
@@ -210,7 +210,7 @@ class LogAccountWriter:
         return entries
 
     def _has_all_vms(self, failure: LoggedFailure, last_ms: int) -> bool:
-        if failure.is_of_guest or failure.kind in _OF_ROLES:
+        if failure.is_of_guest or failure.kind in OF_ROLES:
             return True
         if failure.lost_quorum and not failure.is_reported and not failure.interruptions:
             return False  # Its VMs may have lost their volumes, whether or not they were stopped.
@@ -358,57 +358,6 @@ def _in_sequence(spans: tuple[StateSpan, ...]) -> tuple[StateSpan, ...]:
     return tuple(span for span in ended if span.ended_ns is None or span.ended_ns > span.began_ns) or spans[-1:]
 
 
-def _last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], hits: list[LoggedInterruption]) -> int:
-    """Return when the last VM was back. If that isn't known, the return of what had failed counts."""
-    moments_ms = [failure.noticed_ms for failure in failures]
-    if kind is IncidentKind.CHANGES:
-        return max(moments_ms)
-    for failure in failures:
-        if failure.kind is not IncidentPartKind.NODE and not _has_ended(failure):
-            moments_ms.append(failure.last_sign_ms)
-        elif failure.kind in _OF_ROLES or kind is IncidentKind.PROBLEM:
-            moments_ms.append(failure.ended_ms or 0)
-        moments_ms += [role.ended_ms or 0 for role in failure.roles]
-    moments_ms += [hit.ended_ms or hit.states[-1][0] for hit in hits]
-    if kind is IncidentKind.MAINTENANCE or not hits or any(hit.ended_ms is None for hit in hits):
-        moments_ms += [failure.ended_ms or failure.states[-1][0] for failure in failures if failure.states]
-    return max(moments_ms)
-
-
-def _has_ended(failure: LoggedFailure) -> bool:
-    """Return whether an event shows the end: that all its VMs ran again, or without any, that the part was back."""
-    hits = [*failure.interruptions, *failure.roles]
-    if hits and all(hit.ended_ms is not None for hit in hits):
-        return True
-    for hit in hits:
-        has_stopped = hit.recovery is VmRecovery.LEFT_OFF or hit.states[-1][1] is not SpanState.UNKNOWN
-        if hit.ended_ms is None and has_stopped:
-            return False
-    if failure.kind in (IncidentPartKind.VOLUME, IncidentPartKind.WITNESS) and failure.symptom is None:
-        return False  # These only end with their last error.
-    return failure.ended_ms is not None
-
-
-def _is_end_known(failures: list[LoggedFailure]) -> bool:
-    """An outage is over when its VMs are back, even if a volume or a node isn't known to be."""
-    deciding = [failure for failure in failures if failure.interruptions or failure.roles] or failures
-    of_roles = [failure for failure in failures if failure.kind in _OF_ROLES]
-    return all(map(_has_ended, [*deciding, *of_roles]))
-
-
-def _is_given_up(failure: LoggedFailure) -> bool:
-    if failure.kind not in _OF_ROLES or failure.ended_ms is not None:
-        return False
-    return any(entry.sign is Sign.ROLE_GIVEN_UP for entry in failure.evidence)
-
-
-def _stopped_seconds(failures: list[LoggedFailure]) -> float | None:
-    stops = {failure.cluster_stop for failure in failures if failure.cluster_stop is not None}
-    if not stops or any(stop.ended_ms is None for stop in stops):
-        return None
-    return sum((stop.ended_ms or 0) - stop.began_ms for stop in stops) / SECOND_MS
-
-
 def _attempts(failure: LoggedFailure) -> list[LogEntry]:
     """Return an entry for each time that a part has failed. One failure can be logged under several IDs and names."""
     alike = defaultdict(list)
@@ -428,9 +377,3 @@ def _with_repeat(first: IncidentPart, later: IncidentPart) -> IncidentPart:
     if last_failed_ns is None and later.spans:
         last_failed_ns = later.spans[0].began_ns
     return replace(part, times=first.times + later.times, last_failed_ns=last_failed_ns)
-
-
-def _ending(restarts: list[LoggedFailure]) -> WorkEnding:
-    if any(restart.ended_ms is None for restart in restarts):
-        return WorkEnding.UNKNOWN
-    return WorkEnding.COMPLETED

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable
 
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, Symptom, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
@@ -190,10 +191,17 @@ class VmTracer:
         return any(self._vms.of_operation(entry) is vm for entry in around)
 
     def _take_failed_role(self, entry: LogEntry) -> None:
-        """Without the failure of the VM's own resource, this doesn't say that the VM has stopped."""
         vm = self._vms.of_role(entry.event.fields[0])
-        if vm is None or vm not in self._open.of_vm:
+        if vm is None:
             return
+        if vm not in self._open.of_vm:
+            # Event 1205 alone doesn't say that the VM has stopped. It also follows a failed migration.
+            is_failed_now = vm.record is not None and vm.record.state is VmState.CRITICAL
+            is_left_failed = is_failed_now and vm.last_start_ms < entry.time_ms
+            if not is_left_failed and entry.sign is not Sign.ROLE_GIVEN_UP:
+                return
+            self._begin(vm, self._own_failure(vm, entry), entry)
+            self._open.of_vm[vm].has_known_beginning = False
         if entry.sign is Sign.ROLE_GIVEN_UP:
             self._open.of_vm[vm].recovery = VmRecovery.LEFT_OFF
         self._open.cite(vm, entry)
