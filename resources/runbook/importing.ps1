@@ -20,7 +20,7 @@ function Assert-Export([string] $Node, [string] $Folder, [string] $Name, [string
     }
 }
 
-function Get-UsedPath([string] $Node) {
+function Get-UsedPath([string] $Node, [bool] $InPlace) {
     # The folder and the disk files of each VM on a node. Hyper-V's cmdlets ask for each VM apart, which takes minutes
     # on a large cluster, while WMI lists them all at once. An InstanceID begins with Microsoft: and the ID of the VM.
     $namespace = 'root\virtualization\v2'
@@ -38,15 +38,17 @@ function Get-UsedPath([string] $Node) {
     if ($disks) { return $used + $disks }
     # No answer isn't the same as no disks, so the cmdlets are asked. For a node without VMs, that takes no time.
     foreach ($vm in @(Get-NodeVM $Node)) {
-        foreach ($drive in @($vm | Get-VMHardDiskDrive)) { @{ Name = $vm.Name; Path = $drive.Path } }
         @{ Name = $vm.Name; Path = $vm.ConfigurationLocation }
+        # A running VM locks its disks, so a copy can neither read nor overwrite them. A registration could share them.
+        if ("$($vm.State)" -eq 'Running' -and -not $InPlace) { continue }
+        foreach ($drive in @($vm | Get-VMHardDiskDrive)) { @{ Name = $vm.Name; Path = $drive.Path } }
     }
 }
 
-function Assert-NoVMUses([string] $Node, [string[]] $Folder) {
+function Assert-NoVMUses([string] $Node, [string[]] $Folder, [switch] $InPlace) {
     # A VM that is off doesn't lock its files. The same local path on another node is another folder.
     foreach ($name in @(Get-RunningNodes)) {
-        foreach ($used in @(Get-UsedPath $name)) {
+        foreach ($used in @(Get-UsedPath $name $InPlace)) {
             if ($name -ne $Node -and $used.Path -notmatch '^(.:\\ClusterStorage|\\)\\') { continue }
             foreach ($wanted in $Folder) {
                 if ("$($used.Path)\".StartsWith($wanted.TrimEnd('\') + '\', 'OrdinalIgnoreCase')) {

@@ -73,7 +73,8 @@ def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iter
     if isinstance(request, ImportVm):
         unused.insert(0, "$ExportFolder")
     if unused:
-        yield f"Assert-NoVMUses {node} {', '.join(unused)}"
+        in_place = "" if incoming.copies_files else " -InPlace"
+        yield f"Assert-NoVMUses {node} {', '.join(unused)}{in_place}"
     for folder in folders:
         yield f"Assert-EmptyFolder {node} {quoted(folder)}"
     for disk in vm.disks:

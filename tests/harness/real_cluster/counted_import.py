@@ -29,7 +29,7 @@ class CountedImport(NamedTuple):
 def run_import(
     stand_ins: StandInCluster, nodes: int, vms: int, *, intruder_path: str = "", **quirks: Any
 ) -> CountedImport:
-    """Import a copy of the first VM. With `intruder_path`, the last VM has that disk, which no reading has seen."""
+    """Import a copy of the first VM. With `intruder_path`, the last VM is off and has that disk, unseen."""
     record = build_lab_cluster(replace(LARGER, profile="2022", nodes=nodes, machines=typical_vm_mix(vms)))
     world = new_world(record, 1)
     cluster, original = world.cluster, record.vms[0]
@@ -49,7 +49,7 @@ def run_import(
     answers = {"ExportFolder": EXPORT_FOLDER}
     proposal = proposal_from_state(saved_world.snapshot(world), lambda _: None, request, answers)
     if intruder_path:
-        last = cluster.vms[record.vms[-1].id]
+        last = replace(cluster.vms[record.vms[-1].id], state=VmState.OFF, assigned_bytes=0)
         cluster.put(
             replace(last, disks=(*last.disks, replace(last.disks[0], path=intruder_path, controller_location=9)))
         )
