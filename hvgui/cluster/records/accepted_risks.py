@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+NODE_NEEDED = "node-needed"
+"""The kind of the finding that no other node may fail while one is away."""
 _WORST_FIRST = ("critical", "warning", "info")
 
 
@@ -24,7 +26,14 @@ class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def of(self, key: str) -> AcceptedRisk | None:
         """Return the accepted risk with this key, if there is one."""
-        return next((risk for risk in self.risks if risk.key == key), None)
+        own = next((risk for risk in self.risks if risk.key == key), None)
+        kind, _, name = key.partition(":")
+        if own is None and kind == NODE_NEEDED:
+            # Until 0.6, this was part of the finding on the node's state, and made that critical.
+            of_node = self.of(f"node:{name}")
+            if of_node is not None and of_node.severity == _WORST_FIRST[0]:
+                return of_node
+        return own
 
     def covers(self, key: str, severity: str) -> bool:
         """Return whether a finding was accepted, and hasn't become more serious since."""

@@ -70,11 +70,24 @@ class Statement(msgspec.Struct, frozen=True, gc=False):
     """The VMs that break a rule, or have no network."""
     network: NetworkId | None = None
     """The network of a link that is down."""
+    code: str = ""
+    """The kind of fact. Validate and Health filter the statements by it, and show them in the same words."""
+    consequence: str = ""
+    """What `sentence` says after the title, if it begins with that."""
+    remedy: str = ""
+    rule: str = ""
+    """The name of the affinity rule that is broken."""
 
     @property
     def badness(self) -> tuple[int, float]:
         """Return the key for comparing statements on the same aspect."""
         return self.rating.rank, self.amount
+
+
+def stated(aspect: Aspect, rating: Rating, title: str, consequence: str, remedy: str, code: str) -> Statement:
+    """Return a statement whose sentence is its title, followed by its consequence."""
+    sentence = f"{title}. {consequence}".rstrip()
+    return Statement(aspect, rating, title, sentence, code=code, consequence=consequence, remedy=remedy)
 
 
 class Assessment(msgspec.Struct, frozen=True):

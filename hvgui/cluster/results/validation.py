@@ -77,6 +77,11 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     """The cause, for programs: `firewall-closed`. Tests that find the same cause give the same code."""
     objects: tuple[ValidatedObject, ...] = ()
     """Empty: the whole cluster, or something without an ID."""
+    title: str = ""
+    """How `sentence` begins, without a full stop. Health shows it above the consequence."""
+    consequence: str = ""
+    fails_test: bool = False
+    """Whether its test fails although it's only a warning: nothing stops yet, but the test requires the opposite."""
 
     def __str__(self) -> str:
         return f"{self.sentence} {self.remedy}".rstrip()

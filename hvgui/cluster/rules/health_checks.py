@@ -112,7 +112,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
         ),
         HealthCheck(
             "Node down, paused, isolated or quarantined",
-            ("node",),
+            ("node", "node-needed"),
             (Topic.NODE_STATES,),
             (*_MOVES, *_QUORUM),
             (RequestAction.MOVE_TO,),

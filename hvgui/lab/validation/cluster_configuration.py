@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
-from hvgui.cluster.rules.quorum import quorum_status, witness_lun
-from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding, Verdict
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.rules.storage_access import lun_is_online
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
     ValidationTest,
@@ -24,6 +25,11 @@ from hvgui.lab.validation.definitions import (
     unreachable_node_findings,
     warning_finding,
 )
+from hvgui.lab.validation.shared_findings import from_finding, from_statement
+from hvgui.requests.verdicts.network_statements import link_statement
+from hvgui.requests.verdicts.node_statements import node_state_statement, quorum_statement
+from hvgui.requests.verdicts.quorum_findings import single_node
+from hvgui.requests.verdicts.storage_statements import lun_statement, volume_state_statement
 
 _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
@@ -66,32 +72,14 @@ def _resources(subject: ValidatedCluster) -> Listing:
 
 def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.members:
-        if node.service is ServiceState.HUNG:
-            text = f"The Cluster service of {node.name} isn't responding."
-            yield failure_finding(
-                node.name, text, "Restart the Cluster service or the node.", code="node-not-up", of=(node,)
-            )
-        if node.state is NodeState.PAUSED:
+        statement = node_state_statement(subject.cluster, node)
+        if node.saves_power:
+            remedy = "It is powered on when it is needed. You can also power it on yourself."
             yield warning_finding(
-                node.name,
-                f"{node.name} is paused, so it can't host additional virtual machines.",
-                "Resume it after its maintenance.",
-                code="node-paused",
-                of=(node,),
+                node.name, f"{node.name} is {node.state_text}.", remedy, code="node-not-up", of=(node,)
             )
-        elif node.saves_power:
-            text = f"{node.name} is {node.state_text}."
-            yield warning_finding(
-                node.name,
-                text,
-                "It is powered on when it is needed. You can also power it on yourself.",
-                code="node-not-up",
-                of=(node,),
-            )
-        elif node.state is not NodeState.UP:
-            yield failure_finding(
-                node.name, f"{node.name} is {label(node.state)}.", "Bring the node up.", code="node-not-up", of=(node,)
-            )
+        elif statement is not None and statement.code in ("node-paused", "node-not-up"):
+            yield from_statement(statement, node.name, (node,), fails_test=statement.code == "node-not-up")
 
 
 def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -99,25 +87,13 @@ def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if not link.up:
             network = subject.cluster.networks[link.network].name
             where = f"{subject.name(link.node)} on {network}"
-            yield warning_finding(
-                where,
-                f"The link from {subject.name(link.node)} to {network} is down.",
-                "Restore the link.",
-                code="link-down",
-                of=subject.ends_of(link),
-            )
+            yield from_statement(link_statement(subject.cluster, link), where, subject.ends_of(link))
 
 
 def _offline(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         if not lun_is_online(subject.cluster, lun.id):
-            yield failure_finding(
-                lun.name,
-                f"{lun.name} ({label(lun.use)}) is offline.",
-                "Restore the path, the LUN or the storage system.",
-                code="lun-offline",
-                of=(lun,),
-            )
+            yield from_statement(lun_statement(subject.cluster, lun), lun.name, (lun,), fails_test=True)
 
 
 def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -134,9 +110,13 @@ def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.state in _LOST:
-            text = f"{vm.name} is {label(vm.state)}."
             yield failure_finding(
-                vm.name, text, "Restore its storage or its node, and start it.", code="vm-failed", of=(vm,)
+                vm.name,
+                f"{vm.name} is unavailable.",
+                "Restore its storage or its node, and start it.",
+                code="vm-failed",
+                of=(vm,),
+                detail=f"It's {label(vm.state)}.",
             )
 
 
@@ -144,17 +124,11 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that the cluster currently has quorum, and that the model suits the number of nodes."""
     cluster = subject.cluster
     now = quorum_status(cluster)
-    if not now.active:
-        yield failure_finding(
-            cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.", code="no-quorum"
-        )
-    elif now.forced:
-        text = f"The cluster was forced to start without quorum: {now.tally}."
-        yield warning_finding(cluster.name, text, "Bring the other nodes up.", code="quorum-forced")
-    elif now.tally.spare == 0 and len(subject.members) > 1:
-        yield warning_finding(
-            cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.", code="no-spare-vote"
-        )
+    statement = quorum_statement(cluster)
+    if statement.code in ("no-quorum", "quorum-forced") or (
+        statement.code == "no-spare-vote" and len(subject.members) > 1
+    ):
+        yield from_statement(statement, cluster.name)
     yield from _advice(subject, now.model)
     if now.active:
         yield info_finding(cluster.name, f"{label(now.model)}: {now.tally}.", code="votes")
@@ -163,54 +137,36 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[ValidationFinding]:
     cluster, nodes = subject.cluster, len(subject.members)
     if nodes == 1:
-        text = "The cluster has only one node. If this node fails, the whole cluster fails."
-        yield warning_finding(cluster.name, text, "Add a second node and a witness.", code="single-node")
+        # Windows supports such a cluster, so it passes validation.
+        yield replace(from_finding(single_node(cluster), "single-node"), verdict=Verdict.WARNING)
     elif model is QuorumModel.DISK_ONLY:
-        text = "Only the disk witness has a vote. If it fails, the cluster stops, regardless of the number of nodes."
-        yield warning_finding(cluster.name, text, "Use a node majority model with a witness.", code="disk-only-quorum")
-    elif nodes % 2 == 0 and (model is QuorumModel.NODE_MAJORITY or _witness_is_missing(subject, model)):
-        yield warning_finding(cluster.name, _without_witness(subject, nodes), "Configure a witness.", code="no-witness")
-    elif model is QuorumModel.NODE_MAJORITY and cluster.profile.failures.dynamic_witness:
-        text = _without_witness(subject, nodes)
+        text = "Only the disk witness has a vote."
         yield warning_finding(
-            cluster.name, text, "Configure a witness: it votes only when it is needed.", code="no-witness"
+            cluster.name,
+            text,
+            "Use a node majority model with a witness.",
+            code="disk-only-quorum",
+            consequence="If it fails, the cluster stops, regardless of the number of nodes.",
         )
+    elif subject.no_witness is not None:
+        yield from_finding(subject.no_witness, "no-witness")
     elif nodes % 2 == 1 and model.has_witness and not cluster.profile.features.dynamic_quorum:
-        text = f"With {nodes} nodes, the witness makes the number of votes even, which doesn't improve availability."
-        yield warning_finding(cluster.name, text, "Use Node Majority.", code="needless-witness")
-
-
-def _without_witness(subject: ValidatedCluster, nodes: int) -> str:
-    is_dynamic = subject.cluster.profile.failures.dynamic_witness
-    if nodes == 2:
-        verb = "may stop" if is_dynamic else "stops"
-        return f"Without a witness, the cluster {verb} if one of its two nodes fails."
-    if is_dynamic:
-        return f"Without a witness, {nodes} nodes may not survive {nodes - 1} failures one after the other."
-    return f"Without a witness, {nodes} nodes can't sustain more failures than {nodes - 1} nodes can."
-
-
-def _witness_is_missing(subject: ValidatedCluster, model: QuorumModel) -> bool:
-    if model.needs_disk:
-        return witness_lun(subject.cluster) is None
-    return model is QuorumModel.NODE_AND_SHARE and not subject.cluster.quorum.witness_share
+        text = f"With {nodes} nodes, the witness makes the number of votes even."
+        yield warning_finding(
+            cluster.name,
+            text,
+            "Use Node Majority.",
+            code="needless-witness",
+            consequence="That doesn't improve availability.",
+        )
 
 
 def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the current state of the volumes. `Validate CSV Settings` covers their settings."""
     for volume in subject.each(subject.cluster.volumes.values()):
-        state = volume_state(subject.cluster, volume)
-        if state is volume.state:
-            continue
-        text = f"{volume.name} is {label(state)} for at least one node, although this wasn't configured."
-        say = failure_finding if state.value == "offline" else warning_finding
-        yield say(
-            volume.name,
-            text,
-            "Restore the path, the LUN, the storage system or the coordinator.",
-            code="volume-impaired",
-            of=(volume,),
-        )
+        statement = volume_state_statement(subject.cluster, volume)
+        if statement is not None and statement.code == "volume-impaired":
+            yield from_statement(statement, volume.name, (volume,))
 
 
 def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -226,6 +182,7 @@ def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"{len(same)} virtual machines have the name {same[0].name}.",
             "Rename all but one of them.",
             code="duplicate-name",
+            consequence="People and scripts can confuse them.",
             of=same,
         )
 

@@ -31,6 +31,9 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.lab.validation import bases
 from hvgui.lab.validation.unknowns import Basis, UnknownFact, is_assumed, is_imported, node_failures
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
+from hvgui.requests.health.report import HealthFinding
+from hvgui.requests.verdicts.quorum_findings import no_witness
 
 T = TypeVar("T")
 Examined = Node | VirtualMachine | Volume | Lun | San | Network
@@ -128,6 +131,23 @@ class ValidatedCluster:
         """Return the clustered VMs."""
         return tuple(vm for vm in self.each(self.cluster.vms.values()) if vm.highly_available and not vm.is_template)
 
+    @cached_property
+    def are_nodes_absent(self) -> bool:
+        """Return whether a member takes no VMs, other than to save power."""
+        return any(not node.takes_vms and not node.saves_power for node in self.members)
+
+    @cached_property
+    def essential_nodes(self) -> list[Node]:
+        """Return the nodes whose failure stops the cluster."""
+        spare = SpareCapacity(self.cluster)
+        return [node for node in self.members if node.is_up and not spare.keeps_quorum((node.id,))]
+
+    @cached_property
+    def no_witness(self) -> HealthFinding | None:
+        """Return the finding that the cluster has no witness."""
+        stopping = [] if self.are_nodes_absent else self.essential_nodes
+        return no_witness(self.cluster, stopping, are_nodes_absent=self.are_nodes_absent)
+
     def unknown(self, rests_on: bases.Bases) -> list[UnknownFact]:
         """Return what the lab lacks of these facts, each once."""
         if not self.is_imported:
@@ -139,7 +159,7 @@ class ValidatedCluster:
 
     def knows(self, rests_on: bases.Bases, node: Node) -> bool:
         """Return whether a node's value is known, and not just assumed."""
-        return not any(fact.concerns(_objects((node,))) for fact in self.unknown(rests_on))
+        return not any(fact.concerns(examined((node,))) for fact in self.unknown(rests_on))
 
     def comparable(self, rests_on: bases.Bases, simulated: Misconfiguration | None = None) -> tuple[Node, ...]:
         """Return the nodes whose values are known. A simulated difference is compared with the lab's values of all."""
@@ -280,20 +300,39 @@ APPLIES_BY: dict[Need, bases.Bases] = {
 
 
 def failure_finding(
-    about: str, sentence: str, remedy: str = "", *, code: str = "", of: Iterable[Examined] = ()
+    about: str,
+    text: str,
+    remedy: str = "",
+    *,
+    code: str = "",
+    of: Iterable[Examined] = (),
+    consequence: str = "",
+    detail: str = "",
 ) -> ValidationFinding:
-    """Return a finding that makes the test fail."""
-    return ValidationFinding(Verdict.FAILED, about, sentence, remedy, code, _objects(of))
+    """Return a finding that makes the test fail. `text` is one sentence, and `detail` has figures or lists."""
+    sentence = " ".join(filter(None, (text, consequence, detail)))
+    title = text.removesuffix(".")
+    return ValidationFinding(Verdict.FAILED, about, sentence, remedy, code, examined(of), title, consequence)
 
 
 def warning_finding(
-    about: str, sentence: str, remedy: str = "", *, code: str = "", of: Iterable[Examined] = ()
+    about: str,
+    text: str,
+    remedy: str = "",
+    *,
+    code: str = "",
+    of: Iterable[Examined] = (),
+    consequence: str = "",
+    detail: str = "",
 ) -> ValidationFinding:
     """Return a finding that is a warning."""
-    return ValidationFinding(Verdict.WARNING, about, sentence, remedy, code, _objects(of))
+    sentence = " ".join(filter(None, (text, consequence, detail)))
+    title = text.removesuffix(".")
+    return ValidationFinding(Verdict.WARNING, about, sentence, remedy, code, examined(of), title, consequence)
 
 
-def _objects(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
+def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
+    """Return records as the objects of a finding."""
     return tuple(ValidatedObject(_KINDS[type(record)], record.name, record.id) for record in records)
 
 

@@ -24,6 +24,9 @@ from hvgui.lab.validation.definitions import (
     unreachable_node_findings,
     warning_finding,
 )
+from hvgui.lab.validation.shared_findings import from_statement
+from hvgui.requests.verdicts.network_statements import partition_statement
+from hvgui.requests.verdicts.node_statements import firewall_statement
 
 MAX_ROUND_TRIP_SECONDS = 0.5
 """Microsoft's requirement for the networks of a cluster: an answer within half a second."""
@@ -71,20 +74,25 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             "No network allows cluster communication.",
             "Allow cluster communication on at least one network.",
             code="no-cluster-network",
+            consequence="The nodes can't exchange heartbeats.",
         )
         return
     if len(usable) == 1:
         yield warning_finding(
             name,
-            f"{usable[0].name} is the only network that allows cluster communication. If it fails, the nodes "
-            "can't communicate.",
+            f"{usable[0].name} is the only network that allows cluster communication.",
             "Add a second network with separate switches.",
             code="single-network",
+            consequence="If it fails, the nodes can't communicate.",
             of=usable,
         )
     if all(network.role is NetworkRole.CLUSTER_ONLY for network in usable):
         yield warning_finding(
-            name, "No network allows client access.", "Allow client access on one network.", code="no-client-network"
+            name,
+            "No network allows client access.",
+            "Allow client access on one network.",
+            code="no-client-network",
+            consequence="Clients can't connect to the cluster.",
         )
     for network in subject.cluster.networks.values():
         if network.id not in direct_networks(subject.cluster):
@@ -93,12 +101,13 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from _storage_traffic(subject)
     for node in subject.nodes:
         if is_misconfigured(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
-            text = f"{node.name} accepts no live migrations on the networks that the cluster prefers, so they use the"
+            text = f"{node.name} accepts no live migrations on the networks that the cluster prefers."
             yield warning_finding(
                 node.name,
-                f"{text} management network.",
+                text,
                 "Select the same networks for live migration in the cluster and on its nodes.",
                 code="migration-network",
+                consequence="They use the management network.",
                 of=(node,),
             )
 
@@ -115,6 +124,7 @@ def _cables(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text,
             "Without a switch, connect every pair of nodes directly.",
             code="missing-cable",
+            consequence="Their storage and migration traffic has no direct path.",
             of=(cluster.nodes[node] for node in pair),
         )
     if direct_networks(cluster) and not lacking:
@@ -129,10 +139,10 @@ def _storage_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             name = subject.cluster.networks[san.network].name
             yield warning_finding(
                 name,
-                f"{name} is used for cluster communication and for iSCSI traffic to {san.name}, so migrations and "
-                "disk access slow each other down.",
+                f"{name} is used for cluster communication and for iSCSI traffic to {san.name}.",
                 f"Use a dedicated network for {san.name}. This is recommended, but not required.",
                 code="shared-iscsi",
+                consequence="Migrations and disk access slow each other down.",
                 of=(subject.cluster.networks[san.network],),
             )
 
@@ -145,6 +155,7 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
             f"No nodes are connected to {network.name}.",
             "Connect the nodes to it, or remove it.",
             code="unused-network",
+            consequence="The cluster can't use it.",
             of=(network,),
         )
         return
@@ -155,6 +166,7 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
             f"{names_text(missing)} {'has' if len(missing) == 1 else 'have'} no adapter on {network.name}.",
             "Connect all nodes to all networks.",
             code="missing-adapter",
+            consequence="They can't communicate over it.",
             of=(network,),
         )
 
@@ -175,6 +187,7 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{where} has the address '{link.address[:60]}', which isn't a valid IP address.",
                 "Enter a valid address.",
                 code="invalid-address",
+                consequence="The adapter can't be reached.",
                 of=subject.ends_of(link),
             )
         else:
@@ -186,6 +199,7 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{names_text(places)} have the same address {text}.",
                 "Assign a unique address to each adapter.",
                 code="duplicate-address",
+                consequence="Their traffic can go to the wrong node.",
             )
     if not holders and not subject.is_imported:
         yield info_finding(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
@@ -197,10 +211,10 @@ def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if first.version == second.version and first.overlaps(second):
             yield failure_finding(
                 f"{one.name} and {other.name}",
-                f"{one.name} ({first}) and {other.name} ({second}) are in the same subnet, so the cluster treats "
-                "them as one network.",
+                f"{one.name} ({first}) and {other.name} ({second}) are in the same subnet.",
                 "Use a separate subnet for each network.",
                 code="same-subnet",
+                consequence="The cluster treats them as one network.",
                 of=(one, other),
             )
     for network, subnet in known:
@@ -214,6 +228,7 @@ def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     f"subnet {subnet}.",
                     "Assign an address in that subnet.",
                     code="outside-subnet",
+                    consequence="The node may not be reachable on that network.",
                     of=subject.ends_of(link),
                 )
 
@@ -244,8 +259,7 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for network in cluster.networks.values():
         if network.is_reported_partitioned:
-            text = f"{network.name} was partitioned when the cluster was read."
-            yield warning_finding(network.name, text, "Check its switches and cables.", code="reported", of=(network,))
+            yield from_statement(partition_statement(network), network.name, (network,), code="reported")
     # Most nodes have nothing to report with each other, and 64 nodes make 2,016 pairs.
     is_whole = bool(subject.networks) and not any(net.partition or net.heartbeat_loss for net in subject.networks)
     sound = {node.id for node in subject.nodes if is_whole and _has_sound_links(subject, node.id)}
@@ -263,6 +277,7 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 "Restore their links, end the partition, or connect both nodes to a network that allows cluster "
                 "communication.",
                 code=code or "no-common-network",
+                consequence="They can't be in the cluster together.",
                 of=(one, other),
             )
             continue
@@ -270,8 +285,9 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield warning_finding(
                 ends,
                 f"{ends} can only communicate over {ways[0]}.",
-                "Restore the other networks. Otherwise, one more failure interrupts communication.",
+                "Restore the other networks.",
                 code=code or "single-path",
+                consequence="One broken link or device interrupts them.",
                 of=(one, other),
             )
         lost = miss_share(cluster, one.id, other.id)
@@ -281,6 +297,7 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{lost:.0%} of heartbeats between {ends} are lost on all networks.",
                 "Check cables, ports and adapters for damage, or increase the heartbeat threshold.",
                 code="heartbeat-loss",
+                consequence="The cluster may remove a node that works.",
                 of=(one, other),
             )
 
@@ -304,17 +321,20 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if seconds > MAX_ROUND_TRIP_SECONDS:
             yield failure_finding(
                 network.name,
-                f"{text}. A cluster requires less than {format_seconds(MAX_ROUND_TRIP_SECONDS)}.",
+                f"{text}.",
                 "Use another network, or reduce the distance between the nodes.",
                 code="round-trip-too-long",
+                consequence="Heartbeats may arrive too late.",
+                detail=f"A cluster requires less than {format_seconds(MAX_ROUND_TRIP_SECONDS)}.",
                 of=(network,),
             )
         elif seconds > ADVISED_ROUND_TRIP_SECONDS:
             yield warning_finding(
                 network.name,
-                f"{text}, which slows down live migration and redirected access.",
+                f"{text}.",
                 "Find out what delays the packets.",
                 code="round-trip-long",
+                consequence="That slows down live migration and redirected access.",
                 of=(network,),
             )
 
@@ -325,14 +345,16 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         slow = [link for link in links if link.bytes_per_second < SLOW_LINK]
         for link in subject.each(slow):
             node, speed = subject.name(link.node), format_link_speed(link.bytes_per_second)
-            text = f"{node} is connected to {network.name} at {speed}"
-            least = "at least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes"
+            text = f"{node} is connected to {network.name} at only {speed}."
+            least = "At least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes."
             cable = " Check the cable and the switch port." if link.bytes_per_second <= _FEW else ""
             yield warning_finding(
                 f"{node} on {network.name}",
-                f"{text}; {least}.",
+                text,
                 f"Use a faster adapter.{cable}",
                 code="slow-link",
+                consequence="That slows down live migration and redirected access.",
+                detail=least,
                 of=subject.ends_of(link),
             )
         speeds = Counter(link.bytes_per_second for link in links)
@@ -341,10 +363,11 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             slowest = [subject.cluster.nodes[link.node] for link in links if link.bytes_per_second == min(speeds)]
             yield warning_finding(
                 network.name,
-                f"The links to {network.name} have different speeds: {shown}. "
-                f"It's slowest on {names_text(node.name for node in slowest)}.",
+                f"The links to {network.name} have different speeds.",
                 "Use the same speed for all links.",
                 code="uneven-links",
+                consequence="The slower link limits each transfer.",
+                detail=f"There are {shown}. It's slowest on {names_text(node.name for node in slowest)}.",
                 of=(network, *slowest),
             )
 
@@ -352,13 +375,7 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.firewall_open:
-            yield failure_finding(
-                node.name,
-                f"The firewall of {node.name} blocks cluster traffic (UDP 3343).",
-                "Enable the firewall rules of the group 'Failover Clusters'.",
-                code="firewall-closed",
-                of=(node,),
-            )
+            yield from_statement(firewall_statement(node), node.name, (node,))
 
 
 TESTS = (

@@ -131,6 +131,8 @@ def _run(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
         findings = (*_bounded(test, subject), *_reasons(subject, subject.unknown((*BASES.get(test.id, ()), *ANYTHING))))
     listing = test.listing(subject) if test.listing is not None else None
     found = {finding.verdict for finding in findings}
+    if any(finding.fails_test for finding in findings):
+        found.add(Verdict.FAILED)
     verdict = next((one for one in GRAVEST_FIRST if one in found), Verdict.SUCCESS)
     return _result(test, verdict, findings, listing, time.monotonic() - began)
 
@@ -158,7 +160,7 @@ def _bounded(test: ValidationTest, subject: ValidatedCluster) -> Iterator[Valida
             yield finding
             continue
         beyond += 1
-        worst = min(worst, finding.verdict, key=GRAVEST_FIRST.index)
+        worst = min(worst, Verdict.FAILED if finding.fails_test else finding.verdict, key=GRAVEST_FIRST.index)
     if beyond:
         yield ValidationFinding(worst, subject.cluster.name, f"There are {beyond:,} more findings in this test.")
 

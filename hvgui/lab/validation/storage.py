@@ -13,20 +13,15 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
-from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.results.capacity import SOON_DAYS
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
-from hvgui.cluster.rules.past_use import days_until_full
 from hvgui.cluster.rules.quorum import (
     is_witness_in_dfs,
     is_witness_on_any_node,
     model_of,
     reaches_witness,
-    witness_host,
     witness_lun,
-    witness_vm,
 )
 from hvgui.cluster.rules.storage_access import (
     is_working,
@@ -35,7 +30,6 @@ from hvgui.cluster.rules.storage_access import (
     reaches_lun,
     redirection_networks,
 )
-from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
 from hvgui.lab.validation.bases import SYSTEM_DRIVES
 from hvgui.lab.validation.definitions import (
@@ -53,7 +47,15 @@ from hvgui.lab.validation.definitions import (
     unreachable_node_findings,
     warning_finding,
 )
-from hvgui.requests.verdicts.storage_statements import fullness
+from hvgui.lab.validation.shared_findings import from_finding, from_statement
+from hvgui.requests.findings.volumes import full_volume
+from hvgui.requests.findings.witness import failed_witness, witness_in_dfs, witness_inside, witness_on_any_node
+from hvgui.requests.verdicts.storage_statements import (
+    lun_statement,
+    path_statement,
+    san_statement,
+    volume_state_statement,
+)
 
 ADVISED_LATENCY_SECONDS = 0.02
 """Our own limit: the highest disk latency that a guest's database tolerates."""
@@ -121,13 +123,7 @@ def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 def _silent(san: San) -> ValidationFinding:
-    return failure_finding(
-        san.name,
-        f"{san.name} isn't responding, so its disks can't be accessed.",
-        "Restore the storage system.",
-        code="san-down",
-        of=(san,),
-    )
+    return from_statement(san_statement(san), san.name, (san,))
 
 
 def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -136,9 +132,10 @@ def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if without:
             yield failure_finding(
                 lun.name,
-                f"{lun.name} isn't presented to {names_text(without)}, so it can't be used as a cluster disk there.",
+                f"{lun.name} isn't presented to {names_text(without)}.",
                 "Present the LUN to all nodes.",
                 code="lun-not-presented",
+                consequence="The other nodes can't own it, and have no direct access.",
                 of=(lun,),
             )
     if not subject.cluster.luns:
@@ -147,6 +144,7 @@ def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             "There are no disks that could be used as cluster disks.",
             "Create LUNs.",
             code="no-disks",
+            consequence="The cluster has no shared disks.",
         )
 
 
@@ -158,20 +156,13 @@ def _paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             continue
         for node in subject.nodes:
             if not path_is_up(cluster, node.id, san.id):
-                text = f"The path from {node.name} to {san.name} is down. The node uses redirected access, or none."
-                yield failure_finding(
-                    f"{node.name} – {san.name}", text, "Restore the path.", code="path-down", of=(node, san)
+                yield from_statement(
+                    path_statement(node, san), f"{node.name} – {san.name}", (node, san), fails_test=True
                 )
         yield from _uneven(subject, san)
     for lun in subject.each(cluster.luns.values()):
         if not lun.up and not cluster.pool.is_san(lun.san):
-            yield failure_finding(
-                lun.name,
-                f"{lun.name} has failed and can't be accessed.",
-                "Restore the LUN.",
-                code="lun-offline",
-                of=(lun,),
-            )
+            yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
 
 
 def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
@@ -185,6 +176,7 @@ def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
             f"{text} ({format_rate(slowest.bytes_per_second)}).",
             "Use the same speed for all nodes.",
             code="uneven-paths",
+            consequence="Disks are slower on some nodes.",
             of=(san,),
         )
 
@@ -207,17 +199,19 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if san.latency_seconds > MAX_LATENCY_SECONDS:
             yield failure_finding(
                 san.name,
-                f"{text}, so the cluster treats the disks as failed.",
+                f"{text}.",
                 "Repair the storage system.",
                 code="storage-too-slow",
+                consequence="The cluster treats its disks as failed.",
                 of=(san,),
             )
         elif san.latency_seconds > ADVISED_LATENCY_SECONDS:
             yield warning_finding(
                 san.name,
-                f"{text}, which slows down the guests.",
+                f"{text}.",
                 "Use faster storage, or reduce the load.",
                 code="storage-slow",
+                consequence="That slows down the guests.",
                 of=(san,),
             )
 
@@ -288,6 +282,7 @@ def _reservation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{san.name} doesn't support SCSI-3 persistent reservations, which {names_text(disks)} need.",
                 "Turn them on in the storage system, or use one that supports them.",
                 code="no-reservations",
+                consequence="The cluster can't decide which node owns a disk.",
                 of=(san,),
             )
 
@@ -301,6 +296,7 @@ def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{lun.name} is too small to use ({format_bytes(lun.size_bytes)}).",
                 "Extend the LUN.",
                 code="lun-too-small",
+                consequence="It can't hold a useful file system.",
                 of=(lun,),
             )
     for volume in subject.each(cluster.volumes.values()):
@@ -312,6 +308,7 @@ def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"The size of {volume.name} is invalid: {sizes}.",
                 "Extend the LUN, or create the volume again.",
                 code="volume-too-large",
+                consequence="Some of its free space doesn't exist.",
                 of=(volume,),
             )
 
@@ -320,28 +317,42 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     if not model_of(cluster).needs_disk:
         yield from _outside(subject)
-        yield from _misplaced_share(cluster)
+        yield from _misplaced_share(subject)
         return
     chosen = witness_lun(cluster)
     if chosen is None:
         yield failure_finding(
-            cluster.name, "The disk witness is missing.", "Configure the quorum again.", code="witness-missing"
+            cluster.name,
+            "The disk witness is missing.",
+            "Configure the quorum again.",
+            code="witness-missing",
+            consequence="The cluster lacks its vote.",
         )
         return
     lun = cluster.luns[chosen]
     without = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
-    if without:
+    if not lun.up:
+        yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
+    elif without:
         text = f"{names_text(without)} can't access the disk witness {lun.name}."
         yield failure_finding(
             lun.name,
             text,
             "Present the LUN to all nodes, and restore its path and storage system.",
-            code="witness-disk-inaccessible" if lun.up and cluster.sans[lun.san].up else "lun-offline",
+            code="witness-disk-inaccessible" if cluster.sans[lun.san].up else "lun-offline",
+            consequence="They can't count on its vote.",
             of=(lun,),
         )
     if lun.size_bytes < MIN_WITNESS_BYTES:
-        text = f"The disk witness {lun.name} has {format_bytes(lun.size_bytes)}. At least 512 MB is recommended."
-        yield warning_finding(lun.name, text, "Use a larger disk.", code="witness-small", of=(lun,))
+        text = f"The disk witness {lun.name} has only {format_bytes(lun.size_bytes)}."
+        yield warning_finding(
+            lun.name,
+            text,
+            "Use a larger disk.",
+            code="witness-small",
+            consequence="At least 512 MB is recommended.",
+            of=(lun,),
+        )
 
 
 def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -350,13 +361,8 @@ def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     name = settings.witness_share or "the file share witness"
     if model_of(subject.cluster) is QuorumModel.NODE_AND_CLOUD:
         name = f"the cloud witness {settings.cloud_account}".strip()
-    if not settings.share_up:
-        yield failure_finding(
-            name,
-            f"The witness has failed, so the vote of {name} is missing.",
-            "Restore the witness, or configure another one.",
-            code="witness-down",
-        )
+    if finding := failed_witness(subject.cluster):
+        yield from_finding(finding, "witness-down", name, fails_test=True)
         return
     without = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
     if without:
@@ -366,21 +372,20 @@ def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text,
             "Restore their links to the client network.",
             code="witness-inaccessible",
+            consequence="They can't count on its vote.",
             of=subject.named(without),
         )
 
 
-def _misplaced_share(cluster: Cluster) -> Iterator[ValidationFinding]:
-    share, remedy = cluster.quorum.witness_share, "Use a share on one server outside the cluster."
-    if server := witness_host(cluster) or witness_vm(cluster):
-        text = f"The witness {share} is on {server.name}, which is part of the cluster itself and fails with it."
-        yield warning_finding(share, text, remedy, code="witness-inside", of=(server,))
+def _misplaced_share(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    share = cluster.quorum.witness_share
+    if finding := witness_inside(cluster, subject.essential_nodes):
+        yield from_finding(finding, "witness-inside", share)
     elif is_witness_on_any_node(cluster):
-        text = f"The witness {share} is served by the cluster itself, and fails with it."
-        yield warning_finding(share, text, remedy, code="witness-inside")
+        yield from_finding(witness_on_any_node(cluster), "witness-inside", share)
     elif is_witness_in_dfs(cluster):
-        text = f"The witness {share} seems to be in a DFS namespace."
-        yield warning_finding(share, text, remedy, code="witness-in-dfs")
+        yield from_finding(witness_in_dfs(cluster), "witness-in-dfs", share)
 
 
 def _of_disks(name: str, title: str, about: str, check: Check) -> ValidationTest:
@@ -481,10 +486,11 @@ def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if len(drives) > 1:
         yield failure_finding(
             subject.cluster.name,
-            f"The nodes have different system drives ({', '.join(sorted(drives))}), so the path of ClusterStorage "
-            "isn't the same.",
+            "The nodes have different system drive letters.",
             "Use the same system drive letter on all nodes.",
             code="uneven-system-drives",
+            consequence="The path of ClusterStorage isn't the same on all of them.",
+            detail=f"They have {names_text(sorted(drives))}.",
         )
     for volume in subject.each(_shared(subject.cluster)):
         yield from _volume_settings(subject, volume)
@@ -495,12 +501,14 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
     lun = cluster.luns[volume.lun]
     blind = [] if lun.paths is None else [node.name for node in subject.nodes if node.id not in lun.paths]
     if blind:
-        text = (
-            f"{volume.name} is on {lun.name}, which isn't presented to {names_text(blind)}. These nodes use redirected "
-            "access."
-        )
+        text = f"{volume.name} is on {lun.name}, which isn't presented to {names_text(blind)}."
         yield failure_finding(
-            volume.name, text, "Present the LUN to all nodes.", code="lun-not-presented", of=(volume,)
+            volume.name,
+            text,
+            "Present the LUN to all nodes.",
+            code="lun-not-presented",
+            consequence="The other nodes can't own it, and have no direct access.",
+            of=(volume,),
         )
     if not is_working(cluster, volume.coordinator):
         text = f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down."
@@ -511,16 +519,8 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
             code="node-not-up",
             of=(volume,),
         )
-    if volume.state is VolumeState.REDIRECTED:
-        text = f"Redirected access is turned on for {volume.name}, so all nodes use its coordinator."
-        yield warning_finding(
-            volume.name, text, "Turn it off when it is no longer needed.", code="volume-not-direct", of=(volume,)
-        )
-    elif volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
-        text = f"{volume.name} is {'in maintenance mode' if volume.state is VolumeState.MAINTENANCE else 'offline'}."
-        yield warning_finding(
-            volume.name, text, "Bring it online when this is no longer needed.", code="volume-not-direct", of=(volume,)
-        )
+    if volume.state is not VolumeState.DIRECT and (statement := volume_state_statement(cluster, volume)):
+        yield from_statement(statement, volume.name, (volume,), code="volume-not-direct")
     raw = [
         cluster.vms[vm].name
         for vm in cluster.vms_on_lun(lun.id)
@@ -529,7 +529,12 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
     if raw:
         text = f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(raw)}."
         yield failure_finding(
-            volume.name, text, "Use another LUN for the pass-through disk.", code="volume-passed-through", of=(volume,)
+            volume.name,
+            text,
+            "Use another LUN for the pass-through disk.",
+            code="volume-passed-through",
+            consequence="The volume and the guest use the same disk.",
+            of=(volume,),
         )
 
 
@@ -543,6 +548,7 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text,
             "Allow cluster communication on a network.",
             code="no-redirection-network" if subject.networks else "no-cluster-network",
+            consequence="A node that loses its storage path loses its volumes.",
         )
         return
     coordinators = dict.fromkeys(volume.coordinator for volume in _shared(subject.cluster))
@@ -567,29 +573,8 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for volume in subject.each(subject.cluster.volumes.values()):
-        free = volume.size_bytes - volume.used_bytes
-        text = f"{volume.name} has {format_bytes(free)} of {format_bytes(volume.size_bytes)} free"
-        remedy = "Move virtual disks to another volume, or delete files that you no longer need."
-        if free < FULL_BYTES:
-            yield failure_finding(
-                volume.name,
-                f"{text}. Its virtual machines are about to be paused.",
-                remedy,
-                code="volume-full",
-                of=(volume,),
-            )
-        elif (days := days_until_full(subject.cluster, volume)) is not None and days <= SOON_DAYS:
-            text = f"{text}. If it keeps growing, it's full in about {span_text(days)}."
-            yield warning_finding(volume.name, text, remedy, code="volume-full", of=(volume,))
-        elif fullness(volume).is_trouble:
-            grows = "Dynamically expanding disks and snapshots will use up this space."
-            yield warning_finding(
-                volume.name,
-                f"{text}. {in_terms_of(subject.cluster.profile, grows)}",
-                remedy,
-                code="volume-full",
-                of=(volume,),
-            )
+        if finding := full_volume(subject.cluster, volume):
+            yield from_finding(finding, "volume-full", fails_test=volume.size_bytes - volume.used_bytes < FULL_BYTES)
 
 
 SHARED_VOLUME_TESTS = (

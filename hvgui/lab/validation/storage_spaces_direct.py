@@ -12,10 +12,9 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
-from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
+from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import (
     drive_name,
-    drive_warning,
     health,
     pool_volume_name,
     why_offline,
@@ -23,7 +22,6 @@ from hvgui.cluster.rules.pool_health import (
 )
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import storage_networks
-from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is_full
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.lab.validation.definitions import (
     Check,
@@ -34,7 +32,10 @@ from hvgui.lab.validation.definitions import (
     needs_pool,
     warning_finding,
 )
+from hvgui.lab.validation.shared_findings import from_finding, from_statement
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.findings.drives import weak_drive
+from hvgui.requests.verdicts.pool_statements import MORE_RESERVE, pool_reserve_statements, pool_space_statements
 
 SMALL_POOL_NODES = 3
 SMALL_POOL_BYTES_PER_SECOND, LARGE_POOL_BYTES_PER_SECOND = 10 * GIGABIT, 25 * GIGABIT
@@ -77,9 +78,18 @@ def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         like = [name for name, drives in described.items() if drives == usual]
         for name, drives in described.items():
             if drives != usual:
-                text = f"{name} has {drives}, but {names_text(like)} {'has' if len(like) == 1 else 'have'} {usual}."
-                remedy = "Use the same number, type and size of drives in all nodes, so that no capacity is wasted."
-                yield warning_finding(name, text, remedy, code="uneven-drives", of=subject.named((name,)))
+                text = f"{name} has different drives than the other nodes."
+                detail = f"It has {drives}, but {names_text(like)} {'has' if len(like) == 1 else 'have'} {usual}."
+                remedy = "Use the same number, type and size of drives in all nodes."
+                yield warning_finding(
+                    name,
+                    text,
+                    remedy,
+                    code="uneven-drives",
+                    consequence="Some of the pool's capacity may be wasted.",
+                    detail=detail,
+                    of=subject.named((name,)),
+                )
     for drive in pool.drives:
         if drive.state is not DriveState.OK:
             name = capitalized(drive_name(subject.cluster, drive.key))
@@ -87,13 +97,11 @@ def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 yield failure_finding(name, f"{name} has failed.", "Replace the drive.", code="drive-failed")
             else:
                 yield warning_finding(
-                    name, f"{name} has failed and was retired.", "Replace the drive.", code="drive-failed"
+                    name, f"{name} has failed.", "Replace the drive.", code="drive-failed", detail="It was retired."
                 )
     for drive in pool.weak_drives:
-        name, text = drive_name(subject.cluster, drive.key), drive_warning(subject.cluster, drive)
-        yield warning_finding(
-            capitalized(name), f"{capitalized(text)}.", "Replace the drive before it fails.", code="drive-failing"
-        )
+        if drive.node in subject.cluster.nodes:
+            yield from_finding(weak_drive(subject.cluster, drive), "drive-failing")
 
 
 def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -111,24 +119,21 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    pool, found = subject.cluster.pool, capacity(subject.cluster.pool)
-    if is_above_alert(pool) or is_full(pool):
-        text = (
-            f"The pool is {100 * allocated_share(pool):.0f} % full. Writes to thin volumes fail when nothing is left."
+    cluster, name = subject.cluster, _pool_name(subject)
+    yield from (from_statement(statement, name) for statement in pool_space_statements(cluster))
+    without_room = [from_statement(statement, name) for statement in pool_reserve_statements(cluster)]
+    yield from without_room
+    space = capacity(cluster.pool)
+    if not without_room and space.reserve_left_bytes < space.reserve_bytes:
+        left, reserve = format_bytes(space.reserve_left_bytes), format_bytes(space.reserve_bytes)
+        yield warning_finding(
+            name,
+            "The pool has less than the recommended reserve.",
+            MORE_RESERVE,
+            code="pool-reserve",
+            consequence="After drives fail, there may be no room to rebuild their data.",
+            detail=f"It has {left} unallocated, and the recommended reserve is {reserve}.",
         )
-        finding = failure_finding if is_full(pool) else warning_finding
-        yield finding(_pool_name(subject), text, "Delete files on the thin volumes, or add drives.", code="pool-full")
-    has_room = has_room_for_repair(pool, one_more=True)
-    if has_room and found.reserve_left_bytes >= found.reserve_bytes:
-        return
-    sentences = []
-    if found.reserve_left_bytes < found.reserve_bytes:
-        left, reserve = format_bytes(found.reserve_left_bytes), format_bytes(found.reserve_bytes)
-        sentences.append(f"The pool has {left} unallocated, and the recommended reserve is {reserve}.")
-    if not has_room:
-        sentences.append("If a drive fails, there is no room to rebuild its data until it's replaced.")
-    remedy = "Leave one capacity drive per node unallocated, up to four. Add drives, or use smaller volumes."
-    yield warning_finding(_pool_name(subject), " ".join(sentences), remedy, code="pool-reserve")
 
 
 def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -144,6 +149,7 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{node.name} has no network for storage traffic.",
                 "Restore its links.",
                 code="no-storage-network",
+                consequence="It can't access the drives of other nodes.",
                 of=(node,),
             )
         elif len(networks) == 1:
@@ -159,16 +165,18 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text,
             "Connect every node to two networks that only allow cluster communication.",
             code="single-storage-network",
+            consequence="One broken link or device interrupts the storage traffic of a node.",
             of=_named_networks(subject, name),
         )
     for (name, speed), nodes in slow.items():
-        text = f"{name} has {format_link_speed(speed)} on {names_text(nodes)}, which slows down writes and repairs."
+        text = f"{name} has {format_link_speed(speed)} on {names_text(nodes)}."
         rdma = " with RDMA" if count > SMALL_POOL_NODES else ""
         yield warning_finding(
             name,
             text,
             f"Use at least {format_link_speed(least)}{rdma} for {count} nodes.",
             code="slow-storage-network",
+            consequence="That slows down writes and repairs.",
             of=_named_networks(subject, name),
         )
 
@@ -182,14 +190,14 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     count, remedy = len(cluster.pool.nodes), "Configure a file share witness or a cloud witness."
     if model.needs_disk:
         yield failure_finding(
-            cluster.name, "Storage Spaces Direct doesn't support a disk witness.", remedy, code="pool-disk-witness"
+            cluster.name,
+            "The cluster has a disk witness.",
+            remedy,
+            code="pool-disk-witness",
+            consequence="Storage Spaces Direct doesn't support that.",
         )
-    elif not model.has_witness and count == 2:
-        text = "Two nodes have no witness. If either one fails, the pool loses quorum and all volumes go offline."
-        yield failure_finding(cluster.name, text, remedy, code="no-witness")
-    elif not model.has_witness and count == 4:
-        text = "Four nodes have no witness. If two of them fail, the pool loses quorum and all volumes go offline."
-        yield warning_finding(cluster.name, text, remedy, code="no-witness")
+    elif count in (2, 4) and subject.no_witness is not None:
+        yield from_finding(subject.no_witness, "no-witness", fails_test=count == 2)
 
 
 def _of_pool(

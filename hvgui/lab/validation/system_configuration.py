@@ -42,14 +42,39 @@ _COMPARED: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
     "uneven-vendors": (bases.PROCESSORS, None),
 }
 """For each comparison of the nodes: the fact that it needs, and how the lab simulates a difference."""
+_DIFFERENCES = {
+    "uneven-releases": ("The nodes run different releases of Windows.", "The cluster fails validation."),
+    "uneven-service-packs": ("The nodes have different service packs.", "The cluster fails validation."),
+    "uneven-updates": ("The nodes have different software updates.", "They may behave differently."),
+    "uneven-options": ("The nodes have different installation options.", "The cluster fails validation."),
+    "uneven-architectures": ("The nodes have different processor architectures.", "The cluster fails validation."),
+    "uneven-system-drives": (
+        "The nodes have different system drive letters.",
+        "The path of ClusterStorage isn't the same on all of them.",
+    ),
+    "uneven-memory": (
+        "The nodes have different amounts of memory.",
+        "A small node may not be able to replace a large one.",
+    ),
+    "uneven-processors": (
+        "The nodes have different processors.",
+        "A small node may not be able to replace a large one.",
+    ),
+    "uneven-vendors": (
+        "The nodes have processors of different manufacturers.",
+        "Virtual machines can't live migrate between Intel and AMD.",
+    ),
+}
+"""What each comparison says, and the consequence."""
 
 
 def _alike(
-    code: str, what: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, *, fails: bool = True
+    code: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, *, fails: bool = True
 ) -> Callable[[ValidatedCluster], Iterator[ValidationFinding]]:
     """Return a check that all nodes have the same value. The smallest group is named first."""
 
     say = failure_finding if fails else warning_finding
+    text, consequence = _DIFFERENCES[code]
 
     def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
@@ -61,9 +86,11 @@ def _alike(
         shown = "; ".join(f"{names_text(nodes)}: {value or 'none'}" for value, nodes in fewest_first)
         yield say(
             names_text(fewest_first[0][1]),
-            f"The nodes have different values for {what}. {shown}.",
+            text,
             remedy,
             code=code,
+            consequence=consequence,
+            detail=f"{shown}.",
             of=subject.named(fewest_first[0][1]),
         )
 
@@ -77,12 +104,16 @@ def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if profile.features.rolling_upgrade and releases == {profile.functional_level, profile.functional_level + 1}:
         upgraded = [node.name for node in subject.nodes if has_next(subject.cluster, node.id)]
         done, verb = names_text(upgraded), "runs" if len(upgraded) == 1 else "run"
-        text = (
-            f"{done} already {verb} the next release. Until all nodes do and the functional level is updated, new VMs"
-        )
-        text = f"{text} get the old configuration version, and volumes must not be created or resized."
+        text = "A rolling upgrade is unfinished."
+        detail = f"{done} already {verb} the next release."
         yield warning_finding(
-            done, text, "Upgrade the other nodes within four weeks.", code="mixed-releases", of=subject.named(upgraded)
+            done,
+            text,
+            "Upgrade the other nodes within four weeks.",
+            code="mixed-releases",
+            consequence="New VMs get the old configuration version, and volumes must not be created or resized.",
+            detail=detail,
+            of=subject.named(upgraded),
         )
         vms = [vm.name for vm in subject.cluster.vms.values() if _is_too_old(subject.cluster, vm)]
         if vms:
@@ -92,12 +123,11 @@ def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 text,
                 "Shut them down, and update their configuration version.",
                 code="vm-version-too-old",
+                consequence="They can't run on the upgraded nodes.",
                 of=subject.named(upgraded),
             )
         return
-    yield from _alike(
-        "uneven-releases", "the operating system", ValidatedCluster.system_of, "Install the same release on all nodes."
-    )(subject)
+    yield from _alike("uneven-releases", ValidatedCluster.system_of, "Install the same release on all nodes.")(subject)
 
 
 def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -116,17 +146,26 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     ]
     if level >= _WORKGROUPS_FROM and len(nodes) == len(subject.nodes) and not any(node.domain for node in nodes):
         if level < LIVE_WORKGROUPS_FROM:
-            text = "No node is joined to a domain. Virtual machines can't live migrate in such a cluster before Windows"
+            text = "No node is joined to a domain."
             yield warning_finding(
-                subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.", code="workgroup"
+                subject.cluster.name,
+                text,
+                "Join all nodes to the same domain.",
+                code="workgroup",
+                consequence="Virtual machines can't live migrate in such a cluster before Windows Server 2025.",
             )
         return
     domains = {node.domain.lower() for node in nodes if node.domain}
     for node in nodes:
         if not node.domain:
-            text = f"{node.name} isn't joined to a domain, which failover clusters require."
+            text = f"{node.name} isn't joined to a domain."
             yield failure_finding(
-                node.name, text, "Join the node to the domain of the other nodes.", code="no-domain", of=(node,)
+                node.name,
+                text,
+                "Join the node to the domain of the other nodes.",
+                code="no-domain",
+                consequence="It can't join the cluster again.",
+                of=(node,),
             )
         elif wanted and node.domain.lower() != wanted:
             text = (
@@ -134,7 +173,12 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{subject.cluster.domain}."
             )
             yield failure_finding(
-                node.name, text, f"Join it to {subject.cluster.domain}.", code="other-domain", of=(node,)
+                node.name,
+                text,
+                f"Join it to {subject.cluster.domain}.",
+                code="other-domain",
+                consequence="All nodes of a cluster must be in the same domain.",
+                of=(node,),
             )
     if not wanted and len(domains) > 1:
         shown = ", ".join(sorted(domains))
@@ -143,6 +187,7 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"The nodes are joined to different domains: {shown}.",
             "Join all nodes to the same domain.",
             code="uneven-domains",
+            consequence="All nodes of a cluster must be in the same domain.",
         )
 
 
@@ -151,19 +196,26 @@ def _drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if node.installation.unsigned_drivers:
             text = f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}."
             yield warning_finding(
-                node.name, text, "Install signed drivers from their manufacturers.", code="unsigned-drivers", of=(node,)
+                node.name,
+                text,
+                "Install signed drivers from their manufacturers.",
+                code="unsigned-drivers",
+                consequence="Their origin can't be verified.",
+                of=(node,),
             )
 
 
 def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.cluster_service_automatic:
-            text = (
-                f"The Cluster service of {node.name} doesn't start automatically, so the node stays out of the "
-                "cluster after a restart."
-            )
+            text = f"The Cluster service of {node.name} doesn't start automatically."
             yield failure_finding(
-                node.name, text, "Set its start type to Automatic.", code="service-not-automatic", of=(node,)
+                node.name,
+                text,
+                "Set its start type to Automatic.",
+                code="service-not-automatic",
+                consequence="The node stays out of the cluster after a restart.",
+                of=(node,),
             )
 
 
@@ -179,6 +231,7 @@ def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 text,
                 "Start them, and set their start type to Automatic.",
                 code="services-stopped",
+                consequence="The cluster fails validation.",
                 of=(node,),
             )
 
@@ -186,15 +239,13 @@ def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.memory_dump:
-            text = (
-                f"{node.name} doesn't save a memory dump when Windows stops unexpectedly, so the cause can't be "
-                "analyzed."
-            )
+            text = f"{node.name} doesn't save a memory dump."
             yield warning_finding(
                 node.name,
                 text,
                 "Select a kernel memory dump under Startup and Recovery.",
                 code="no-memory-dump",
+                consequence="If Windows stops unexpectedly, the cause can't be analyzed.",
                 of=(node,),
             )
 
@@ -202,15 +253,13 @@ def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.hardware_virtualisation:
-            text = (
-                f"{node.name} has no hardware virtualization, or it is disabled in the firmware. Virtual machines "
-                "can't start there."
-            )
+            text = f"{node.name} has no hardware virtualization, or it is disabled in the firmware."
             yield failure_finding(
                 node.name,
                 text,
                 "Enable Intel VT or AMD-V, or use another processor.",
                 code="no-virtualization",
+                consequence="Virtual machines can't start there.",
                 of=(node,),
             )
 
@@ -226,45 +275,44 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             if lacking:
                 yield warning_finding(
                     node.name,
-                    f"The processors of {node.name} lack features of other nodes: {names_text(lacking, 6)}. Virtual "
-                    "machines that use them can't live migrate to it.",
+                    f"The processors of {node.name} lack features of other nodes.",
                     "Turn on processor compatibility for these virtual machines, or use the same processors in "
                     "all nodes.",
                     code="uneven-features",
+                    consequence="Virtual machines that use them can't live migrate to it.",
+                    detail=f"It lacks {names_text(lacking, 6)}.",
                     of=(node,),
                 )
     if needs_slat(subject.cluster.profile):
         for node in nodes:
             if not node.processor.slat:
-                release = f"Windows Server {subject.cluster.profile.title}"
-                text = (
-                    f"The processors of {node.name} lack Second Level Address Translation, which Hyper-V of {release}"
-                )
+                text = f"The processors of {node.name} lack Second Level Address Translation."
                 yield failure_finding(
-                    node.name, f"{text} requires.", "Replace the processors.", code="no-slat", of=(node,)
+                    node.name,
+                    text,
+                    "Replace the processors.",
+                    code="no-slat",
+                    consequence="Hyper-V of this release requires it.",
+                    of=(node,),
                 )
     elif len({node.processor.slat for node in nodes}) > 1:
         without = names_text(node.name for node in nodes if not node.processor.slat)
-        text = (
-            f"{without} has no Second Level Address Translation, so virtual machines need more memory and processor "
-            "time there."
-        )
+        text = f"{without} has no Second Level Address Translation."
         yield warning_finding(
             without,
             text,
             "Use processors with SLAT in all nodes.",
             code="uneven-slat",
+            consequence="Virtual machines need more memory and processor time there.",
             of=(node for node in nodes if not node.processor.slat),
         )
 
 
 def _hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _alike(
-        "uneven-memory", "memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, fails=False
-    )(subject)
-    yield from _alike("uneven-processors", "processors", lambda _, node: _processor(node), _SAME_HARDWARE, fails=False)(
+    yield from _alike("uneven-memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, fails=False)(
         subject
     )
+    yield from _alike("uneven-processors", lambda _, node: _processor(node), _SAME_HARDWARE, fails=False)(subject)
 
 
 _SAME_HARDWARE = "Plan for the smallest node, which must be able to replace the largest one."
@@ -279,9 +327,11 @@ def _limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         about = sentence.partition(":")[0]
         yield failure_finding(
             about,
-            sentence,
+            "The cluster exceeds the limits of its release.",
             f"Stay within the limits of Windows Server {subject.cluster.profile.title}.",
             code="beyond-limits",
+            consequence="Such a configuration isn't supported.",
+            detail=sentence,
         )
 
 
@@ -315,7 +365,6 @@ TESTS = (
         "Checks that all nodes use the full installation, or all use Server Core.",
         _alike(
             "uneven-options",
-            "the installation option",
             lambda _, node: node.installation.option.value,
             "Use the same installation option on all nodes.",
         ),
@@ -333,7 +382,6 @@ TESTS = (
         "Checks that all nodes have the same processor architecture.",
         _alike(
             "uneven-architectures",
-            "architecture",
             lambda _, node: node.installation.architecture,
             "Use x64 servers for all nodes.",
         ),
@@ -352,7 +400,6 @@ TESTS = (
         "Checks that all nodes have the same service pack.",
         _alike(
             "uneven-service-packs",
-            "the service pack",
             lambda _, node: node.installation.service_pack,
             "Install the same service pack on all nodes.",
         ),
@@ -364,7 +411,6 @@ TESTS = (
         "Checks that all nodes have the same software updates.",
         _alike(
             "uneven-updates",
-            "the software updates",
             lambda _, node: ", ".join(sorted(node.installation.updates)),
             "Install the same updates on all nodes.",
             fails=False,
@@ -377,7 +423,6 @@ TESTS = (
         "Checks that all nodes have the same system drive letter.",
         _alike(
             "uneven-system-drives",
-            "the system drive letter",
             lambda _, node: node.system_drive.upper(),
             "Use the same system drive letter on all nodes.",
         ),
@@ -390,7 +435,6 @@ TESTS = (
         "and AMD.",
         _alike(
             "uneven-vendors",
-            "the processor vendor",
             lambda _, node: node.processor.vendor,
             "Use processors from the same vendor in all nodes.",
         ),

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.validation import Category, ValidationFinding
 from hvgui.cluster.results.verdict import (
     Failure,
@@ -22,8 +24,10 @@ from hvgui.lab.validation.definitions import (
     needs_vms_and_nodes,
     warning_finding,
 )
+from hvgui.lab.validation.shared_findings import from_finding
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.findings.tied_vms import has_one_owner, local_disk, local_file, local_iso, missing_switch, one_owner
 from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
 )
@@ -34,7 +38,8 @@ _MORE_MEMORY = "Add memory or a node, or shut down less important virtual machin
 
 def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     up = {node.id for node in subject.nodes}
-    several = len(subject.cluster.nodes) > 1
+    members = {node.id for node in subject.members}
+    several = len(members) > 1
     for vm in subject.each(subject.clustered_vms):
         possible = vm.possible_owners
         if possible is None:
@@ -55,9 +60,8 @@ def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 code="node-not-up",
                 of=(vm,),
             )
-        elif len(possible) == 1 and several:
-            text = f"{vm.name} can't fail over because {subject.name(possible[0])} is its only possible owner."
-            yield warning_finding(vm.name, text, "Select a second possible owner.", code="one-owner", of=(vm,))
+        elif several and has_one_owner(vm, members):
+            yield from_finding(one_owner(subject.cluster, vm, stays_offline=True), "one-owner")
         strange = [subject.name(node) for node in vm.preferred_owners if node not in possible]
         if strange and possible:
             text = f"{names_text(strange)} is a preferred owner of {vm.name}, but not a possible owner."
@@ -66,48 +70,22 @@ def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 text,
                 "Add it to the possible owners, or remove it from the preferred owners.",
                 code="one-owner" if len(possible) == 1 else "preferred-not-possible",
+                consequence="The preference has no effect.",
                 of=(vm,),
             )
 
 
 def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for clustered VMs with disks on a node's local storage. They can't move, and fail with the node."""
+    cluster = subject.cluster
     with_local_disks = {vm.id for vm in subject.clustered_vms for disk in vm.disks if disk.local_node is not None}
     for vm in subject.each(subject.clustered_vms):
         if vm.id in with_local_disks:
-            local = [disk.name for disk in vm.disks if disk.local_node is not None]
-            where = next(subject.name(disk.local_node) for disk in vm.disks if disk.local_node is not None)
-            text = (
-                f"{names_text(local)} of {vm.name} is on a local disk of {where}, so no other node can run the virtual "
-                "machine."
-            )
-            yield failure_finding(
-                vm.name,
-                text,
-                "Move it to a Cluster Shared Volume, or remove the virtual machine from the cluster.",
-                code="local-disk",
-                of=(vm,),
-            )
-        elif files := binding_files(vm):
-            text = f"The {files[0].use.value} of {vm.name} is on a local disk of {subject.name(files[0].node)}, so no"
-            yield failure_finding(
-                vm.name,
-                f"{text} other node can run the virtual machine.",
-                f"Move {files[0].path} to a Cluster Shared Volume.",
-                code="local-disk",
-                of=(vm,),
-            )
+            yield from_finding(local_disk(cluster, vm, stays_offline=True), "local-disk", fails_test=True)
+        elif binding_files(vm):
+            yield from_finding(local_file(cluster, vm, stays_offline=True), "local-disk", fails_test=True)
         if vm.dvd is not None and vm.dvd.node is not None:
-            text = (
-                f"{vm.dvd.file_name} in the DVD drive of {vm.name} is on a local disk of {subject.name(vm.dvd.node)}."
-            )
-            yield warning_finding(
-                vm.name,
-                f"{text} No other node can run the virtual machine.",
-                "Eject it, or use a file on a share.",
-                code="local-iso",
-                of=(vm,),
-            )
+            yield from_finding(local_iso(cluster, vm, stays_offline=True), "local-iso")
 
 
 def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -131,6 +109,7 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     text,
                     "Connect these nodes to the network, or remove them from the possible owners.",
                     code="vm-network-missing",
+                    consequence="The virtual machine can't use it there.",
                     of=(vm,),
                 )
 
@@ -139,24 +118,17 @@ def _switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Nodes whose virtual switches differ: VMs that use the missing ones can't move there."""
     cluster = subject.cluster
     for switch in every_switch(cluster):
-        lacking = [node.name for node in subject.nodes if not switch.is_on(node.id)]
+        lacking = [node for node in subject.nodes if not switch.is_on(node.id)]
         if lacking:
-            vms = [cluster.vms[vm] for vm in vms_on_switch(cluster, switch.name)]
-            bound = [vm.name for vm in vms if vm.highly_available]
-            text = (
-                f"{names_text(lacking)} {'has' if len(lacking) == 1 else 'have'} no virtual switch named {switch.name}"
-            )
-            remedy = f"Add {switch.name} to these nodes with exactly the same name."
-            if bound:
-                yield failure_finding(
-                    switch.name,
-                    f"{text}, so {names_text(bound)} can't run there.",
-                    remedy,
-                    code="missing-switch",
-                    of=subject.named(lacking),
-                )
-            else:
-                yield warning_finding(switch.name, f"{text}.", remedy, code="missing-switch", of=subject.named(lacking))
+            using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
+            offline = [vm for vm in using if _has_switch_nowhere_else(subject, cluster.vms[vm], switch)]
+            finding = missing_switch(cluster, switch, lacking, using, offline)
+            yield from_finding(finding, "missing-switch", switch.name, fails_test=bool(using))
+
+
+def _has_switch_nowhere_else(subject: ValidatedCluster, vm: VirtualMachine, switch: VirtualSwitch) -> bool:
+    others = (node.id for node in subject.nodes if node.id != vm.owner)
+    return vm.state.holds_memory and not any(map(switch.is_on, others))
 
 
 def _all_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -167,18 +139,27 @@ def _all_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if not vm.guest.integration_components:
-            text = f"Integration services aren't installed in the guest of {vm.name}. It has no heartbeat"
+            text = f"Integration services aren't installed in {vm.name}."
             # Only generation 1 has emulated devices.
-            is_emulated = vm.generation == 1
-            text += (
-                ", can't be shut down, and uses slow emulated devices." if is_emulated else " and can't be shut down."
-            )
+            detail = "It uses slow emulated devices." if vm.generation == 1 else ""
             yield warning_finding(
-                vm.name, text, "Install the integration services.", code="no-integration-services", of=(vm,)
+                vm.name,
+                text,
+                "Install the integration services.",
+                code="no-integration-services",
+                consequence="It has no heartbeat and can't be shut down.",
+                detail=detail,
+                of=(vm,),
             )
         elif may_lack_components(vm):
-            text = f"{vm.name} sends no heartbeat. If its guest lacks integration services, it can't be shut down."
-            yield warning_finding(vm.name, text, "Check that in the guest.", code="no-integration-services", of=(vm,))
+            yield warning_finding(
+                vm.name,
+                f"{vm.name} sends no heartbeat.",
+                "Check that in the guest.",
+                code="no-integration-services",
+                consequence="If its guest lacks integration services, it can't be shut down.",
+                of=(vm,),
+            )
 
 
 def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -213,6 +194,7 @@ def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 text,
                 "Migrate it, or add the node to its possible owners.",
                 code="on-impossible-owner",
+                consequence="It can't return there after it has moved.",
                 of=(vm,),
             )
 

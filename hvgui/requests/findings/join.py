@@ -120,7 +120,7 @@ def warnings_of(findings: Iterable[HealthFinding]) -> list[FindingWarning]:
 
 def _warning(kind: str, findings: Sequence[HealthFinding]) -> FindingWarning:
     first, *others = findings
-    message = f"{first.title}. {first.consequence}"
+    message = first.sentence
     if others:
         names = dict.fromkeys(finding.objects[0].name for finding in others)
         message += f" Health has the same finding for {list_names(list(names))}."

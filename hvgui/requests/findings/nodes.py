@@ -29,9 +29,10 @@ def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterat
         key_of("validate", "system.system-drive use the same"),
         WARNING,
         "The nodes have different system drive letters",
-        f"The path of ClusterStorage is different on {names}, so VMs don't find their files there.",
+        "The path of ClusterStorage isn't the same on all of them.",
         objects,
         HealthFix("Use the same system drive letter on all nodes."),
+        details=(f"It's different on {names}.",),
         explains=("uneven-system-drives",),
     )
 

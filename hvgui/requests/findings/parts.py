@@ -10,11 +10,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.results.assessment import Aspect, Statement, stated
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity, Urgency
 
 CRITICAL, WARNING, INFO = HealthSeverity.CRITICAL, HealthSeverity.WARNING, HealthSeverity.INFO
 _MINUTE_SECONDS, _HOUR_SECONDS = 60, 3600
@@ -55,6 +57,32 @@ def of_vms(cluster: Cluster, vms: Iterable[VmId]) -> tuple[HealthObject, ...]:
 def of_volume(volume: Volume) -> HealthObject:
     """Return a volume as an object of a finding."""
     return HealthObject("volume", volume.name, volume.id)
+
+
+def severity_of(rating: Rating) -> HealthSeverity:
+    """Return how serious a statement with this rating is."""
+    return {Rating.BAD: CRITICAL, Rating.WARNING: WARNING}.get(rating, INFO)
+
+
+def as_statement(finding: HealthFinding, aspect: Aspect) -> Statement:
+    """Return a finding for the assessment."""
+    return stated(aspect, finding.severity.rating, finding.title, finding.consequence, finding.fix.advice, finding.kind)
+
+
+def as_finding(
+    statement: Statement, key: str, objects: Sequence[HealthObject], urgency: Urgency = Urgency.NOW
+) -> HealthFinding:
+    """Return a statement of the assessment for Health."""
+    return HealthFinding(
+        key,
+        severity_of(statement.rating),
+        statement.title,
+        statement.consequence or statement.sentence,
+        tuple(objects),
+        HealthFix(statement.remedy),
+        urgency,
+        len(statement.vms),
+    )
 
 
 def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Request], question: str = "") -> HealthFix:

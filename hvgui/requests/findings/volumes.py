@@ -10,7 +10,6 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.past_use import past_use_of
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.rules.volume_space import WARNING_DAYS, rating_of_share, rating_of_space
 from hvgui.cluster.values.calendar import span_text
@@ -31,6 +30,8 @@ def volume_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]
 
 def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     """Return the finding on a volume's space, if it has too little."""
+    from hvgui.cluster.rules.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+
     growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))
     days = growth.days_until_used(free_bytes) if growth else None

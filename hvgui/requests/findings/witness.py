@@ -94,3 +94,32 @@ def witness_inside(cluster: Cluster, essential_nodes: Collection[Node] = ()) -> 
         details=(f"The server in {cluster.quorum.witness_share} was recognized by its name or address.",),
         endangers_instead=(action,),
     )
+
+
+def witness_on_any_node(cluster: Cluster) -> HealthFinding:
+    """Return the finding on a witness share of the cluster itself, or of one of its roles."""
+    return HealthFinding(
+        "witness-inside",
+        WARNING,
+        "The cluster serves its own witness share",
+        "If the node that serves it fails, the witness is lost with it.",
+        (of_cluster(cluster),),
+        MOVE_WITNESS,
+        Urgency.ON_FAILURE,
+        endangers_instead=(),
+        details=(f"The server in {cluster.quorum.witness_share} is the cluster or one of its roles.",),
+    )
+
+
+def witness_in_dfs(cluster: Cluster) -> HealthFinding:
+    """Return the finding on a witness share whose path begins with the domain."""
+    return HealthFinding(
+        "witness-in-dfs",
+        WARNING,
+        "The witness share seems to be in a DFS namespace",
+        "If the cluster splits, each half can lock its own copy of the share, and both run the VMs.",
+        (of_cluster(cluster),),
+        HealthFix("Use a share that names one server, or a cloud witness."),
+        Urgency.ON_FAILURE,
+        details=(f"{cluster.quorum.witness_share} begins with the name of the domain.",),
+    )

@@ -123,6 +123,11 @@ class HealthFinding(msgspec.Struct, frozen=True):
         return check.endangers if check else ()
 
     @property
+    def sentence(self) -> str:
+        """Return its title and its consequence as running text."""
+        return f"{self.title}. {self.consequence}"
+
+    @property
     def bearing(self) -> str:
         """Return the sentence that names its questions."""
         if not self.questions:

@@ -37,7 +37,7 @@ class AcceptRisk(Request, frozen=True, tag="accept-risk"):
 
     def risks_after(self, before: AcceptedRisks) -> AcceptedRisks:
         """Return the risks that will be accepted."""
-        others = tuple(risk for risk in before.risks if risk.key != self.finding)
+        others = tuple(risk for risk in before.risks if risk != before.of(self.finding))
         return AcceptedRisks(
             (*others, AcceptedRisk(self.finding, self.note, self.severity.value)) if self.accepted else others
         )

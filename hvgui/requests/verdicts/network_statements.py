@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.records.network import Link, Network
+from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.names import plural
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
+
+RESTORE_LINKS = "Restore the links, and check their switches."
 
 
 def without_network(cluster: Cluster) -> Iterator[Statement]:
@@ -33,6 +38,8 @@ def without_network(cluster: Cluster) -> Iterator[Statement]:
             amount=len(vms),
             node=node,
             vms=tuple(vms),
+            code="vms-without-network",
+            remedy=RESTORE_LINKS,
         )
 
 
@@ -40,18 +47,32 @@ def network_statements(cluster: Cluster) -> Iterator[Statement]:
     """Return what is wrong with the networks."""
     yield from without_network(cluster)
     for link in cluster.links.values():
-        node, name = cluster.nodes[link.node], cluster.networks[link.network].name
-        if not link.up and node.is_member:
-            sentence = f"{node.name} has lost communication over {name}."
-            title = f"{node.name}: {name} is down"
-            yield Statement(
-                Aspect.NETWORK, Rating.WARNING, title, sentence, subject=title, node=node.id, network=link.network
-            )
+        if not link.up and cluster.nodes[link.node].is_member:
+            yield link_statement(cluster, link)
     for network in cluster.networks.values():
-        if network.partition:
-            title = f"{network.name} is partitioned"
-            yield Statement(Aspect.NETWORK, Rating.WARNING, title, f"The network {title}.", subject=network.name)
-        elif network.is_reported_partitioned:
-            title = f"{network.name} is partitioned"
-            sentence = f"The network {title}. The inventory doesn't say between which nodes, so that isn't simulated."
-            yield Statement(Aspect.NETWORK, Rating.WARNING, title, sentence, subject=network.name)
+        if network.partition or network.is_reported_partitioned:
+            yield partition_statement(network)
+
+
+def link_statement(cluster: Cluster, link: Link) -> Statement:
+    """Return the statement on a link that is down."""
+    node = cluster.nodes[link.node].name
+    network = cluster.networks[link.network].name
+    title = f"{node}'s link to {network} is down"
+    consequence = "The node can't communicate over that network."
+    remedy = "Restore the link, and check its switch."
+    statement = stated(Aspect.NETWORK, Rating.WARNING, title, consequence, remedy, "link-down")
+    # Accepted risks are stored under the subject.
+    return replace(statement, subject=f"{node}: {network} is down", node=link.node, network=link.network)
+
+
+def partition_statement(network: Network) -> Statement:
+    """Return the statement on a network that is partitioned, in the lab or when the cluster was read."""
+    consequence = "Some nodes can't communicate over it."
+    if not network.partition:
+        consequence = "The inventory doesn't say between which nodes, so that isn't simulated."
+    title = f"{network.name} is partitioned"
+    statement = stated(
+        Aspect.NETWORK, Rating.WARNING, title, consequence, "Check its switches and cables.", "partition"
+    )
+    return replace(statement, subject=network.name)

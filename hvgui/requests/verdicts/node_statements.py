@@ -11,7 +11,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.quorum import Tally
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
@@ -27,6 +27,9 @@ from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 CpuShares = Mapping[NodeId, float]
 """How busy the processors of each node are, 0 to 1."""
+WAIT_FOR_OPERATION = "Wait until the operation has finished."
+_TAKES_NO_VMS = "It can't host additional VMs."
+_RESTORE_VOTES = "Bring the missing nodes and the witness back."
 
 
 def cpu_shares_of(cluster: Cluster, sample: MetricsSample | None) -> CpuShares | None:
@@ -48,9 +51,9 @@ def usual_cpu_shares(cluster: Cluster) -> dict[NodeId, float]:
 
 def node_statements(cluster: Cluster, node: Node, cpu_shares: CpuShares) -> Iterator[Statement]:
     """Return what is wrong with a node."""
-    state = _node_state(cluster, node)
+    state = node_state_statement(cluster, node)
     if state is not None:
-        yield replace(state, subject=node.name, node=node.id)
+        yield state
     if not node.is_up:
         return
     watch, share = cluster.load_watch, cpu_shares.get(node.id, 0.0)
@@ -93,25 +96,55 @@ def memory_overload(node: str, used_bytes: int, for_vms_bytes: int, limit: float
     )
 
 
-def _node_state(cluster: Cluster, node: Node) -> Statement | None:
+def node_state_statement(cluster: Cluster, node: Node) -> Statement | None:
+    """Return the statement on a node that isn't simply up. One that was turned off to save power has none."""
     if node.is_up and node.drain is DrainState.IN_PROGRESS:
         left = sum(cluster.vms[vm].highly_available for vm in cluster.vms_on(node.id))
-        title = f"{node.name} is draining: {left:,} {plural(left, 'VM', 'VMs')} left"
-        return Statement(Aspect.NODE_STATE, Rating.IN_PROGRESS, title, f"{node.name} is being drained.")
-    is_stopped = node.state is NodeState.DOWN and node.has_power
-    cases = (
-        (node.quarantined_until_ns is not None and not node.is_up, Rating.BAD, "is quarantined"),
-        (node.is_up and node.service is ServiceState.HUNG, Rating.BAD, "has a Cluster service that isn't responding"),
-        (node.is_up and node.blocks_cluster_traffic, Rating.BAD, "has a firewall that blocks cluster traffic"),
-        (node.is_up and node.drain is DrainState.FAILED, Rating.BAD, "is paused, and some VMs couldn't be moved"),
-        (node.state is NodeState.DOWN and not is_stopped, Rating.BAD, "is down"),
-        (node.state is not NodeState.UP, Rating.WARNING, f"is {label(node.state)}"),
-        (bool(node.set_up_wrongly), Rating.WARNING, "is misconfigured"),
-    )
-    for applies, rating, words in cases:
-        if applies and not node.saves_power:
-            return Statement(Aspect.NODE_STATE, rating, f"{node.name} {words}", f"{node.name} {words}.")
-    return None
+        words = f"is draining: {left:,} {plural(left, 'VM', 'VMs')} left"
+        return _of_node(node, Rating.IN_PROGRESS, words, "node-paused", _TAKES_NO_VMS, WAIT_FOR_OPERATION)
+    if node.saves_power:
+        return None
+    return _node_trouble(node)
+
+
+def _node_trouble(node: Node) -> Statement | None:
+    resume = f"Resume {node.name} when its maintenance is done."
+    bring_back = f"Find out why, and bring {node.name} back."
+    away = ("node-not-up", "The other nodes have to carry its VMs.", bring_back)
+    statement = None
+    if node.quarantined_until_ns is not None and not node.is_up:
+        statement = _of_node(node, Rating.BAD, "is quarantined", *away)
+    elif node.is_up and node.service is ServiceState.HUNG:
+        remedy = "Restart the Cluster service or the node."
+        words = "has a Cluster service that isn't responding"
+        statement = _of_node(node, Rating.BAD, words, "node-not-up", _TAKES_NO_VMS, remedy)
+    elif node.is_up and node.blocks_cluster_traffic:
+        statement = firewall_statement(node)
+    elif node.is_up and node.drain is DrainState.FAILED:
+        words = "is paused, and some VMs couldn't be moved"
+        statement = _of_node(node, Rating.BAD, words, "node-paused", _TAKES_NO_VMS, resume)
+    elif node.state is NodeState.DOWN and not node.has_power:
+        statement = _of_node(node, Rating.BAD, "is down", *away[:2], f"Repair {node.name}, and power it on.")
+    elif node.state is NodeState.PAUSED:
+        statement = _of_node(node, Rating.WARNING, "is paused", "node-paused", _TAKES_NO_VMS, resume)
+    elif node.state is not NodeState.UP:
+        statement = _of_node(node, Rating.WARNING, f"is {label(node.state)}", *away)
+    elif node.set_up_wrongly:
+        statement = _of_node(node, Rating.WARNING, "is misconfigured", "misconfigured", "", "Validate the cluster.")
+    return statement
+
+
+def firewall_statement(node: Node) -> Statement:
+    """Return the statement on a node whose firewall is closed."""
+    consequence = "It can't communicate with the other nodes over UDP 3343."
+    remedy = "Enable the firewall rules of the group 'Failover Clusters'."
+    words = "has a firewall that blocks cluster traffic"
+    return _of_node(node, Rating.BAD, words, "firewall-closed", consequence, remedy)
+
+
+def _of_node(node: Node, rating: Rating, words: str, code: str, consequence: str, remedy: str) -> Statement:
+    statement = stated(Aspect.NODE_STATE, rating, f"{node.name} {words}", consequence, remedy, code)
+    return replace(statement, subject=node.name, node=node.id)
 
 
 def quorum_statement(cluster: Cluster) -> Statement:
@@ -126,6 +159,8 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"Forced quorum: {votes}",
             f"The cluster runs with forced quorum: {votes}.",
             f"The cluster will run with forced quorum: {votes}.",
+            code="quorum-forced",
+            remedy=_RESTORE_VOTES,
         )
     if not now.active:
         return Statement(
@@ -134,6 +169,8 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"No quorum: {votes}",
             "The cluster has stopped because it lost quorum.",
             "The cluster will stop because it loses quorum.",
+            code="no-quorum",
+            remedy=_RESTORE_VOTES,
         )
     if gaps := doubts(cluster, Question.QUORUM):
         sentence = f"The votes aren't known: {gap_clause(cluster, gaps[0])}. {gap_remedy(cluster, gaps[0])}"
@@ -149,6 +186,8 @@ def _known_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
             f"{votes}, none to spare",
             f"The cluster has {votes}, and stops if one more is lost.",
             f"The cluster will have {votes}, and will stop if one more is lost.",
+            code="no-spare-vote",
+            remedy=_RESTORE_VOTES,
         )
     if (host := witness_node(cluster)) is not None and not SpareCapacity(cluster).keeps_quorum((host.id,)):
         loss = f"if {host.name} fails, because the witness is lost with it"

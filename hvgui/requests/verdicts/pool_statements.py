@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from math import inf
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import DriveState, Health
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair, unallocated_bytes
@@ -15,7 +17,6 @@ from hvgui.cluster.rules.pool_health import (
     Loss,
     PoolOutage,
     drive_name,
-    drive_warning,
     health,
     outlook,
     repair_progress,
@@ -29,14 +30,18 @@ from hvgui.cluster.values.units import format_bytes, format_percent, format_seco
 from hvgui.requests.checks.pool_checks import offline_cause, rounded, volume_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name
+from hvgui.requests.findings.drives import weak_drive
+from hvgui.requests.findings.parts import as_statement
+
+MORE_RESERVE = "Add drives, or make volumes smaller, until one drive per node is unallocated, up to four."
 
 
 def pool_statements(cluster: Cluster) -> Iterator[Statement]:
     """Return what is wrong with the pool now."""
     yield from _pool_health(cluster)
     yield from _pool_drives(cluster)
-    yield from _pool_space(cluster)
-    yield from _pool_reserve(cluster)
+    yield from pool_space_statements(cluster)
+    yield from pool_reserve_statements(cluster)
 
 
 def _pool_health(cluster: Cluster) -> Iterator[Statement]:
@@ -71,10 +76,9 @@ def _pool_health(cluster: Cluster) -> Iterator[Statement]:
 def _pool_drives(cluster: Cluster) -> Iterator[Statement]:
     """Return a statement on each drive with a warning, and on retired ones that no degraded volume points to."""
     for drive in cluster.pool.weak_drives:
-        title = capitalized(drive_warning(cluster, drive))
-        sentence = f"{title}. Replace it before it fails."
-        subject = drive_name(cluster, drive.key)
-        yield Statement(Aspect.POOL_DRIVES, Rating.WARNING, title, sentence, subject=subject, node=drive.node)
+        if drive.node in cluster.nodes:
+            statement = as_statement(weak_drive(cluster, drive), Aspect.POOL_DRIVES)
+            yield replace(statement, subject=drive_name(cluster, drive.key), node=drive.node)
     retired = [drive_name(cluster, drive.key) for drive in cluster.pool.drives if drive.state is DriveState.RETIRED]
     if retired and all(state is Health.HEALTHY for state in health(cluster).values()):
         names, has = capitalized(list_names(retired)), plural(len(retired), "has", "have")
@@ -91,25 +95,30 @@ def _volumes_are(cluster: Cluster, luns: Sequence[LunId]) -> str:
     return f"{volume_names(cluster, luns)} is" if len(luns) == 1 else f"{len(luns):,} volumes are"
 
 
-def _pool_space(cluster: Cluster) -> Iterator[Statement]:
+def pool_space_statements(cluster: Cluster) -> Iterator[Statement]:
     """Return the statement that the pool is running out of space for its thin volumes."""
     pool = cluster.pool
     if not pool.thin_volumes:
         return
-    share, luns = allocated_share(pool), [volume.lun for volume in pool.thin_volumes]
+    share = allocated_share(pool)
+    names = volume_names(cluster, [volume.lun for volume in pool.thin_volumes])
     if is_full(pool):
         rating, title = Rating.BAD, "The pool is full"
-        full = f"full, so nothing more can be written to {volume_names(cluster, luns)}, whatever is free there"
+        consequence = f"VMs on {names} are paused as soon as their disks grow, whatever is free there."
+        full = f"full, so nothing more can be written to {names}, whatever is free there"
     elif is_above_alert(pool):
         rating, title = Rating.WARNING, f"The pool is {format_percent(share)} full"
         free = format_bytes(unallocated_bytes(pool))
+        consequence = f"VMs on {names} are paused when the last {free} are used."
         full = f"{format_percent(share)} full, with {free} left for its thin volumes and their copies"
     else:
         return
-    yield Statement(Aspect.POOL_SPACE, rating, title, f"The pool is {full}.", f"The pool will be {full}.", amount=share)
+    remedy = "Delete checkpoints and unused disks on the thin volumes, or add drives or a node."
+    statement = stated(Aspect.POOL_SPACE, rating, title, consequence, remedy, "pool-full")
+    yield replace(statement, forecast=f"The pool will be {full}.", amount=share)
 
 
-def _pool_reserve(cluster: Cluster) -> Iterator[Statement]:
+def pool_reserve_statements(cluster: Cluster) -> Iterator[Statement]:
     """Return the statement that there is no room to rebuild the drives that are lost, or the next one."""
     pool = cluster.pool
     if not pool.volumes or has_room_for_repair(pool, one_more=True):
@@ -122,10 +131,14 @@ def _pool_reserve(cluster: Cluster) -> Iterator[Statement]:
     if lost and not has_room_for_repair(pool):
         rating, title = Rating.BAD, "No room for the repair"
         lack = f"no room to rebuild the data of {list_names(lost)} without a replacement"
+        consequence = f"The pool has {lack}."
     else:
-        rating, title = Rating.WARNING, "Too little reserve"
-        lack = f"too little reserve: if {'another' if lost else 'a'} drive fails, there is no room to rebuild it"
-    yield Statement(Aspect.POOL_RESERVE, rating, title, f"The pool has {lack}.", f"The pool will have {lack}.")
+        drive = "another drive" if lost else "a drive"
+        rating, title = Rating.WARNING, f"The pool has no room to rebuild {drive}"
+        lack = f"too little reserve: if {drive} fails, there is no room to rebuild it"
+        consequence = "If one fails, the volumes stay degraded until it's replaced."
+    statement = stated(Aspect.POOL_RESERVE, rating, title, consequence, MORE_RESERVE, "pool-reserve")
+    yield replace(statement, forecast=f"The pool will have {lack}.")
 
 
 def pool_failures(cluster: Cluster) -> Iterator[Statement]:

@@ -107,11 +107,11 @@ def test_other_troubles_stay_too(tmp_path: Path) -> None:
     first = november_with(troubled, tmp_path)
     first.run(seconds=30)
     for lab in (first, rewritten(first, tmp_path)):
-        assert titles(lab, Aspect.NETWORK) == ["HV01: SMB2 is down", "SMB1 is partitioned"]
+        assert titles(lab, Aspect.NETWORK) == ["HV01's link to SMB2 is down", "SMB1 is partitioned"]
         assert titles(lab, Aspect.STORAGE) == ["CSV2 is in redirected access"]
         assert titles(lab, Aspect.NODE_STATE) == ["HV04 is paused"]
         assert titles(lab, Aspect.UNAVAILABLE) == ["1 VM is unavailable"]
         assert titles(lab, Aspect.POOL_HEALTH) == ["CSV1 is being repaired"]
     assert "CSV1 as unhealthy" in first.pool.doubt
     first.ask("heal-network", network="SMB1")
-    assert titles(first, Aspect.NETWORK) == ["HV01: SMB2 is down"]
+    assert titles(first, Aspect.NETWORK) == ["HV01's link to SMB2 is down"]

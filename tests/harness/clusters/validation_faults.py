@@ -115,7 +115,7 @@ def spare(change: Callable[[Lun], Lun]) -> Callable[[Lun], Lun]:
 
 
 def local_disk(vm: VirtualMachine) -> VirtualMachine:
-    """Store the VM's disk on a local disk of its node."""
+    """Store the VM's disk is stored on a local disk its node."""
     return replace(vm, disks=(replace(vm.disks[0], volume=None, local_node=vm.owner),))
 
 
@@ -292,16 +292,16 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         links_fault("differ", of_last(lambda link: replace(link, bytes_per_second=1.25e9), 1)),
     ),
     "network.firewall": (installed("firewall", firewall_open=False),),
-    "storage.disks": (san_fault("isn't responding", up=False), DOWN),
+    "storage.disks": (san_fault("is unavailable", up=False), DOWN),
     "storage.potential": (
         luns_fault(
             "isn't presented to NODE04", spare(lambda lun: replace(lun, paths=(NodeId(0), NodeId(1), NodeId(2))))
         ),
     ),
     "storage.paths": (
-        Fault(slow_path, "is down"),
-        san_fault("isn't responding", up=False),
-        luns_fault("has failed", spare(lambda lun: replace(lun, up=False))),
+        Fault(slow_path, "NODE04 can't access"),
+        san_fault("is unavailable", up=False),
+        luns_fault("is unavailable", spare(lambda lun: replace(lun, up=False))),
         Fault(
             lambda record: replace(
                 record, paths=tuple(StoragePath(node.id, SanId(0), 1e8 * (1 + node.id)) for node in record.nodes)
@@ -310,7 +310,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         ),
     ),
     "storage.latency": (
-        san_fault("so the cluster treats the disks as failed", latency_seconds=2.0),
+        san_fault("treats its disks as failed", latency_seconds=2.0),
         san_fault("slows down the guests", latency_seconds=0.1),
     ),
     "storage.arbitration": (Fault(slow_path, "NODE04 can't take"),),
@@ -322,7 +322,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         volume_fault("is invalid", lambda volume: replace(volume, size_bytes=2 * volume.size_bytes)),
     ),
     "storage.witness": (
-        luns_fault("can't access", lambda lun: replace(lun, up=False) if lun.use is LunUse.WITNESS else lun),
+        luns_fault("has failed", lambda lun: replace(lun, up=False) if lun.use is LunUse.WITNESS else lun),
         quorum_fault(
             "witness has failed", model=QuorumModel.NODE_AND_SHARE, witness_share=r"\\\\fs\\w", share_up=False
         ),
@@ -336,15 +336,15 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         luns_fault("512 MB", lambda lun: replace(lun, size_bytes=100 * MIB) if lun.use is LunUse.WITNESS else lun),
     ),
     "storage.csv-settings": (
-        node_fault("different system drives", system_drive="D:"),
-        volume_fault("Redirected access", lambda volume: replace(volume, state=VolumeState.REDIRECTED)),
-        volume_fault("in maintenance mode", lambda volume: replace(volume, state=VolumeState.MAINTENANCE)),
+        node_fault("different system drive letters", system_drive="D:"),
+        volume_fault("in redirected access", lambda volume: replace(volume, state=VolumeState.REDIRECTED)),
+        volume_fault("in exclusive access", lambda volume: replace(volume, state=VolumeState.MAINTENANCE)),
         node_fault("coordinator", node=0, state=NodeState.DOWN),
     ),
     "storage.csv-networks": (links_fault("over any cluster network", of_last(lambda link: replace(link, up=False))),),
     "storage.csv-space": (
-        volume_fault("about to be paused", filled),
-        volume_fault("will use up", lambda volume: replace(volume, used_bytes=round(0.95 * volume.size_bytes))),
+        volume_fault("pause when the last 1 MB", filled),
+        volume_fault("95 % full", lambda volume: replace(volume, used_bytes=round(0.95 * volume.size_bytes))),
     ),
     "system.active-directory": (
         node_fault("isn't joined to a domain", domain=""),
@@ -364,53 +364,53 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
     "system.features": (
         _other_processor("lack features of other nodes", features=("cmov",)),
         _other_processor("Second Level", slat=False),
-        _on_2022(_other_processor("which Hyper-V of Windows Server 2022 requires", slat=False)),
+        _on_2022(_other_processor("Hyper-V of this release requires it", slat=False)),
     ),
-    "system.hardware": (node_fault("different values for memory", memory_bytes=512 * GIB),),
+    "system.hardware": (node_fault("different amounts of memory", memory_bytes=512 * GIB),),
     "system.virtualisation": (node_fault("no hardware virtualization", hardware_virtualisation=False),),
     "system.limits": (vm_fault("virtual processors", lambda vm: replace(vm, vcpus=8)),),
     "cluster.groups": (DOWN, node_fault("isn't responding", state=NodeState.DOWN)),
     "cluster.networks": (links_fault("is down", of_last(lambda link: replace(link, up=False), 1)),),
-    "cluster.resources": (luns_fault("is offline", spare(lambda lun: replace(lun, up=False))),),
+    "cluster.resources": (luns_fault("is unavailable", spare(lambda lun: replace(lun, up=False))),),
     "cluster.nodes": (
         node_fault("isn't responding", service=ServiceState.HUNG),
         node_fault("is down", state=NodeState.DOWN),
         node_fault("is paused", state=NodeState.PAUSED),
     ),
     "cluster.quorum": (
-        Fault(no_witness, "Without a witness"),
+        Fault(no_witness, "witness is only assumed"),
         Fault(
             lambda record: replace(
                 record, nodes=tuple(replace(node, state=NodeState.DOWN) if node.id else node for node in record.nodes)
             ),
-            "are needed for quorum",
+            "lost quorum",
         ),
-        quorum_fault("Without a witness", model=QuorumModel.NODE_MAJORITY),
-        quorum_fault("Without a witness", no_witness, model=QuorumModel.NODE_AND_DISK),
-        quorum_fault("Without a witness", model=QuorumModel.NODE_AND_SHARE),
+        quorum_fault("has no witness", model=QuorumModel.NODE_MAJORITY),
+        quorum_fault("has no witness", no_witness, model=QuorumModel.NODE_AND_DISK),
+        quorum_fault("has no witness", model=QuorumModel.NODE_AND_SHARE),
         quorum_fault("Only the disk witness has a vote", model=QuorumModel.DISK_ONLY),
     ),
     "cluster.resource-status": (
-        vm_fault("is in a critical state", lambda vm: replace(vm, state=VmState.CRITICAL, assigned_bytes=0)),
+        vm_fault("is unavailable", lambda vm: replace(vm, state=VmState.CRITICAL, assigned_bytes=0)),
     ),
     "cluster.volumes": (Fault(slow_path, "redirected"), san_fault("is offline", up=False)),
     "cluster.names": (Fault(renamed, "have the name"),),
     "cluster.owners": (
         vm_fault("no possible owners", lambda vm: replace(vm, possible_owners=())),
-        vm_fault("can't fail over", lambda vm: replace(vm, possible_owners=(vm.owner,))),
+        vm_fault("only one possible owner", lambda vm: replace(vm, possible_owners=(vm.owner,))),
         vm_fault(
             "not a possible owner",
             lambda vm: replace(vm, possible_owners=(NodeId(0), NodeId(1)), preferred_owners=(LAST,)),
         ),
     ),
     "cluster.vm-storage": (
-        vm_fault("on a local disk of", local_disk),
-        vm_fault("in the DVD drive of", lambda vm: replace(vm, dvd=DvdImage("C:\\ISO\\setup.iso", vm.owner))),
+        vm_fault("is stored on a local disk", local_disk),
+        vm_fault("has an ISO from a local disk", lambda vm: replace(vm, dvd=DvdImage("C:\\ISO\\setup.iso", vm.owner))),
     ),
     "cluster.vm-networks": (
         Fault(vms_network_gone, "isn't available on NODE04"),
-        Fault(client_switch_gone, "NODE04 has no virtual switch named"),
-        Fault(private_switch_on_one_node, "have no virtual switch named Lab."),
+        Fault(client_switch_gone, "NODE04 lacks the virtual switch"),
+        Fault(private_switch_on_one_node, "lack the virtual switch Lab."),
     ),
     "cluster.integration": (
         vm_fault(
@@ -420,7 +420,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
     ),
     "storage.pool-drives": (
         drives_fault(
-            "NODE4 has 1 × 1.82 TB SSD and 5 × 3.49 TB SSD, but", lambda one: replace(one, size_bytes=2 * 10**12)
+            "It has 1 × 1.82 TB SSD and 5 × 3.49 TB SSD, but", lambda one: replace(one, size_bytes=2 * 10**12)
         ),
         drives_fault("Drive 1 of NODE4 has failed", _failed),
     ),
@@ -436,9 +436,9 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         ),
     ),
     "storage.pool-witness": (
-        on_pool(quorum_fault("Two nodes have no witness", model=QuorumModel.NODE_MAJORITY), 2),
-        on_pool(quorum_fault("Four nodes have no witness", model=QuorumModel.NODE_MAJORITY)),
-        on_pool(quorum_fault("doesn't support a disk witness", model=QuorumModel.NODE_AND_DISK)),
+        on_pool(quorum_fault("If any node fails, the cluster stops", model=QuorumModel.NODE_MAJORITY), 2),
+        on_pool(quorum_fault("the pool goes offline", model=QuorumModel.NODE_MAJORITY)),
+        on_pool(quorum_fault("has a disk witness", model=QuorumModel.NODE_AND_DISK)),
     ),
     "cluster.spare-memory": (Fault(too_full, "don't have enough memory for"),),
 }

@@ -92,7 +92,7 @@ def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) ->
 def test_missing_heartbeat_is_not_told_as_missing_services(read: Read) -> None:
     silent = {"Heartbeat": "NoContact", "GuestSystem": None, "IPAddresses": []}
     (finding,) = first_look(read(lambda content: content["vms"][SQL1].update(silent))).findings
-    assert "If its guest lacks integration services" in finding.details[0]
+    assert "If its guest lacks integration services" in finding.consequence
 
 
 def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:

@@ -19,7 +19,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.validated_wording import WORDING
+from hvgui.lab.health.findings.validated_causes import KEYS_OF_CAUSES
 from hvgui.lab.health.questions import with_questions
 from hvgui.lab.maintenance.real_night import real_night_findings
 from hvgui.lab.what_if.trial import run_trial
@@ -32,7 +32,7 @@ def lab_of(inventory: Json, folder: Path) -> Lab:
 
 
 def test_every_bad_state_and_test_of_validate_has_one_check() -> None:
-    kinds = {state.finding_kind for state in BadState} | {f"validate:{test}" for test in WORDING}
+    kinds = {state.finding_kind for state in BadState} | {f"validate:{test}" for test in KEYS_OF_CAUSES}
     assert kinds - set(CHECK_OF_KIND) == set()
     assert sum(len(check.kinds) for check in HEALTH_CHECKS) == len(CHECK_OF_KIND)
 

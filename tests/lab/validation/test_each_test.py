@@ -52,7 +52,7 @@ def test_each_test_finds_its_faults(name: str, number: int) -> None:
     fault: Fault = FAULTS[name][number]
     result = _result(fault.change(healthy_record()), name)
     assert result.verdict in (Verdict.FAILED, Verdict.WARNING)
-    guilty = [finding for finding in result.findings if finding.verdict is result.verdict]
+    guilty = [finding for finding in result.findings if finding.verdict is result.verdict or finding.fails_test]
     assert any(fault.says in finding.sentence for finding in guilty), guilty
     for finding in guilty:
         assert finding.about

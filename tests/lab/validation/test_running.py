@@ -107,17 +107,12 @@ def test_external_witness_counts_like_any_other(settings: QuorumSettings) -> Non
     assert _of(record, "cluster.quorum").verdict is Verdict.SUCCESS
     assert _of(record, "storage.witness").verdict is Verdict.SUCCESS
     down = _of(replace(record, quorum=replace(settings, share_up=False)), "storage.witness")
-    assert (settings.witness_share or settings.cloud_account) in down.findings[0].sentence
+    assert (settings.witness_share or settings.cloud_account) in down.findings[0].about
 
 
-@pytest.mark.parametrize(
-    ("release", "sentence"),
-    [
-        ("2008 R2", "Without a witness, 4 nodes can't sustain more failures than 3 nodes can."),
-        ("2022", "Without a witness, 4 nodes may not survive 3 failures one after the other."),
-    ],
-)
-def test_impact_of_a_missing_witness_depends_on_the_release(release: str, sentence: str) -> None:
+@pytest.mark.parametrize("release", ["2008 R2", "2022"])
+def test_missing_witness_is_told_with_the_failures_that_it_would_sustain(release: str) -> None:
+    sentence = "The cluster has no witness. It can stop if 2 nodes fail at once. With a witness, it keeps running."
     record = replace(healthy_record(), profile=PROFILES[release], quorum=QuorumSettings(QuorumModel.NODE_MAJORITY))
     assert sentence in [one.sentence for one in _of(record, "cluster.quorum").findings]
 

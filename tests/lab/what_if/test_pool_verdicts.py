@@ -120,7 +120,7 @@ def test_pool_without_reserve_has_no_room_for_a_repair() -> None:
     assert (_statement(lab, Aspect.POOL_RESERVE).rating, lab.pool.has_room_for_repair) == (Rating.WARNING, False)
     report = lab.what_if(crashes_only=True)
     assert "The pool has no room to rebuild the drive" in report.conclusion
-    assert any("too little reserve" in warning for warning in report.warnings)
+    assert any("no room to rebuild a drive" in warning for warning in report.warnings)
     lab.fail_drive("NODE2", 1)
     assert _statement(lab, Aspect.POOL_RESERVE).rating is Rating.BAD
 

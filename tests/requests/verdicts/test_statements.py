@@ -28,7 +28,7 @@ from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityR
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.sources import Input, InputSources, Origin, SharedOrigin, Source
-from hvgui.cluster.records.storage import StoragePath, VolumeState
+from hvgui.cluster.records.storage import DiskKind, StoragePath, VirtualDisk, VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Repair, Resiliency
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind
 from hvgui.cluster.records.vm_settings import (
@@ -66,8 +66,10 @@ ON_BOTH = (NetworkAdapter("First", "", CLIENTS), NetworkAdapter("Second", "", MI
 
 
 def about(cluster: Cluster, aspect: Aspect, shares: dict[int, float] | None = None) -> list[Statement]:
+    """Return the statements without what only Validate and Health show. `test_one_finding.py` looks at that."""
     failures = aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES)
-    return list(assess(cluster, shares, failures=failures).about(aspect))
+    statements = assess(cluster, shares, failures=failures).about(aspect)
+    return [replace(statement, code="", consequence="", remedy="", rule="") for statement in statements]
 
 
 def titles(statements: Any) -> list[str]:
@@ -100,9 +102,9 @@ def busy(node: int, number: int, vcpus: int, level: float = 1.0, **changes: Any)
     ],
 )
 def test_state_of_a_node(changes: dict[str, Any], rating: Rating, words: str) -> None:
-    assert about(change_nodes(cluster_of(), NODE2, **changes), Aspect.NODE_STATE) == [
-        Statement(Aspect.NODE_STATE, rating, f"NODE2 {words}", f"NODE2 {words}.", subject="NODE2", node=NODE2)
-    ]
+    (found,) = about(change_nodes(cluster_of(), NODE2, **changes), Aspect.NODE_STATE)
+    assert found == Statement(Aspect.NODE_STATE, rating, f"NODE2 {words}", found.sentence, subject="NODE2", node=NODE2)
+    assert found.sentence.startswith(f"NODE2 {words}.")
 
 
 @pytest.mark.parametrize(
@@ -116,7 +118,7 @@ def test_drain_counts_the_clustered_vms_that_are_left() -> None:
     cluster = cluster_of(vm_on(NODE2), vm_on(NODE2, 1, highly_available=False))
     (found,) = about(change_nodes(cluster, NODE2, drain=DrainState.IN_PROGRESS), Aspect.NODE_STATE)
     assert found.rating is IN_PROGRESS
-    assert (found.title, found.sentence) == ("NODE2 is draining: 1 VM left", "NODE2 is being drained.")
+    assert found.sentence == "NODE2 is draining: 1 VM left. It can't host additional VMs."
     assert titles(about(change(cluster, vm_on(NODE2, 2)), Aspect.NODE_STATE)) == ["NODE2 is draining: 2 VMs left"]
 
 
@@ -260,8 +262,8 @@ def test_link_that_is_down_cuts_off_the_running_vms_that_use_it() -> None:
         Statement(
             Aspect.NETWORK,
             WARNING,
-            link,
-            "NODE2 has lost communication over Clients.",
+            "NODE2's link to Clients is down",
+            "NODE2's link to Clients is down. The node can't communicate over that network.",
             "",
             link,
             node=NODE2,
@@ -272,37 +274,45 @@ def test_link_that_is_down_cuts_off_the_running_vms_that_use_it() -> None:
     (found,) = without_network(cluster)
     assert found.title == "2 VMs on NODE2 have no network"
     assert found.sentence.startswith("VM00 and VM02 have no connection to Clients or Migration, because Clients")
-    assert about(change_nodes(cluster, NODE2, is_member=False), Aspect.NETWORK) == [found]
+    assert about(change_nodes(cluster, NODE2, is_member=False), Aspect.NETWORK) == [replace(found, code="", remedy="")]
 
 
 @pytest.mark.parametrize(
     ("changes", "more"),
     [
-        ({"partition": ((NODE1,),), "is_reported_partitioned": True}, ""),
+        ({"partition": ((NODE1,),), "is_reported_partitioned": True}, " Some nodes can't communicate over it."),
         ({"is_reported_partitioned": True}, " The inventory doesn't say between which nodes, so that isn't simulated."),
     ],
 )
 def test_partition(changes: dict[str, Any], more: str) -> None:
     cluster, title = cluster_of(), "Clients is partitioned"
     assert about(change(cluster, cluster.networks[CLIENTS], **changes), Aspect.NETWORK) == [
-        Statement(Aspect.NETWORK, WARNING, title, f"The network {title}.{more}", subject="Clients")
+        Statement(Aspect.NETWORK, WARNING, title, f"{title}.{more}", subject="Clients")
     ]
 
 
-def storage(rating: Rating, title: str, subject: str, **more: int) -> Statement:
-    return Statement(Aspect.STORAGE, rating, title, f"{title}.", subject=subject, **more)
+def with_growing_disk() -> Cluster:
+    return cluster_of(vm_on(NODE2, disks=(VirtualDisk("a.vhdx", 100 * GIB, DiskKind.DYNAMIC, GIB, volume=0),)))
+
+
+def storage(
+    rating: Rating, title: str, subject: str, then: str = "No VM is known to be stored there.", **more: int
+) -> Statement:
+    return Statement(Aspect.STORAGE, rating, title, f"{title}. {then}", subject=subject, **more)
 
 
 def test_failures_of_a_path_a_lun_and_a_san() -> None:
     cluster = cluster_of(paths=(StoragePath(NODE2, 0, 1e9, up=False), StoragePath(NODE3, 0, 1e9)))
-    path = storage(WARNING, "NODE2 can't access SAN", "NODE2 can't access SAN", node=NODE2)
+    indirect = "It can only use that storage through other nodes, if at all."
+    stopped = "The VMs that are stored there can't run."
+    path = storage(WARNING, "NODE2 can't access SAN", "NODE2 can't access SAN", indirect, node=NODE2)
     offline = storage(BAD, "Volume1 is offline", "Volume1", volume=0)
     assert path in about(cluster, Aspect.STORAGE)
     assert path not in about(change_nodes(cluster.fork(), NODE2, is_member=False), Aspect.STORAGE)
     without_lun = change(cluster.fork(), cluster.luns[0], up=False)
-    assert about(without_lun, Aspect.STORAGE) == [storage(BAD, "LUN1 is unavailable", "LUN1"), offline, path]
+    assert about(without_lun, Aspect.STORAGE) == [storage(BAD, "LUN1 is unavailable", "LUN1", stopped), offline, path]
     without_san = change(cluster, cluster.sans[0], up=False)
-    assert about(without_san, Aspect.STORAGE) == [storage(BAD, "SAN is unavailable", "SAN"), offline]
+    assert about(without_san, Aspect.STORAGE) == [storage(BAD, "SAN is unavailable", "SAN", stopped), offline]
 
 
 @pytest.mark.parametrize(
@@ -326,11 +336,17 @@ def test_volume_in_another_mode_is_a_warning(state: VolumeState, words: str) -> 
     ],
 )
 def test_volume_is_nearly_full_from_85_percent_and_critical_from_97(used: int, rating: Rating, words: str) -> None:
-    cluster = cluster_of()
+    cluster = with_growing_disk()
     change(cluster, cluster.volumes[0], size_bytes=100 * GIB, used_bytes=used * GIB)
-    texts = (f"Volume1 is {used} % full", f"Volume1 is {words} free.", f"Volume1 will be {words} free.")
-    expected = Statement(Aspect.SPACE, rating, *texts, "Volume1", used / 100, volume=0)
-    assert about(cluster, Aspect.SPACE) == ([expected] if words else [])
+    found = [(space.rating, space.title, space.forecast, space.amount) for space in about(cluster, Aspect.SPACE)]
+    expected = (rating, f"Volume1 is {used} % full", f"Volume1 will be {words} free.", used / 100)
+    assert found == ([expected] if words else [])
+
+
+def test_full_volume_without_a_growing_disk_is_only_a_warning() -> None:
+    cluster = cluster_of()
+    change(cluster, cluster.volumes[0], size_bytes=100 * GIB, used_bytes=99 * GIB)
+    assert [space.rating for space in about(cluster, Aspect.SPACE)] == [WARNING]
 
 
 def test_troubles_of_placement_are_those_of_the_nodes_that_are_asked_for() -> None:
@@ -402,9 +418,9 @@ def test_repair_has_a_time_only_if_no_part_of_it_waits() -> None:
 
 def test_weak_and_retired_drives() -> None:
     title = "Drive 3 of NODE2 reports Wear"
-    sentence = f"{title}. Replace it before it fails."
+    sentence = f"{title}. If it fails, the volumes are degraded until it's rebuilt, and no node can be drained."
     assert about(change_drives(pool(), (NODE2, 3), warning="Wear"), Aspect.POOL_DRIVES) == [
-        Statement(Aspect.POOL_DRIVES, WARNING, title, sentence, subject="drive 3 of NODE2", node=NODE2)
+        Statement(Aspect.POOL_DRIVES, BAD, title, sentence, subject="drive 3 of NODE2", node=NODE2)
     ]
     cluster, title = change_drives(pool(), (NODE2, 3), state=DriveState.RETIRED), "Drive 3 of NODE2 has failed"
     sentence = f"{title}. All volumes are healthy, but the pool has less room."
@@ -424,23 +440,25 @@ def test_pool_runs_out_of_space_only_with_thin_volumes() -> None:
     assert thin(0.69) == about(filled(pool(), 1.0), Aspect.POOL_SPACE) == []
     (warned,), (full,) = thin(0.75), thin(1.0)
     assert (warned.rating, warned.title, warned.amount) == (WARNING, "The pool is 75 % full", pytest.approx(0.75))
-    assert warned.sentence == "The pool is 75 % full, with 20.1 TB left for its thin volumes and their copies."
+    assert warned.sentence == "The pool is 75 % full. VMs on Volume2 are paused when the last 20.1 TB are used."
     assert (full.rating, full.title, full.amount) == (BAD, "The pool is full", pytest.approx(1.0))
-    assert full.sentence == "The pool is full, so nothing more can be written to Volume2, whatever is free there."
+    assert full.forecast == "The pool will be full, so nothing more can be written to Volume2, whatever is free there."
 
 
 def test_reserve_is_for_the_drives_that_are_lost_and_one_more() -> None:
     def reserve(share: float, **drive: Any) -> list[tuple[Rating, str, str]]:
         found = about(change_drives(filled(pool(), share), (NODE2, 3), **drive), Aspect.POOL_RESERVE)
-        return [(statement.rating, statement.title, statement.sentence) for statement in found]
+        return [(statement.rating, statement.title, statement.forecast) for statement in found]
 
     # One of 24 drives is 4.2 % of the pool, and 1 % is metadata.
-    little = "The pool has too little reserve: if {} drive fails, there is no room to rebuild it."
-    none = "The pool has no room to rebuild the data of drive 3 of NODE2 without a replacement."
+    little = "The pool will have too little reserve: if {} drive fails, there is no room to rebuild it."
+    none = "The pool will have no room to rebuild the data of drive 3 of NODE2 without a replacement."
     assert reserve(0.94) == reserve(0.9, state=DriveState.FAILED) == []
-    assert reserve(0.96) == reserve(1.0) == [(WARNING, "Too little reserve", little.format("a"))]
+    assert reserve(0.96) == reserve(1.0) == [(WARNING, "The pool has no room to rebuild a drive", little.format("a"))]
     assert reserve(0.94, state=DriveState.FAILED, is_cache=True) == reserve(0.96)
-    assert reserve(0.94, state=DriveState.FAILED) == [(WARNING, "Too little reserve", little.format("another"))]
+    assert reserve(0.94, state=DriveState.FAILED) == [
+        (WARNING, "The pool has no room to rebuild another drive", little.format("another"))
+    ]
     assert reserve(0.96, state=DriveState.RETIRED) == [(BAD, "No room for the repair", none)]
 
 
@@ -628,7 +646,7 @@ def test_assumptions_about_storage_networks_and_the_witness() -> None:
 
 def test_only_new_and_noticeably_worse_troubles_are_a_forecast() -> None:
     def using(share: float) -> Cluster:
-        cluster = cluster_of()
+        cluster = with_growing_disk()
         return change(cluster, cluster.volumes[0], size_bytes=1000 * GIB, used_bytes=round(1000 * share) * GIB)
 
     changes = ((0.5, 0.9), (0.9, 0.909), (0.9, 0.911), (0.965, 0.97), (0.98, 0.9), (0.9, 0.5))

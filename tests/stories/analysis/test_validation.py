@@ -93,7 +93,7 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     worst_first = sorted((result.verdict for result in report.results), key=GRAVEST_FIRST.index)
     assert _shown_verdicts(dialog) == [VERDICTS[verdict] for verdict in worst_first]
     assert len(worst_first) == len(ALL_TESTS)
-    assert "different system drives" in dialog.told.text()
+    assert "different system drive letters" in dialog.told.text()
     tree, finding = dialog.results.tree, dialog.results.tree.currentItem()
     lines = tree.fontMetrics().horizontalAdvance(finding.text(0)) // tree.visualItemRect(finding).width() + 1
     assert tree.visualItemRect(finding).height() >= lines * tree.fontMetrics().height() > tree.fontMetrics().height()

@@ -43,7 +43,7 @@ from hvgui.gui.cards.card_style import (
 )
 from hvgui.gui.cards.shading import ramp_shades
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
-from hvgui.gui.model.labels.nodes import as_shown, node_state, short_node_state
+from hvgui.gui.model.labels.nodes import as_shown, short_node_state
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.accessibility import set_accessible_role
@@ -479,9 +479,8 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
     if one.node is not None and one.aspect is not Aspect.QUORUM:
         ref, node = node_ref(one.node), as_shown(cluster, cluster.nodes[one.node])
         if one.aspect is Aspect.NODE_STATE and one.rating.is_trouble:
-            # Use the same wording as its card.
+            # The label is that of its card, and the tooltip has the finding.
             text = tr("{name}: {state}", name=node.name, state=short_node_state(node))
-            why = tr("State of {name}: {state}.", name=node.name, state=node_state(node))
     elif one.volume is not None:
         ref = Ref(Kind.VOLUME, one.volume)
     elif one.aspect in (Aspect.POOL_HEALTH, Aspect.POOL_DRIVES, Aspect.POOL_RESERVE, Aspect.POOL_SPACE):

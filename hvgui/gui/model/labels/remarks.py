@@ -20,7 +20,7 @@ def remarks_of(problems: Sequence[Problem], worse: Assessment) -> Iterator[Remar
         if not (problem.code == "kept-apart" and "anti-affinity" in codes):
             yield Remark(_rating_of(problem), str(problem), problem.code)
     is_told = not codes.isdisjoint(_OF_CLASSES)
-    untold = tuple(found for found in worse.statements if not (is_told and found.subject.startswith("class ")))
+    untold = tuple(found for found in worse.statements if not (is_told and found.code == "class-broken"))
     yield from forecast_remarks(Assessment(untold))
 
 

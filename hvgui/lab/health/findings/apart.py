@@ -122,7 +122,7 @@ def _may(name: str) -> str:
 def _broken(evidence: HealthEvidence, found: Statement) -> HealthFinding:
     cluster = evidence.cluster
     vms = [cluster.vms[vm] for vm in found.vms]
-    rule = next((rule for rule in cluster.affinity.in_force if found.subject == f"rule {rule.name}"), None)
+    rule = next((rule for rule in cluster.affinity.in_force if rule.name == found.rule), None)
     crowd = [vm for vm in vms if vm.owner == found.node]
     is_apart = (rule is None or rule.kind is AffinityKind.DIFFERENT_NODE) and len(crowd) > 1
     moves = moves_apart(cluster, vms) if is_apart else []

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.records.vm_settings import FileUse, HostDevice, LocalFile, MoveType
+from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
@@ -41,6 +42,15 @@ from hvgui.requests.findings.parts import (
     of_vms,
     offered,
     some_vms,
+)
+from hvgui.requests.findings.tied_vms import (
+    bound_device,
+    has_one_owner,
+    local_disk,
+    local_file,
+    local_iso,
+    missing_switch,
+    one_owner,
 )
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -146,38 +156,21 @@ def _saved_by_drains(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 def _of_clustered(evidence: HealthEvidence, vm: VirtualMachine, nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
+    stays_offline = partial(evidence.stays_offline, vm)
     if vm.dvd is not None and vm.dvd.node is not None:
-        fix = _eject(cluster, vm, vm.dvd.file_name)
-        yield _tied(evidence, vm, "local-iso", f"{vm.name} has an ISO from a local disk", fix)
+        yield replace(local_iso(cluster, vm, stays_offline()), fix=_eject(cluster, vm, vm.dvd.file_name))
     if any(disk.local_node is not None for disk in vm.disks):
-        yield _tied(evidence, vm, "local-disk", f"{vm.name} is stored on a local disk", _to_shared_storage(cluster, vm))
+        yield replace(local_disk(cluster, vm, stays_offline()), fix=_to_shared_storage(cluster, vm))
     elif vm.local_files and (files := binding_files(vm)):
-        title = f"The {files[0].use.value} of {vm.name} is on a local disk"
-        finding = _tied(evidence, vm, "local-file", title, _move_file(cluster, vm, files[0]))
-        yield replace(finding, details=tuple(f"{capitalized(file.use.value)}: {file.path}" for file in files))
+        yield replace(local_file(cluster, vm, stays_offline()), fix=_move_file(cluster, vm, files[0]))
     if device := binding_device(cluster, vm):
-        yield _tied(evidence, vm, "bound-device", f"{vm.name} has a device that doesn't fail over", _free_of(device))
-    if vm.possible_owners is not None and not any(node != vm.owner and node in nodes for node in vm.possible_owners):
-        yield _tied(evidence, vm, "one-owner", f"{vm.name} has only one possible owner", _allow_all(cluster, vm))
+        yield bound_device(cluster, vm, device, stays_offline())
+    if has_one_owner(vm, nodes):
+        yield replace(one_owner(cluster, vm, stays_offline()), fix=_allow_all(cluster, vm))
     if vm.state.holds_memory and (vm.priority is Priority.NO_AUTO_START or vm.failover.most_failures == 0):
         yield from _never_restarted(evidence, vm)
     elif vm.state.holds_memory and has_no_failover_left(cluster, vm) and evidence.stays_offline(vm):
         yield _used_up_failovers(cluster, vm)
-
-
-def _tied(evidence: HealthEvidence, vm: VirtualMachine, kind: str, title: str, fix: HealthFix) -> HealthFinding:
-    """Return the finding that no other node can run a VM."""
-    node = evidence.cluster.nodes[vm.owner]
-    if vm.is_awaited:
-        severity, consequence = CRITICAL, "It's offline, and no other node can start it."
-    elif not vm.state.holds_memory:
-        severity, consequence = INFO, f"It isn't running, and no node but {node.name} can start it."
-    elif evidence.stays_offline(vm):
-        severity, consequence = CRITICAL, f"It stays offline if {node.name} fails, and can't leave it in a patch night."
-    else:
-        severity, consequence = WARNING, f"It can't leave {node.name} in a patch night."
-    objects = (of_vm(vm), of_node(node))
-    return HealthFinding(key_of(kind, vm.name), severity, title, consequence, objects, fix, Urgency.ON_FAILURE, 1)
 
 
 def _never_restarted(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
@@ -233,11 +226,6 @@ def _move_file(cluster: Cluster, vm: VirtualMachine, file: LocalFile, then: str 
     return fix if fix.requests else HealthFix(f"Move its {file.use.value} to a shared volume.{then}")
 
 
-def _free_of(device: HostDevice) -> HealthFix:
-    upgrade = ", or upgrade the cluster to Windows Server 2025" if device.is_gpu else ""
-    return HealthFix(f"Shut it down and remove its {device.name}{upgrade}.")
-
-
 def _not_clustered(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
     cluster, node = evidence.cluster, evidence.cluster.nodes[vm.owner]
     if not vm.state.holds_memory and not vm.is_awaited:
@@ -271,25 +259,11 @@ def _missing_switch(
     if not lacking:
         return
     using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
-    names = list_names([node.name for node in lacking])
     offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH)]
-    if offline:
-        owner = cluster.vms[offline[0]].owner
-        there = [vm for vm in offline if cluster.vms[vm].owner == owner]
-        stay = plural(len(there), "stays", "stay")
-        consequence = f"{some_vms(cluster, there)} {stay} offline if {cluster.nodes[owner].name} fails."
-    else:
-        consequence = f"{some_vms(cluster, using)} can't run there." if using else "No clustered VM uses it yet."
-    yield HealthFinding(
-        key_of("missing-switch", switch.name),
-        CRITICAL if offline else WARNING if using else INFO,
-        f"{names} {plural(len(lacking), 'lacks', 'lack')} the virtual switch {switch.name}",
-        consequence,
-        (*map(of_node, lacking), *of_vms(cluster, (vm for vm in using if vm in offline or vm in evidence.bound))),
-        _add_switch(cluster, switch, [node.id for node in lacking]),
-        Urgency.ON_FAILURE,
-        len(offline or using),
-    )
+    finding = missing_switch(cluster, switch, lacking, using, offline)
+    held = of_vms(cluster, (vm for vm in using if vm in offline or vm in evidence.bound))
+    fix = _add_switch(cluster, switch, [node.id for node in lacking])
+    yield replace(finding, objects=(*finding.objects, *held), fix=fix)
 
 
 def _held_otherwise(evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:

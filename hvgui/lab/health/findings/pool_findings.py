@@ -21,6 +21,7 @@ from hvgui.requests.findings.drives import drive_finding, go_offline, weak_drive
 from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
+    as_finding,
     key_of,
     of_pool,
     of_volume,
@@ -29,7 +30,6 @@ from hvgui.requests.findings.parts import (
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 
-_MORE_DRIVES = "Add drives, or make volumes smaller, until one drive per node is unallocated, up to four."
 _MAX_NEW_DRIVES = 12
 
 
@@ -67,21 +67,9 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     yield from _space_findings(evidence)
     if not failed:
         for found in assessment.about(Aspect.POOL_RESERVE):
-            consequence = "If a drive fails, the volumes stay degraded until it's replaced."
-            title = "The pool has no room to rebuild a drive"
-            fix = more_drives_fix(cluster, _has_reserve) or HealthFix(_MORE_DRIVES)
-            objects, details = (of_pool(cluster),), (found.sentence,)
-            yield HealthFinding(
-                "pool-reserve",
-                WARNING,
-                title,
-                consequence,
-                objects,
-                fix,
-                Urgency.ON_FAILURE,
-                details=details,
-                explains=("pool-reserve",),
-            )
+            finding = as_finding(found, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
+            fix = more_drives_fix(cluster, _has_reserve) or finding.fix
+            yield replace(finding, fix=fix, explains=("pool-reserve",))
     is_told = is_explained or assessment.about(Aspect.POOL_HEALTH) or evidence.without_quorum
     if not is_told and (risk := _at_risk(evidence)):
         title, fix = "The pool can't lose every node or drive", HealthFix("Add a witness, nodes or drives.")
@@ -129,21 +117,11 @@ def _has_reserve(cluster: Cluster) -> bool:
 
 def _space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
-    for found in evidence.assessment.about(Aspect.POOL_SPACE):
-        names = volume_names(cluster, [volume.lun for volume in cluster.pool.thin_volumes])
-        is_full = found.rating is Rating.BAD
-        yield HealthFinding(
-            "pool-space",
-            CRITICAL if is_full else WARNING,
-            found.title,
-            f"VMs on {names} are paused {'as soon as their disks grow' if is_full else 'when it runs full'}.",
-            (of_pool(cluster),),
-            more_drives_fix(cluster, lambda grown: not is_above_alert(grown.pool))
-            or HealthFix("Delete checkpoints and unused disks on the thin volumes, or add drives or a node."),
-            Urgency.NOW if is_full else Urgency.SOON,
-            details=(found.sentence,),
-            explains=("pool-reserve",),
-        )
+    for statement in evidence.assessment.about(Aspect.POOL_SPACE):
+        urgency = Urgency.NOW if statement.rating is Rating.BAD else Urgency.SOON
+        finding = as_finding(statement, "pool-space", (of_pool(cluster),), urgency)
+        fix = more_drives_fix(cluster, lambda grown: not is_above_alert(grown.pool)) or finding.fix
+        yield replace(finding, fix=fix, explains=("pool-reserve",))
 
 
 def _until_healthy(cluster: Cluster) -> str:

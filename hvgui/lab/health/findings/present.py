@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.accepted_risks import NODE_NEEDED
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.storage import Volume, VolumeState
@@ -16,7 +17,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.cluster.rules.quorum import shown_quorum_status
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_state
+from hvgui.cluster.rules.storage_access import is_working, reaches_lun
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
@@ -27,6 +28,7 @@ from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
+    as_finding,
     count_of,
     key_of,
     of_cluster,
@@ -44,12 +46,10 @@ from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.servicing import InstallUpdates
 from hvgui.requests.storage.shared_volumes import TurnOffRedirectedAccess
+from hvgui.requests.verdicts.network_statements import RESTORE_LINKS
+from hvgui.requests.verdicts.node_statements import WAIT_FOR_OPERATION
 
-_ADVICE = {
-    Aspect.NETWORK: "Restore the links, and check their switches.",
-    Aspect.STORAGE: "Restore the storage and the paths to it.",
-    Aspect.SITES: "Move the witness to a separate location, and give each location enough capacity for all VMs.",
-}
+_MOVE_BETWEEN_SITES = "Move the witness to a separate location, and give each location enough capacity for all VMs."
 
 
 def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> Iterator[HealthFinding]:
@@ -57,16 +57,16 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
     cluster, assessment = evidence.cluster, evidence.assessment
     status = shown_quorum_status(cluster)
     if status.forced or not status.active:
-        found, fix = assessment.about(Aspect.QUORUM)[0], HealthFix("Bring the missing nodes and the witness back.")
-        severity = WARNING if status.active else CRITICAL
-        yield HealthFinding("quorum", severity, found.title, found.sentence, (of_cluster(cluster),), fix, Urgency.NOW)
+        yield as_finding(assessment.about(Aspect.QUORUM)[0], "quorum", (of_cluster(cluster),))
     for found in assessment.about(Aspect.NODE_STATE):
         if found.node is not None and (cluster.nodes[found.node] in evidence.absent or found.rating is Rating.BAD):
-            yield _node_state(evidence, cluster.nodes[found.node], found, explained)
+            yield from _node_state(evidence, cluster.nodes[found.node], found, explained)
     yield from _unavailable(evidence)
     yield from reported_findings(cluster, open_faults(cluster))
     yield from _failed_witness(cluster)
-    stated = [found for found in assessment.about(*_ADVICE) if found.rating.is_trouble]
+    stated = [
+        found for found in assessment.about(Aspect.NETWORK, Aspect.STORAGE, Aspect.SITES) if found.rating.is_trouble
+    ]
     if witness := witness_disk(cluster):
         stated = [found for found in stated if (found.aspect, found.subject) != (Aspect.STORAGE, witness.name)]
     for network in cluster.networks.values():
@@ -120,7 +120,7 @@ def _broken_network(cluster: Cluster, network: Network, symptoms: Sequence[State
         f"The network {network.name} is down on {count_of(len(nodes), 'node')}",
         f"{who} can't communicate over it.",
         (HealthObject("network", network.name, network.id), *map(of_node, nodes), *of_vms(cluster, vms)),
-        HealthFix(_ADVICE[Aspect.NETWORK]),
+        HealthFix(RESTORE_LINKS),
         Urgency.NOW,
         len(vms),
     )
@@ -150,34 +150,38 @@ def _usage(cluster: Cluster, node: Node, overload: Statement) -> str:
     return f"Its CPU usage is {share}, above the limit of {limit}."
 
 
-def _node_state(evidence: HealthEvidence, node: Node, found: Statement, explained: Collection[VmId]) -> HealthFinding:
-    """Return the finding on a node that is missing. It stands for the capacity and the vote that are missing too."""
+def _node_state(
+    evidence: HealthEvidence, node: Node, statement: Statement, explained: Collection[VmId]
+) -> Iterator[HealthFinding]:
+    """Yield the finding on a node that is missing, and what a further failure would do meanwhile."""
     cluster = evidence.cluster
-    others = (other for other in evidence.up if other.id != node.id)
-    fatal = [other for other in others if unexplained(evidence.losses[other.id], explained).answer == "no"]
-    if fatal:
-        consequence = f"If {fatal[0].name} fails meanwhile, {evidence.losses[fatal[0].id].why}."
-    else:
-        consequence = "The other nodes have to carry its VMs."
-    fix = HealthFix(f"Find out why, and bring {node.name} back.")
-    if node.drain is DrainState.IN_PROGRESS or node.is_starting or cluster.maintenance.present is not None:
-        fix = HealthFix("Wait until the operation has finished.")
-    elif node.state is NodeState.PAUSED:
-        fix = offered(cluster, "Resume", f"Resume {node.name} when its maintenance is done.", [ResumeNode(node.id)])
-    elif not node.has_power:
-        fix = offered(cluster, "Power on", f"Repair {node.name}, and power it on.", [PowerOnNode(node.id)])
-    severity = CRITICAL if fatal or found.rating is Rating.BAD else WARNING
+    finding = as_finding(statement, key_of("node", node.name), (of_node(node),))
     explains = ("heartbeat-loss", "firewall-closed") if node.blocks_cluster_traffic else ("heartbeat-loss",)
-    return HealthFinding(
-        key_of("node", node.name),
-        severity,
-        found.title,
-        consequence,
-        (of_node(node),),
-        fix,
-        Urgency.NOW,
-        explains=explains,
-    )
+    finding = replace(_with_way_back(cluster, node, finding), explains=explains)
+    others = (other for other in evidence.up if other.id != node.id)
+    fatal = next((other for other in others if unexplained(evidence.losses[other.id], explained).answer == "no"), None)
+    if fatal is None:
+        yield finding
+        return
+    risk = f"If {fatal.name} fails meanwhile, {evidence.losses[fatal.id].why}."
+    if finding.severity is CRITICAL:
+        yield replace(finding, consequence=f"{finding.consequence} {risk}")
+        return
+    # That the cluster needs the node is another fact, which is more serious than its state.
+    yield finding
+    title = f"The cluster can't lose another node without {node.name}"
+    key = key_of(NODE_NEEDED, node.name)
+    yield HealthFinding(key, CRITICAL, title, risk, finding.objects, finding.fix, Urgency.NOW)
+
+
+def _with_way_back(cluster: Cluster, node: Node, finding: HealthFinding) -> HealthFinding:
+    if node.drain is DrainState.IN_PROGRESS or node.is_starting or cluster.maintenance.present is not None:
+        return replace(finding, fix=HealthFix(WAIT_FOR_OPERATION))
+    if node.state is NodeState.PAUSED:
+        return with_button(cluster, finding, "Resume", [ResumeNode(node.id)])
+    if not node.has_power:
+        return with_button(cluster, finding, "Power on", [PowerOnNode(node.id)])
+    return finding
 
 
 def _unavailable(evidence: HealthEvidence) -> Iterator[HealthFinding]:
@@ -214,45 +218,27 @@ def _unavailable(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         )
 
 
-def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFinding]:
-    cluster, consequence, fix = evidence.cluster, found.sentence, HealthFix(_ADVICE[found.aspect])
+def _stated(evidence: HealthEvidence, statement: Statement) -> Iterator[HealthFinding]:
+    """Yield a statement on a network, on storage or on a site, unless it only follows from another one."""
+    cluster = evidence.cluster
     objects: list[HealthObject] = []
-    if found.volume is not None:
-        volume = cluster.volumes[found.volume]
+    volume = None if statement.volume is None else cluster.volumes[statement.volume]
+    if volume is not None:
         if not cluster.luns[volume.lun].up or not cluster.sans[cluster.luns[volume.lun].san].up:
             return  # Its LUN or SAN has a finding.
         objects.append(of_volume(volume))
-        using = count_of(len(cluster.vms_on_volume(volume.id)), "VM")
-        is_slower = volume_state(cluster, volume) is VolumeState.REDIRECTED
-        consequence = f"The disk traffic of {using} goes through one node." if is_slower else f"{using} can't use it."
-        if not cluster.vms_on_volume(volume.id):
-            consequence = "No VM is known to be stored there."
-        if volume.state is VolumeState.REDIRECTED:
-            consequence, fix = f"{consequence} Check the storage paths first.", _end_of_redirection(cluster, volume)
-        elif is_slower and not volume.share:
-            consequence = "The disk traffic of nodes without a path goes through its coordinator."
-        elif volume.state is not VolumeState.DIRECT:
-            fix = HealthFix("Bring the volume online when the work on it is done.")
-            vms = tuple(vm for vm in cluster.vms_on_volume(volume.id) if cluster.vms[vm].state.holds_memory)
-            found = replace(found, rating=Rating.BAD, vms=vms) if vms else found
-    elif found.aspect is Aspect.STORAGE:
-        consequence = "The VMs that are stored there can't run."
-        if found.node is not None:
-            consequence = "It can only use that storage through other nodes, if at all."
-    if found.node is not None:
-        if not cluster.nodes[found.node].has_power:
+    if statement.node is not None:
+        if not cluster.nodes[statement.node].has_power:
             return
-        objects.append(of_node(cluster.nodes[found.node]))
-    yield HealthFinding(
-        key_of(found.aspect.name.lower(), found.subject),
-        CRITICAL if found.rating is Rating.BAD else WARNING,
-        found.title,
-        consequence,
-        (*objects, *of_vms(cluster, found.vms)) or (of_cluster(cluster),),
-        fix,
-        Urgency.ON_FAILURE if found.aspect is Aspect.SITES else Urgency.NOW,
-        len(found.vms),
-    )
+        objects.append(of_node(cluster.nodes[statement.node]))
+    objects += of_vms(cluster, statement.vms)
+    key = key_of(statement.aspect.name.lower(), statement.subject)
+    finding = as_finding(statement, key, objects or (of_cluster(cluster),))
+    if statement.aspect is Aspect.SITES:
+        finding = replace(finding, fix=HealthFix(_MOVE_BETWEEN_SITES), urgency=Urgency.ON_FAILURE)
+    elif volume is not None and volume.state is VolumeState.REDIRECTED:
+        finding = replace(finding, fix=_end_of_redirection(cluster, volume))
+    yield finding
 
 
 def _end_of_redirection(cluster: Cluster, volume: Volume) -> HealthFix:

@@ -11,29 +11,16 @@ from hvgui.cluster.records.quorum import usual_heartbeat
 from hvgui.cluster.rules.quorum import is_witness_in_dfs
 from hvgui.requests.failover.quorum import SetHeartbeat
 from hvgui.requests.findings.parts import WARNING, of_cluster, offered
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.findings.witness import witness_in_dfs
+from hvgui.requests.health.report import HealthFinding, Urgency
 
 
 def setting_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the witness share and the heartbeats."""
     if cluster.gaps.is_recorded:
-        yield from _witness_in_dfs(cluster)
+        if is_witness_in_dfs(cluster):
+            yield witness_in_dfs(cluster)
         yield from _strict_heartbeats(cluster)
-
-
-def _witness_in_dfs(cluster: Cluster) -> Iterator[HealthFinding]:
-    share = cluster.quorum.witness_share
-    if is_witness_in_dfs(cluster):
-        yield HealthFinding(
-            "witness-in-dfs",
-            WARNING,
-            "The witness share seems to be in a DFS namespace",
-            "If the cluster splits, each half can lock its own copy of the share, and both run the VMs.",
-            (of_cluster(cluster),),
-            HealthFix("Use a share that names one server, or a cloud witness."),
-            Urgency.ON_FAILURE,
-            details=(f"{share} begins with the name of the domain.",),
-        )
 
 
 def _strict_heartbeats(cluster: Cluster) -> Iterator[HealthFinding]:

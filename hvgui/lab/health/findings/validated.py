@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.slow_links import SLOW_LINK_CODES, with_cost_of_slow_link
-from hvgui.lab.health.findings.validated_wording import WORDING, CauseWording
+from hvgui.lab.health.findings.validated_causes import KEYS_OF_CAUSES, URGENT_CAUSES
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
 from hvgui.requests.findings.parts import INFO, WARNING, key_of, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
@@ -29,37 +29,39 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
     if not evidence.up:
         return
     explained = {code for finding in others for code in finding.explains}
-    plan = ValidationPlan(tuple(BY_ID[test] for test in WORDING))
+    plan = ValidationPlan(tuple(BY_ID[test] for test in KEYS_OF_CAUSES))
     for result in validate(evidence.cluster, plan, _Pausing(evidence)).results:
-        wordings = WORDING[result.id]
+        keys = KEYS_OF_CAUSES[result.id]
         by_key: dict[str, list[ValidationFinding]] = {}
         for trouble in result.findings:
-            if trouble.code in wordings and trouble.code not in explained:
-                by_key.setdefault(wordings[trouble.code].key, []).append(trouble)
+            if trouble.code in keys and trouble.code not in explained:
+                by_key.setdefault(keys[trouble.code], []).append(trouble)
         for key, troubles in by_key.items():
             troubles.sort(key=lambda trouble: trouble.verdict is not Verdict.FAILED)
-            wording = wordings[troubles[0].code]
-            finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), wording, troubles)
+            finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), troubles)
             if troubles[0].code in SLOW_LINK_CODES:
                 finding = with_cost_of_slow_link(evidence.cluster, finding, troubles)
             explained.update(finding.explains)
             yield finding
 
 
-def _finding(cluster: Cluster, key: str, wording: CauseWording, troubles: list[ValidationFinding]) -> HealthFinding:
+def _finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> HealthFinding:
     worst, others = troubles[0], len(troubles) - 1
-    title = wording.title.format(about=worst.about)
+    title = worst.title
+    urgency = URGENT_CAUSES.get(worst.code, Urgency.SOMEDAY)
     details = [trouble.sentence for trouble in troubles[:_MAX_DETAILS]]
+    if details == [f"{title}. {worst.consequence}"]:
+        details = []
     if len(troubles) > _MAX_DETAILS:
         details.append(f"Validate lists {len(troubles) - _MAX_DETAILS:,} more.")
     objects = dict.fromkeys(thing for trouble in troubles for thing in trouble.objects)
     return HealthFinding(
         key,
-        WARNING if worst.verdict is Verdict.FAILED or wording.urgency is not Urgency.SOMEDAY else INFO,
+        WARNING if worst.verdict is Verdict.FAILED or worst.fails_test or urgency is not Urgency.SOMEDAY else INFO,
         f"{title} (and {others:,} more)" if others else title,
-        wording.consequence,
+        worst.consequence,
         tuple(HealthObject(thing.kind, thing.name, thing.id) for thing in objects) or (of_cluster(cluster),),
         HealthFix(worst.remedy),
-        wording.urgency,
+        urgency,
         details=tuple(details),
     )

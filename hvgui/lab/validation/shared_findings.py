@@ -1,0 +1,54 @@
+"""Validate's view of the findings that it shares with the overview and Health. It adds no words and no rating."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hvgui.cluster.results.assessment import Statement
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
+from hvgui.lab.validation.definitions import Examined, examined
+from hvgui.requests.health.report import HealthFinding
+
+
+def from_statement(
+    statement: Statement, about: str, of: Iterable[Examined] = (), *, code: str = "", fails_test: bool = False
+) -> ValidationFinding:
+    """Return a statement of the assessment. `code`: for a test that programs know by another one."""
+    return ValidationFinding(
+        _verdict(statement.rating),
+        about,
+        statement.sentence,
+        statement.remedy,
+        code or statement.code,
+        examined(of),
+        statement.title,
+        statement.consequence or statement.sentence,
+        fails_test,
+    )
+
+
+def from_finding(finding: HealthFinding, code: str, about: str = "", *, fails_test: bool = False) -> ValidationFinding:
+    """Return a finding of Health under Validate's code. By default, it's about its first object."""
+    objects = []
+    for thing in finding.objects:
+        match thing.kind:
+            case "node" | "vm" | "volume" | "lun" | "san" | "network":
+                objects.append(ValidatedObject(thing.kind, thing.name, thing.id))
+            case _:
+                pass
+    return ValidationFinding(
+        _verdict(finding.severity.rating),
+        about or finding.objects[0].name,
+        finding.sentence,
+        finding.fix.advice,
+        code,
+        tuple(objects),
+        finding.title,
+        finding.consequence,
+        fails_test,
+    )
+
+
+def _verdict(rating: Rating) -> Verdict:
+    return Verdict.FAILED if rating is Rating.BAD else Verdict.WARNING

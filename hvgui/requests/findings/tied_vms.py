@@ -1,0 +1,107 @@
+"""Findings on clustered VMs that other nodes can't run. `stays_offline`: whether the VM does if its node fails."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vm_settings import HostDevice
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.requests.checks.host_needs import binding_files
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, some_vms
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+
+
+def local_iso(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
+    """Return the finding on a disc from a local disk."""
+    title = f"{vm.name} has an ISO from a local disk"
+    disc = "it" if vm.dvd is None else vm.dvd.file_name
+    return _tied(cluster, vm, "local-iso", title, f"Eject {disc}, or use a file on a share.", stays_offline)
+
+
+def local_disk(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
+    """Return the finding on disks that are stored on the VM's node."""
+    title = f"{vm.name} is stored on a local disk"
+    return _tied(cluster, vm, "local-disk", title, "Move its storage to a shared volume.", stays_offline)
+
+
+def local_file(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
+    """Return the finding on a VM that has `binding_files`."""
+    files = binding_files(vm)
+    title = f"The {files[0].use.value} of {vm.name} is on a local disk"
+    finding = _tied(cluster, vm, "local-file", title, f"Move {files[0].path} to a shared volume.", stays_offline)
+    return replace(finding, details=tuple(f"{capitalized(file.use.value)}: {file.path}" for file in files))
+
+
+def bound_device(cluster: Cluster, vm: VirtualMachine, device: HostDevice, stays_offline: bool) -> HealthFinding:
+    """Return the finding on a device that no other node replaces."""
+    upgrade = ", or upgrade the cluster to Windows Server 2025" if device.is_gpu else ""
+    advice = f"Shut it down and remove its {device.name}{upgrade}."
+    return _tied(cluster, vm, "bound-device", f"{vm.name} has a device that doesn't fail over", advice, stays_offline)
+
+
+def has_one_owner(vm: VirtualMachine, members: Collection[NodeId]) -> bool:
+    """Return whether no other member of the cluster is a possible owner of a VM."""
+    if vm.possible_owners is None:
+        return False
+    return not any(node != vm.owner and node in members for node in vm.possible_owners)
+
+
+def one_owner(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
+    """Return the finding on a VM for which `has_one_owner` holds."""
+    title = f"{vm.name} has only one possible owner"
+    return _tied(cluster, vm, "one-owner", title, "Select a second possible owner.", stays_offline)
+
+
+def _tied(
+    cluster: Cluster, vm: VirtualMachine, kind: str, title: str, advice: str, stays_offline: bool
+) -> HealthFinding:
+    node = cluster.nodes[vm.owner]
+    if vm.is_awaited:
+        severity, consequence = CRITICAL, "It's offline, and no other node can start it."
+    elif not vm.state.holds_memory:
+        severity, consequence = INFO, f"It isn't running, and no node but {node.name} can start it."
+    elif stays_offline:
+        severity, consequence = CRITICAL, f"It stays offline if {node.name} fails, and can't leave it in a patch night."
+    else:
+        severity, consequence = WARNING, f"It can't leave {node.name} in a patch night."
+    objects = (of_vm(vm), of_node(node))
+    return HealthFinding(
+        key_of(kind, vm.name), severity, title, consequence, objects, HealthFix(advice), Urgency.ON_FAILURE, 1
+    )
+
+
+def missing_switch(
+    cluster: Cluster, switch: VirtualSwitch, lacking: Sequence[Node], using: Sequence[VmId], offline: Sequence[VmId]
+) -> HealthFinding:
+    """Return the finding on nodes without a switch. `offline`: those of the VMs using it that it keeps offline."""
+    if offline:
+        owner = cluster.vms[offline[0]].owner
+        there = [vm for vm in offline if cluster.vms[vm].owner == owner]
+        stay = plural(len(there), "stays", "stay")
+        severity, consequence = (
+            CRITICAL,
+            f"{some_vms(cluster, there)} {stay} offline if {cluster.nodes[owner].name} fails.",
+        )
+    elif using:
+        severity, consequence = WARNING, f"{some_vms(cluster, using)} can't run there."
+    else:
+        severity, consequence = INFO, "No clustered VM uses it yet."
+    names = list_names([node.name for node in lacking])
+    return HealthFinding(
+        key_of("missing-switch", switch.name),
+        severity,
+        f"{names} {plural(len(lacking), 'lacks', 'lack')} the virtual switch {switch.name}",
+        consequence,
+        tuple(map(of_node, lacking)),
+        HealthFix(f"Add {switch.name} to {names}."),
+        Urgency.ON_FAILURE,
+        len(offline or using),
+    )
