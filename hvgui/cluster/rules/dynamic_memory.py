@@ -119,9 +119,12 @@ def is_held_by_task(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:
     """Return how much memory the VMs of a node would release if each went down to its minimum."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    able = [vm for vm in vms if vm.memory.settings.dynamic and takes_part(cluster, vm)]
-    return sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in able)
+    total_bytes = 0
+    for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)):
+        settings = vm.memory.settings
+        if settings.dynamic and vm.assigned_bytes > settings.least_bytes and takes_part(cluster, vm):
+            total_bytes += vm.assigned_bytes - settings.least_bytes
+    return total_bytes
 
 
 def can_release_memory(cluster: Cluster, node: NodeId) -> bool:

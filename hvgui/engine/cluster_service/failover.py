@@ -98,7 +98,7 @@ class _PlacementRound:
             return
         world, cluster = self._world, self._world.cluster
         has_quorum = bool(quorum_status(cluster).active)
-        in_turn = sorted(vms, key=self._urgency)
+        in_turn = self._by_urgency(vms)
         handled: set[VmId] = set()  # A VM takes its whole group along.
         restarts = 0
         for position, vm_id in enumerate(in_turn):
@@ -126,9 +126,16 @@ class _PlacementRound:
                 elif chances is not None and vm_id in world.without_host:
                     chances.measure_room()
 
-    def _urgency(self, vm_id: VmId) -> tuple[int, int, VmId]:
-        vm = self._world.cluster.vms.get(vm_id)
-        return self._start_order.turn(vm_id), 0 if vm is None else -vm.priority, vm_id
+    def _by_urgency(self, vms: list[VmId]) -> list[VmId]:
+        """Sort VMs by the turn of their sets, then by priority, then by ID."""
+        records = self._world.cluster.vms
+        in_turn = sorted(vms)
+        in_turn.sort(key=lambda vm: -records[vm].priority if vm in records else 0)
+        if self._world.cluster.group_sets.sets:
+            # A turn depends on those that were asked for before it if sets wait for each other in a circle.
+            turns = {vm: self._start_order.turn(vm) for vm in vms}
+            in_turn.sort(key=turns.__getitem__)
+        return in_turn
 
     def _restart_group(self, first: VirtualMachine) -> list[VmId]:
         """Place a VM with those that share a LUN or an affinity rule with it. Returns the VMs that were dealt with."""

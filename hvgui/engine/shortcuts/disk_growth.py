@@ -112,17 +112,20 @@ def _quiet_growth(world: World, bytes_per_second: Column) -> QuietGrowth | None:
     for column, (vm, files, more_bytes) in enumerate(zip(writers, files_of, for_each_file, strict=True)):
         if not more_bytes:
             continue
-        disks = list(vm.disks)
-        for place, disk in enumerate(disks):
-            if files and disk is files[0]:
-                del files[0]
-                if disk.shared or disk.file_bytes + more_bytes >= disk.size_bytes:
-                    return None
-                quiet.more_bytes[disk.volume, disk.lun if disk.volume is None else None] += more_bytes
-                if disk.volume is not None:
-                    quiet.on_volumes.append((disk.volume, column))
-                disks[place] = replace(disk, file_bytes=disk.file_bytes + more_bytes)
-        quiet.vms.append(replace(vm, disks=tuple(disks)))
+        larger = []
+        for disk in files:
+            if disk.shared or disk.file_bytes + more_bytes >= disk.size_bytes:
+                return None
+            if disk.volume is None:
+                quiet.more_bytes[None, disk.lun] += more_bytes
+            else:
+                quiet.more_bytes[disk.volume, None] += more_bytes
+                quiet.on_volumes.append((disk.volume, column))
+            larger.append(replace(disk, file_bytes=disk.file_bytes + more_bytes))
+        if len(larger) < len(vm.disks):
+            by_slot = {disk.slot: disk for disk in larger}
+            larger = [by_slot.get(disk.slot, disk) for disk in vm.disks]
+        quiet.vms.append(replace(vm, disks=tuple(larger)))
     is_near_limit = any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in quiet.more_bytes.items())
     return None if is_near_limit else quiet
 

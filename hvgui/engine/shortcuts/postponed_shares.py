@@ -1,6 +1,9 @@
 """Shares the processors only in the seconds in which somebody asks for the result. Most seconds, nobody does.
 
-Caches: the terms of sharing, whether all guests have room throughout a block of demands, and the VMs of each node.
+While a VM migrates, the work of skipped seconds is added up afterward, from the demands of the whole stretch.
+
+Caches: the terms of sharing with their settings, whether all guests have room throughout a block of demands, and the
+VMs of each node.
 Stale when: a method of `Guests` changes a column, or `Cluster.load_changes` has moved on. A postponed second keeps the
 terms that it began with.
 Compared with `Guests` in: tests/engine/shortcuts/test_fast_world.py.

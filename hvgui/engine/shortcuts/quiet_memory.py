@@ -1,5 +1,7 @@
 """Takes the seconds of Dynamic Memory from a rest or a forecast (see `memory_forecast`), and skips the quiet ones.
 
+A second in which memory changes is quiet too, unless something waits for memory (`World.awaits_room`).
+
 Stale when: `Cluster.load_changes` has moved on. After `Cluster.memory_changes`, a forecast is kept if the nodes still
 have room. A second that neither covers is left to `dynamic_memory.balance`.
 Compared with `dynamic_memory.tick` in: tests/engine/shortcuts/test_memory_forecast.py.

@@ -173,8 +173,9 @@ class Rooms(PlainRooms):
 
     @cached_property
     def _lowest_priority(self) -> Priority:
-        running = (vm for vm in self._cluster.vms.values() if vm.state is VmState.RUNNING and vm.highly_available)
-        return min((vm.priority for vm in running), default=Priority.HIGH)
+        vms, running = self._cluster.vms.values(), VmState.RUNNING
+        priorities = [vm.priority for vm in vms if vm.state is running and vm.highly_available]
+        return min(priorities, default=Priority.HIGH)
 
     def why_unwilling(self, node: NodeId) -> NodeRefusal | None:
         if node not in self._unwilling:

@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import guest
+from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
@@ -22,6 +23,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from memory_labs import assigned_mib, dynamic_guest, memory_lab, memory_record
@@ -200,3 +202,15 @@ def test_migration_of_a_restless_vm_keeps_the_forecast_of_the_others() -> None:
     advance_to(world, 600 * NANOSECONDS, sink)
     assert sink.tasks
     assert world.memory.forecast is forecast
+
+
+@pytest.mark.parametrize(("gigabytes", "awaits_room"), [((1, 1, 1, 1), False), ((1, 28), True)])
+def test_drain_only_awaits_memory_while_it_has_a_slot(gigabytes: tuple[int, ...], awaits_room: bool) -> None:
+    """The large VM fits nowhere, so the second slot stays free. Small ones only wait for their turn."""
+    leaving = [guest(number, 0, size) for number, size in enumerate(gigabytes)]
+    record = memory_record([*leaving, guest(len(leaving), 1, 8)], 32, 2)
+    world = new_world(replace(record, migration=MigrationSettings(simultaneous=2)), 1)
+    assert not world.awaits_room
+    assert apply(world, DrainNode(record.nodes[0].id), Recorder()).accepted
+    assert world.drains and world.procedures
+    assert world.awaits_room is awaits_room
