@@ -83,6 +83,8 @@ def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[t
     A change of 0 bytes means that the memory has stopped changing.
     """
     average, before, assigned, visible, moving, factor, low, high, can_change = guest
+    if not (can_change or moving) and min(demands, default=0.0) > assigned:
+        return demands.copy(), []  # It's off or saved, and an unmet demand isn't averaged.
     averages, changes, rests = [], [], False
     calm_from, calm_to = _NEVER_CALM
     for second, demand in enumerate(demands):

@@ -186,7 +186,8 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     elif down:
         then = f"{vm_names(cluster, down)} {'stays' if len(down) == 1 else 'stay'} off until it's back."
     else:
-        has_reserve = worst_of(FailureVerdicts(cluster).of_each_node).value is not VerdictValue.NO
+        verdicts = FailureVerdicts(cluster, with_prices=False).of_each_node
+        has_reserve = worst_of(verdicts).value is not VerdictValue.NO
         then = "All VMs keep running" if running else "No VM is affected"
         then += "." if has_reserve else ", but the cluster can't lose another node."
     waited = format_minutes(in_seconds(stops_ns - moment.now_ns))
@@ -315,7 +316,7 @@ def _sustained(cluster: Cluster, time_ns: int, outcomes: Sequence[WhatIfOutcome]
     slowest = max(outcomes, key=lambda one: one.longest_down_seconds)
     other = slowest.case.nodes[0]
     name = node_name(cluster, other)
-    worst = worst_of(FailureVerdicts(cluster, time_ns).of_each_node)
+    worst = worst_of(FailureVerdicts(cluster, time_ns, with_prices=False).of_each_node)
     if unread := worst.reason(ReasonCode.NOT_READ):
         text = f"It isn't known whether another node can fail {meanwhile}: {reason_clause(cluster, unread)}."
         return Risk(text, Rating.UNKNOWN, other=other)
