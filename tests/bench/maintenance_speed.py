@@ -50,9 +50,8 @@ def compare(commit: str, runs: int) -> None:
         for cluster in sized(("medium-business-3", VMS), (VMS,)):
             job = ("whole_plan", cluster, runs)
             results = measure_in_turns(Row([Line("", job)]), sources, 1, run_job, at_once=2)
-            before, now = (figures[job][0] for figures in results)
-            times = f"{before['value']:.1f} s ({before['note']}), now {now['value']:.1f} s ({now['note']})"
-            say(f"{times}: {before['value'] / now['value']:.2f} times as fast")
+            before, now = (figures[job][0]["value"] for figures in results)
+            say(f"{cluster}: {before:.1f} s, now {now:.1f} s, {before / now:.2f} times as fast")
 
 
 def plan_twice() -> None:

@@ -64,7 +64,6 @@ RUNS = {
     "validation_speed.py article-lab": "timer late",
     "window_speed.py gaps article-lab": "all VMs",
     "window_speed.py tree article-lab": "every VM changed",
-    "workloads.py {source} whole_plan 4 2": "ideas",
     "workloads.py {source} start 1": '"bare"',
     "workloads.py {source} first_forecasts todays-business": '"value"',
     "workloads.py {source} clicks article-lab give": '"note"',

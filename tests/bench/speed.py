@@ -29,7 +29,7 @@ from workloads import JOB_COMMANDS, WINDOW_WORKLOADS, Figures
 TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
-FORECAST_BASELINE = "157cda7a"
+FORECAST_BASELINE, PLAN_BASELINE = "157cda7a", "26ffb06e"
 """The commits that the aims refer to."""
 NO_SLOWER = 0.95
 """The aim of work that only has to keep its speed."""
@@ -82,6 +82,7 @@ def table_rows(size: str) -> dict[str, Row]:
     samples = (("article-lab", 7), ("small-business", 25), ("todays-business", 80))
     large, large_vms = pick(("todays-maximum", "8,000"), ("todays-maximum", "8,000"), ("article-lab", "7"))
     patched, stormy = pick((16, 400), (8, 160), (3, 6)), pick((100, 1000), (30, 300), (3, 6))
+    planned = pick(("medium-business-3", 20), ("medium-business-3", 2), (4, 2))
     small_site, large_site = pick(((8, 800), (64, 8000)), ((4, 200), (20, 2000)), ((4, 4), (4, 40)))
     analyzed, copied = pick((16, 1000), (8, 400), (3, 6)), pick((64, 8000), (16, 1000), (3, 6))
     small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
@@ -105,6 +106,11 @@ def table_rows(size: str) -> dict[str, Row]:
         ),
         "hour": Row([Line(f"{hour:g} h of `{large}`, {large_vms} VMs", ("sample_hours", large, hour))], turns=2),
         "maintenance": Row([Line(f"Rolling maintenance, {cluster(*patched)}", ("rolling_maintenance", *patched))]),
+        "plan": Row(
+            [Line("Whole maintenance plan, 80 VMs", ("whole_plan", *planned), times_as_fast=3)],
+            turns=1,
+            baseline=PLAN_BASELINE,
+        ),
         "storm": Row(
             [
                 Line(f"{stormy[1]:,} live migrations at once, {words}", ("storm", *stormy, transport), times_as_fast=2)
@@ -289,7 +295,7 @@ def caption(asked: argparse.Namespace) -> str:
     """Return the sentences that say what was compared, and on which hardware."""
     usual = (
         f"`{BASELINE}` (`{STORM_BASELINE}` for live migrations at once, `{COPY_BASELINE}` for copies, "
-        f"`{FORECAST_BASELINE}` for first forecasts)"
+        f"`{FORECAST_BASELINE}` for first forecasts, `{PLAN_BASELINE}` for the plan)"
     )
     before = f"`{asked.against}`" if asked.against else usual
     after = f"commit `{asked.commit}`" if asked.commit else "this version"

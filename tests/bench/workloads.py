@@ -77,7 +77,7 @@ def whole_plan(cluster: str | int, runs: int) -> Work:
     def work() -> Figures:
         forecast = plan_maintenance(world, runs=runs)
         assert forecast.is_complete and forecast.runs == runs, forecast.verdict
-        return {"note": f"{len(record.vms)} VMs, {len(forecast.shortcuts) + len(forecast.tried_in_vain)} ideas"}
+        return {"note": f"{runs} seeds"}
 
     return work
 

@@ -392,7 +392,7 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     for joined in record.channels:
         if not taken.issuperset((joined.row, *joined.channels)) or not 0.0 <= joined.own_rate < 2.0**50:
             raise ValueError("The saved state is damaged: a channel of a flow is missing.")
-        flows.channels[joined.row] = joined.channels
+        flows.set_channels(joined.row, joined.channels)
         rates[joined.row] = joined.own_rate
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)

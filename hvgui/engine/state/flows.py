@@ -36,7 +36,8 @@ _REPAIRS = 2**60
 class Flows:
     """All flows by row number. Rows of finished flows are used again."""
 
-    __slots__ = ("_first", "_free", "_used", "channels", "end_ns", "owners", "rate", "remaining", "sharing", "since_ns")
+    _COLUMNS = ("end_ns", "rate", "remaining", "since_ns")
+    __slots__ = (*_COLUMNS, "_first", "_flow_of", "_free", "_unsummed", "_used", "channels", "owners", "sharing")
 
     def __init__(self, capacities: list[float]) -> None:
         self.sharing = Sharing(capacities)
@@ -53,6 +54,10 @@ class Flows:
         """
         self.channels: dict[int, tuple[int, ...]] = {}
         """The channels of each flow that has had any. Its `rate` is then the sum, and `sharing.rates` has the parts."""
+        self._flow_of: dict[int, int] = {}
+        """For these flows and their channels: the flow."""
+        self._unsummed: set[int] = set()
+        """The flows whose channels have changed since the last `settle`."""
         self._free: list[int] = []
         self._used = 0
         self._first: tuple[int, int] | None = None
@@ -64,7 +69,7 @@ class Flows:
         copy.remaining, copy.rate = self.remaining.copy(), self.rate.copy()
         copy.since_ns, copy.end_ns = self.since_ns.copy(), self.end_ns.copy()
         copy.owners, copy._free = self.owners.copy(), self._free.copy()
-        copy.channels = self.channels.copy()
+        copy.channels, copy._flow_of, copy._unsummed = self.channels.copy(), self._flow_of.copy(), self._unsummed.copy()
         copy._used, copy._first = self._used, self._first
         return copy
 
@@ -101,6 +106,8 @@ class Flows:
         """End a flow, with its channels."""
         for channel in self.channels.pop(row, ()):
             self.close(channel)
+        if self._flow_of.pop(row, None) is not None:
+            self._unsummed.discard(row)
         self.sharing.close(row)
         del self.owners[row]
         self._free.append(row)
@@ -109,12 +116,18 @@ class Flows:
     def open_channel(self, row: int, links: FlowLinks) -> None:
         """Let a flow use another pair of links too. Its maximum speed has to be set again afterward."""
         channel = self.open(self.owners[row], links)
-        self.channels[row] = (*self.channels.get(row, ()), channel)
+        self.set_channels(row, (*self.channels.get(row, ()), channel))
 
     def close_channel(self, row: int, channel: int) -> None:
         """Let a flow continue without one of its channels."""
-        self.channels[row] = tuple(other for other in self.channels[row] if other != channel)
+        self.set_channels(row, tuple(other for other in self.channels[row] if other != channel))
         self.close(channel)
+
+    def set_channels(self, row: int, channels: tuple[int, ...]) -> None:
+        """Note which open flows are the channels of a flow."""
+        self.channels[row] = channels
+        self._flow_of.update(dict.fromkeys((row, *channels), row))
+        self._unsummed.add(row)
 
     def set_cap(self, row: int, cap_bytes_per_second: float) -> None:
         """Change the maximum speed of a flow, which is divided equally between it and its channels."""
@@ -164,9 +177,11 @@ class Flows:
     def _with_channels(self, changed: dict[int, float]) -> dict[int, float]:
         """Return the changed rates, with the sum in place of a flow's own rate if it has channels."""
         rates, summed = self.sharing.rates, changed.copy()
-        for row, channels in self.channels.items():
+        unsummed, self._unsummed = self._unsummed, set()
+        unsummed.update(map(self._flow_of.__getitem__, changed.keys() & self._flow_of.keys()))
+        for row in unsummed:
             rate = rates[row]
-            for channel in channels:
+            for channel in self.channels[row]:
                 rate += rates[channel]
             if rate == self.rate[row]:
                 summed.pop(row, None)

@@ -16,6 +16,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.releases.profiles import PROFILES, Transport
@@ -26,6 +27,7 @@ from hvgui.engine.run import advance_to, apply, is_quiet
 from hvgui.engine.state.world import Recorder
 from hvgui.engine.storage import lost_access
 from hvgui.exchange.building.generated import generate_cluster
+from hvgui.requests.checks.migration_checks import usual_networks
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -70,13 +72,18 @@ def cluster(nodes: int, vms_per_node: int) -> ClusterRecord:
 
 
 @cache
-def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: float = 0.0) -> float:
+def storm(
+    nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: float = 0.0, *, on_one_network: bool = False
+) -> float:
     """Migrate all VMs at once to random nodes, and return the lines for each."""
     record, random = cluster(nodes, vms_per_node), Random(1)
+    networks = (usual_networks(Cluster(record))[0].id,) if on_one_network else ()
     record = replace(
         record,
         nodes=tuple(replace(node, memory_bytes=8 * node.memory_bytes) for node in record.nodes),
-        migration=MigrationSettings(transport=transport, simultaneous=64, smb_limit_share=smb_limit_share),
+        migration=MigrationSettings(
+            transport=transport, simultaneous=64, smb_limit_share=smb_limit_share, networks=networks
+        ),
     )
     run = Run(
         record, [LiveMigrate(vm.id, NodeId((vm.owner + random.randrange(1, nodes)) % nodes)) for vm in record.vms]
@@ -87,7 +94,8 @@ def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("transport", "limit"), [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.25)]
+    ("transport", "limit"),
+    [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.0), (Transport.SMB, 0.25)],
 )
 def test_work_per_migration_in_a_storm_is_independent_of_cluster_size(transport: Transport, limit: float) -> None:
     assert storm(48, 3, transport, limit) <= 1.1 * storm(12, 3, transport, limit)
@@ -95,7 +103,8 @@ def test_work_per_migration_in_a_storm_is_independent_of_cluster_size(transport:
 
 @pytest.mark.thorough
 def test_a_storm_over_smb_without_a_limit_takes_no_more_work_than_over_tcp() -> None:
-    assert storm(6, 10, Transport.SMB) <= 1.1 * storm(6, 10, Transport.TCP_IP)
+    """On one network, because each one that SMB Multichannel adds has a flow of its own."""
+    assert storm(6, 10, Transport.SMB, on_one_network=True) <= 1.1 * storm(6, 10, Transport.TCP_IP)
 
 
 def drains(nodes: int) -> float:
