@@ -94,3 +94,12 @@ function Get-NeededFile($VM, $Drive) {
     try { Get-Chain $VM $Drive }
     catch { if (-not (Test-Ignored $VM.Name)) { throw "$($_.Exception.Message) Repair that, or add -Ignore '$($VM.Name)'." } }
 }
+
+function Assert-NoVMOnVolume([string] $Folder, [switch] $Running, [string[]] $Except) {
+    foreach ($vm in @(Get-NodeVM (Get-RunningNodes) | Where-Object { $Except -notcontains $_.Name })) {
+        if ($Running -and 'Off', 'Saved' -contains "$($vm.State)") { continue }
+        foreach ($drive in @(Get-AllDrives $vm | Where-Object { "$($_.Path)".StartsWith("$Folder\", 'OrdinalIgnoreCase') })) {
+            throw "$($vm.Name) uses $($drive.Path), which it didn't in the rehearsal."
+        }
+    }
+}

@@ -13,7 +13,7 @@ $stops = @{}           # by the number of a step, what names the VMs that it sto
 $script:homes = @{}    # the IDs of the roles that each drained node had
 $script:noted = @{}    # values that the present step compares afterward
 $script:isContinued = $PSBoundParameters.ContainsKey('From')
-$script:forecasts, $script:failures, $script:leftOut, $script:leftovers = @(), @(), @(), @()
+$script:numbers, $script:forecasts, $script:failures, $script:leftOut, $script:leftovers = @(), @(), @(), @(), @()
 $script:firstStep, $script:unfinishedStep, $script:lastBegun, $script:lastDone, $script:minutesNeeded = 0, 0, 0, 0, 0
 $script:isRisky, $script:needsDcom, $script:isChanging, $script:isUnwritable = $false, $false, $false, $false
 $script:titles, $script:checked, $script:notPassed, $script:toDrain, $script:toTakeDown = '', @(), @(), @(), @()
@@ -100,15 +100,20 @@ function Test-Left([string] $Sentence, [scriptblock] $Condition) {
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
-    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind, [switch] $StopsVMs, [scriptblock] $Early) {
+    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind, [switch] $StopsVMs, [scriptblock] $Early,
+    [int[]] $DependsOn) {
     if ($script:round -eq 'list') {
         $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title"
         $script:titles += "$Number $Title; "
+        $script:numbers += $Number
         if ($StopsVMs -and $LeftBehind) { $stops[$Number] = $LeftBehind }
         return
     }
     if ($Number -lt $From) { return }
     if ($script:round -eq 'check') { return Test-Step }
+    foreach ($needed in @($DependsOn | Where-Object { $script:leftOut -contains $_ })) {
+        Write-Entry "Warning: step $Number depends on step $needed, which was left out."
+    }
     $isWanted = $PSCmdlet.ShouldProcess("$Title (forecast: $Forecast)", "Step $Number")
     if ($isPreview) { return Show-Step }
     if (-not $isWanted) {
@@ -156,6 +161,12 @@ function Test-Step {
     $script:minutesNeeded += [double] $Seconds / 60
     if ($TakesNodeOut) { $script:isRisky = $true }
     foreach ($one in @($Warnings | Where-Object { $_ })) { Write-Entry "Preflight warning (Step $Number): $one" }
+    foreach ($needed in $DependsOn) {
+        $isSkipped = $needed -lt $From -and $needed -gt $script:lastDone
+        if ($isSkipped -or $script:numbers -notcontains $needed) {
+            Write-Entry "Preflight warning (Step $Number): It depends on step $needed, which this run leaves out. Make sure that it's done."
+        }
+    }
     if ($Drains) { $script:toDrain += $Drains }
     if ($TakesDown) { $script:toTakeDown += $TakesDown }
     if ("$Run" -match 'Restart-Computer|Stop-Computer|Get-WmiObject') { $script:needsDcom = $true }

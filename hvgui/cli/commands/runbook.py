@@ -14,6 +14,7 @@ from hvgui.cli.terminal import (
     SUCCESS,
     BadInputError,
     format_table,
+    print_error,
     print_json,
     print_line,
     print_lines,
@@ -22,6 +23,12 @@ from hvgui.cli.terminal import (
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.runbook_report import runbook_files
 from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook, RunbookStep
+from hvgui.exchange.runbook.plan_text import (
+    by_hand_sentences,
+    dependency_sentences,
+    interruption_cell,
+    interruption_sentences,
+)
 from hvgui.exchange.runbook.transcript import (
     NIGHT_COLUMNS,
     ComparedStep,
@@ -57,7 +64,8 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
               title, cluster, platform, lab, rehearsed, inventory, seconds, left_out,
                 range_seconds (the fast and the slow end, if a real cluster's speed is a guess; also in steps)
               steps: list of number, title, run, before, after, seconds, interruption_seconds, connections_lost, moves,
-                remarks; with --compare: number, title, forecast_seconds, seconds, result, message
+                remarks, depends_on, interrupted_vms, by_hand;
+                with --compare: number, title, forecast_seconds, seconds, result, message
               night (with --compare; null unless nodes were maintained): cluster, began, is_complete, is_upgrade,
                 summary, notes, install_seconds and restart_seconds (for the next plan; null if unknown),
                 phases (node, phase, forecast_seconds, seconds, result, start_seconds)
@@ -130,6 +138,9 @@ def run_runbook(options: argparse.Namespace) -> int:
         raise BadInputError(f"{named} doesn't contain this step. To list all steps, leave out --steps.")
     if script is not None and found is not None:
         write_outputs(runbook_files(found, script))
+    if found is not None and is_needed:
+        for warning in found.missing_steps:
+            print_error(warning)
     if options.json:
         print_json(_json_value(found, rows, night))
     else:
@@ -169,19 +180,23 @@ def _step_lines(found: Runbook) -> Iterator[str]:
     yield f"{found.title}: {found.length} on {found.cluster}, {found.duration} in total"
     yield ""
     yield from format_table(
-        ("Step", "Action", "Duration", "Interruption", "Connections lost"), [_row(one) for one in found.steps]
+        ("Step", "Action", "Duration", "Interruption", "Connections lost"), [_row(found, step) for step in found.steps]
     )
     yield ""
+    for step in found.steps:
+        yield from interruption_sentences(found, step)
+    yield from (f"By hand: {sentence}" for sentence in by_hand_sentences(found))
+    yield from dependency_sentences(found)
     yield from (f"Left out: {sentence}" for sentence in found.left_out)
 
 
-def _row(step: RunbookStep) -> tuple[str, ...]:
+def _row(runbook: Runbook, step: RunbookStep) -> tuple[str, ...]:
     forecast = step.forecast
     return (
         str(step.number),
         step.title,
         step.duration,
-        forecast.interruption,
+        interruption_cell(runbook, step),
         str(forecast.connections_lost or ""),
     )
 
@@ -224,6 +239,11 @@ def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: Re
     steps = [
         {key: getattr(step, key) for key in ("number", "title", "run", "before", "after", "remarks")}
         | {key: getattr(step.forecast, key) for key in _FORECAST_KEYS}
+        | {
+            "depends_on": [needed.number for needed in step.depends_on],
+            "interrupted_vms": [interruption.name for interruption in step.interruptions],
+            "by_hand": step.instructions,
+        }
         for step in found.steps
     ]
     return {**summary, "steps": rows, "night": night} if rows else {**summary, "steps": steps}

@@ -9,7 +9,13 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.reports.rendering import render
-from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
+from hvgui.exchange.runbook.plan_text import (
+    by_hand_sentences,
+    dependency_sentences,
+    interruption_cell,
+    interruption_sentences,
+)
 from hvgui.exchange.runbook.script import MARK, runbook_script
 
 _MAX_VMS = 12
@@ -46,7 +52,9 @@ def runbook_html(runbook: Runbook) -> Iterator[str]:
         "runbook.html",
         runbook=runbook,
         facts=_facts(runbook),
-        plan=[_plan_row(step) for step in runbook.steps],
+        plan=[_plan_row(runbook, step) for step in runbook.steps],
+        by_hand=by_hand_sentences(runbook),
+        dependencies=dependency_sentences(runbook),
         risks=_risks(runbook),
         final_nodes=[(node.name, _state(node), len(node.vms), _names(node.vms)) for node in runbook.final_nodes],
     )
@@ -57,27 +65,41 @@ def _state(node: FinalNode) -> str:
 
 
 def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
-    lost = sum(step.forecast.connections_lost for step in runbook.steps)
-    clients = sum(step.forecast.clients for step in runbook.steps)
-    forecasts = [step.forecast for step in runbook.steps]
-    longest = max(forecasts, key=lambda forecast: forecast.interruption_seconds, default=StepForecast())
-    wait = longest.interruption or "0 s"
-    by_hand = sum(step.is_by_hand for step in runbook.steps)
-    steps = f"{runbook.length}" + (f", {by_hand} of them manual" if by_hand else "")
-    affected = f"Blackouts make {clients:,} connections wait, for up to {wait}; {lost:,} of them are lost"
+    steps = runbook.length
+    if by_hand := sum(step.is_by_hand for step in runbook.steps):
+        steps += f", {by_hand} of them manual"
+    if partly := sum(bool(step.instructions) and not step.is_by_hand for step in runbook.steps):
+        steps += f", {partly} partly manual"
     return (
         ("Cluster", f"{runbook.cluster}, Windows Server {runbook.platform}"),
         (runbook.origin, f"{runbook.rehearsed}, {runbook.lab}"),
         ("Inventory", runbook.inventory or "None (the lab didn't start from an inventory)"),
         ("Duration", f"{runbook.duration}, {steps}, and a final check"),
-        ("Clients", affected if clients or lost else "Clients aren't interrupted"),
+        ("Clients", _effect_on_clients(runbook)),
     )
+
+
+def _effect_on_clients(runbook: Runbook) -> str:
+    lost = sum(step.forecast.connections_lost for step in runbook.steps)
+    clients = sum(step.forecast.clients for step in runbook.steps)
+    interrupted = dict.fromkeys(each.name for step in runbook.steps for each in step.interruptions)
+    if interrupted:
+        text = f"The steps stop, restart or disconnect {list_names(list(interrupted), _MAX_VMS)}"
+        if clients:
+            text += f". Of {clients:,} interrupted connections, {lost:,} are lost"
+        return text
+    if not clients and not lost:
+        return "Clients aren't interrupted"
+    forecasts = [step.forecast for step in runbook.steps]
+    longest = max(forecasts, key=lambda forecast: forecast.interruption_seconds).interruption or "0 s"
+    return f"Blackouts make {clients:,} connections wait, for up to {longest}; {lost:,} of them are lost"
 
 
 def _risks(runbook: Runbook) -> list[str]:
     """Warnings of the rehearsal, steps at which clients lose connections, and nodes that are left without VMs."""
     found = dict.fromkeys(remark for step in runbook.steps for remark in step.remarks)
     for step in runbook.steps:
+        found |= dict.fromkeys(interruption_sentences(runbook, step))
         if step.forecast.connections_lost:
             found[f"{step.title}: clients lose {step.forecast.connections_lost:,} connections."] = None
     busy = [len(node.vms) for node in runbook.final_nodes if node.vms]
@@ -87,14 +109,18 @@ def _risks(runbook: Runbook) -> list[str]:
     return list(found)
 
 
-def _plan_row(step: RunbookStep) -> tuple[str, ...]:
+def _plan_row(runbook: Runbook, step: RunbookStep) -> tuple[str, ...]:
     forecast = step.forecast
+    action = step.title
+    if step.begin_by:
+        action += f" (begin by {step.begin_by})"
     return (
         str(step.number),
-        f"{step.title} (begin by {step.begin_by})" if step.begin_by else step.title,
+        action,
+        ", ".join(str(needed.number) for needed in step.depends_on),
         step.duration,
         _names(forecast.moves),
-        forecast.interruption,
+        interruption_cell(runbook, step),
         f"{forecast.connections_lost:,}" if forecast.connections_lost else "",
     )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import math
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import format_time_range
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.powershell import commands_of
@@ -49,6 +51,9 @@ _NEEDS_CLUSTER = re.compile(
     r"\b(?! -InputObject)"
 )
 """A cmdlet that gets no object which knows its cluster."""
+_OWN_ROLE_LOOKUP = re.compile("Get-VMRole \0\\d+\0")
+_OWN_CLEANUP = re.compile(r"Undo-NewDisk \$vm \$created; ")
+_OWN_COMMANDS = ("Wait-Moves", "Stop-StorageMaintenance", "Clear-StorageMaintenance")
 _THE_CLUSTER = re.compile(r"\bGet-Cluster\b(?! -Name)")
 _ASSIGNMENT = re.compile(r"(\(Get-.*\)|\$\w+)\.(\w+) = ([^$]+)")
 
@@ -107,6 +112,34 @@ class StepForecast(msgspec.Struct, frozen=True):
         return format_seconds(self.seconds) if self.seconds >= 1.0 else "under 1 s"
 
 
+class InterruptionKind(enum.Enum):
+    """How a step makes a VM unavailable, other than by migrating it."""
+
+    RESTARTED = "restarted"
+    STOPPED = "stopped"
+    """Shut down, turned off, saved or paused."""
+    DISCONNECTED = "disconnected"
+
+
+class Interruption(msgspec.Struct, frozen=True):
+    """A running VM that a step makes unavailable."""
+
+    vm: VmId
+    name: str
+    kind: InterruptionKind
+    connections: int
+    """The TCP connections of its clients."""
+
+
+class Dependency(msgspec.Struct, frozen=True):
+    """An earlier step that a step needs."""
+
+    number: int
+    title: str
+    reason: str = ""
+    """The problem that the later step has without it. Empty: both are parts of one maintenance."""
+
+
 class RunbookStep(msgspec.Struct, frozen=True):
     """One step. What it checks and does is PowerShell, line by line."""
 
@@ -148,6 +181,26 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """Whether those lines also apply when a later step fails."""
     early: tuple[str, ...] = ()
     """Those of its conditions that the preflight already checks."""
+    depends_on: tuple[Dependency, ...] = ()
+    interruptions: tuple[Interruption, ...] = ()
+    restores: tuple[VmId, ...] = ()
+    """The VMs that it starts, resumes or connects, which ends their interruptions."""
+
+    @property
+    def instructions(self) -> tuple[str, ...]:
+        """Return what a person has to do in it, whether or not it also has commands."""
+        instructions: list[str] = []
+        comments: list[str] = []
+        for line in self.run:
+            if line.startswith("#"):
+                comments.append(line.lstrip("# "))
+                continue
+            if line.startswith(BY_HAND):
+                instructions += comments or [f"{self.title}."]
+            elif line.startswith(WORK) and not line.endswith(IF_GIVEN):
+                instructions += comments or [f"{self.title}, unless -Work does that."]
+            comments = []
+        return tuple(instructions)
 
     @property
     def has_forecast(self) -> bool:
@@ -157,7 +210,11 @@ class RunbookStep(msgspec.Struct, frozen=True):
     @property
     def duration(self) -> str:
         """Return the forecast duration in words."""
-        return self.forecast.duration if self.has_forecast else "by hand"
+        if not self.has_forecast:
+            return "by hand"
+        if self.instructions and not self.is_by_hand:
+            return f"{self.forecast.duration}, and work by hand"
+        return self.forecast.duration
 
     @property
     def is_by_hand(self) -> bool:
@@ -220,7 +277,7 @@ class Runbook(msgspec.Struct, frozen=True):
     @property
     def notes(self) -> tuple[str, ...]:
         """Return what the operator has to know before starting."""
-        found = []
+        found = list(self.missing_steps)
         if self.weak_drives and any(step.takes_node_out for step in self.steps):
             drives = list_names(self.weak_drives, len(self.weak_drives))
             found.append(f"The preflight stops because {drives}. Replace such drives first, or see -Ignore.")
@@ -245,6 +302,21 @@ class Runbook(msgspec.Struct, frozen=True):
                 "VMs that move during installation or repair are moved by the cluster's load balancing or failback."
             )
         return tuple(found)
+
+    @property
+    def missing_steps(self) -> tuple[str, ...]:
+        """Return a warning for each step that is left out although another one depends on it."""
+        numbers = {step.number for step in self.steps}
+        warnings = []
+        for step in self.steps:
+            for needed in step.depends_on:
+                if needed.number in numbers:
+                    continue
+                warning = f"Step {step.number} depends on step {needed.number} ({needed.title}), which is left out."
+                if needed.reason:
+                    warning += f" Without it: {needed.reason}"
+                warnings.append(warning)
+        return tuple(warnings)
 
     @property
     def length(self) -> str:
@@ -421,6 +493,18 @@ def with_cluster_named(command: str, address: str, vm_ids: Mapping[str, str]) ->
         return _THE_CLUSTER.sub(rf"\g<0> -Name {hidden_address}", code)
 
     return _in_code(command, addressed)
+
+
+def without_own_functions(command: str) -> str:
+    """Return a command of a step for a PowerShell that lacks hvgui's functions, which only check, wait or clean up."""
+
+    def plain(code: str, _texts: list[str]) -> str:
+        code = _OWN_ROLE_LOOKUP.sub("Get-ClusterGroup", code.replace(ONE, ""))
+        return _OWN_CLEANUP.sub("", code)
+
+    if command.lstrip().startswith(_OWN_COMMANDS):
+        return f"# Only in hvgui: {command.strip()}"
+    return _in_code(command, plain)
 
 
 def _with_code(step: RunbookStep, change: Callable[[str, list[str]], str]) -> RunbookStep:

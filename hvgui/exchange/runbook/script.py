@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import quoted, quoted_list
 from hvgui.shipped import shipped_folder
@@ -105,6 +106,15 @@ def step_forecast_text(forecast: StepForecast) -> str:
     return ", ".join(words)
 
 
+def _forecast_text(step: RunbookStep) -> str:
+    if not step.has_forecast:
+        return step.duration
+    text = step_forecast_text(step.forecast)
+    if step.instructions and not step.is_by_hand:
+        text += ", and work by hand"
+    return text
+
+
 def _header(runbook: Runbook, name: str) -> Iterator[str]:
     """Write the text for Get-Help. Names are untrusted, so none of them may end the comment."""
     yield "<#"
@@ -126,6 +136,13 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield f"{runbook.last_number:3}  {FINAL_TITLE}"
     for remark in dict.fromkeys(remark for step in runbook.steps for remark in step.remarks):
         yield f"Note: {_said(remark)}"
+    for step in runbook.steps:
+        for sentence in interruption_sentences(runbook, step):
+            yield f"Interruption: {_said(sentence)}"
+    for sentence in by_hand_sentences(runbook):
+        yield f"By hand: {_said(sentence)}"
+    for sentence in dependency_sentences(runbook):
+        yield f"Order: {_said(sentence)}"
     for sentence in runbook.left_out:
         yield f"Left out: {_said(sentence)}"
     yield ""
@@ -229,7 +246,7 @@ def _steps(runbook: Runbook) -> Iterator[str]:
 def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
-    forecast = quoted((step_forecast_text(step.forecast) if step.has_forecast else step.duration) + _begin_by(step))
+    forecast = quoted(_forecast_text(step) + _begin_by(step))
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
     blocks = (
         ("Early", step.early),
@@ -242,6 +259,8 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
     end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
     end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}" if step.begin_by else ""
     end += " -TakesNodeOut" if step.takes_node_out else ""
+    if step.depends_on:
+        end += f" -DependsOn {', '.join(str(needed.number) for needed in step.depends_on)}"
     if step.stops_vms:
         end += " -StopsVMs"
     lists = {"Nodes": step.nodes, "Hosts": step.hosts, "Outside": step.outside, "TakesDown": step.takes_down}

@@ -24,6 +24,7 @@ from hvgui.exchange.runbook import (  # noqa: F401  they register their checks
 from hvgui.exchange.runbook.add_disk_checks import commands_with_cleanup
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.left_behind import STOPS_VMS, left_behind_by
+from hvgui.exchange.runbook.no_way_back import guards_of, known_obstacles
 from hvgui.exchange.runbook.node_steps import (
     drain_step,
     draining_by_hand,
@@ -198,14 +199,21 @@ def step_of(
     is_placed &= not isinstance(request, _ON_ANY_NODE)
     text = _commands(request, cluster, now_ns, is_placed=is_placed)
     run = unattended_commands(text)
-    before = (*_before(request, cluster, is_placed=is_placed), *request_checks.preconditions(request, cluster))
+    before = (
+        *_before(request, cluster, is_placed=is_placed),
+        *request_checks.preconditions(request, cluster),
+        *guards_of(request, cluster),
+    )
+    obstacles = tuple(known_obstacles(request, cluster))
     step = RunbookStep(
         request.title(cluster),
         run,
         tuple(dict.fromkeys(before)),
         (*_STATES_AFTER.of(request, cluster), *request_checks.cluster_property_checks(run)),
         parameters=prompts_of(text),
-        warnings=arc_warnings(cluster, (request,)),
+        forecast=StepForecast(_restart_seconds(request, cluster)),
+        remarks=obstacles,
+        warnings=(*arc_warnings(cluster, (request,)), *obstacles),
         stops_vms=isinstance(request, STOPS_VMS),
         left_behind=left_behind_by(request, cluster),
     )
@@ -229,15 +237,22 @@ def step_of(
         step = replace(step, warnings=tuple(map(str, request.azure_local_warnings(cluster))))
     if isinstance(request, PowerOnNode):
         step = replace(step, patience_minutes=RESTART_MINUTES)
-    if isinstance(request, ResizeVm):
-        timings = cluster.profile.timings  # the lab leaves out the restart
-        step = replace(step, forecast=StepForecast(timings.shutdown_seconds + timings.boot_seconds))
     if isinstance(request, UpdateFunctionalLevel) and cluster.pool.exists:
         # The level alone doesn't tell a continued run whether the pool was updated too.
         level = f"if ((Get-Cluster).ClusterFunctionalLevel -le {cluster.profile.functional_level}) {{ {run[0]} }}"
         updated = checks.value_is("The pool", "$script:noted.pool", "updated")
         step = replace(step, run=(level, *run[1:], "Save-Value 'updated' -Of 'pool'"), after=(*step.after, updated))
     return with_hosts(step, cluster)
+
+
+def _restart_seconds(request: Request, cluster: Cluster) -> float:
+    """Return the time of a restart that no task of the lab measures."""
+    timings = cluster.profile.timings
+    if isinstance(request, ResizeVm):
+        return timings.shutdown_seconds + timings.boot_seconds
+    if isinstance(request, ResetVm):
+        return timings.boot_seconds
+    return 0.0
 
 
 def _commands(request: Request, cluster: Cluster, now_ns: int, *, is_placed: bool) -> str:

@@ -253,9 +253,15 @@ def _state(request: Request, cluster: Cluster, old: VirtualMachine | None, new: 
         return  # its role tells
     state = _LEADS_TO.get(type(request), new.state if old is None or old.state is not new.state else None)
     state = VmState.RUNNING if old is None and getattr(request, "then_start", False) else state
-    if state in _STATES and state is not None:
+    if state is not None:
+        yield from state_is(cluster, new.name, state)
+
+
+def state_is(cluster: Cluster, vm_name: str, state: VmState) -> Iterator[str]:
+    """Yield the check of the state of the VM in `$vm`, unless that state only lasts a moment."""
+    if state in _STATES:
         name, number = _STATES[state]
-        what = f"The state of {new.name}"
+        what = f"The state of {vm_name}"
         yield value_is(what, "$vm.State", name) if is_2012(cluster) else value_is(what, "$vm.EnabledState", number)
 
 

@@ -9,10 +9,10 @@ from pathlib import Path
 import platformdirs
 
 from hvgui.cluster.values.names import list_names, unique_name
-from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.validation import view_report
@@ -70,10 +70,13 @@ class RunbookPage(WorkPage):
 
     def _ended(self, sentence: str, went_well: bool) -> None:
         if self._found is not None and len(self.fields) == 1:
-            titles = (tr("Step"), tr("Duration"), tr("Blackout"))
-            rows = {step.number: _row(step) for step in self._found.steps}
+            titles = (tr("Step"), tr("Needs step"), tr("Duration"), tr("Interruption"))
+            rows = {step.number: _row(self._found, step) for step in self._found.steps}
             self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
-            self.add_rows((self.steps,))
+            self.missing_steps = MessageBanner(self, "object band", "missing steps")
+            self.add_rows((self.steps, self.missing_steps))
+            self.steps.changed.connect(self._warn_of_missing_steps)
+            self._warn_of_missing_steps()
             self._warn_of_unfinished(self._found.unfinished)
         elif self._found is None and not went_well:
             # The reason is shown beside the disabled button.
@@ -82,6 +85,16 @@ class RunbookPage(WorkPage):
         if self._report is not None:
             remember_folder(self._report)
         super()._ended(sentence, went_well)
+
+    def _warn_of_missing_steps(self) -> None:
+        warnings = () if self._found is None else self._found.only(self.steps.value).missing_steps
+        self.missing_steps.setVisible(bool(warnings))
+        if not warnings:
+            return
+        text = warnings[0]
+        if len(warnings) > 1:
+            text += " " + tr("The list of steps names all {count} such cases.", count=len(warnings))
+        self.missing_steps.show_message(text, "warning")
 
     def _warn_of_unfinished(self, titles: tuple[str, ...]) -> None:
         """Without them, the script could shut down a VM and never start it."""
@@ -148,10 +161,9 @@ def _free_name(lab: Path, cluster: str, folder: Path | None) -> Path:
     return beside.with_name(name)
 
 
-def _row(step: RunbookStep) -> ListedRow:
-    forecast = step.forecast
-    interrupted = format_seconds(forecast.interruption_seconds) if forecast.interruption_seconds else ""
-    return ListedRow((f"{step.number}. {step.title}", step.duration, interrupted))
+def _row(runbook: Runbook, step: RunbookStep) -> ListedRow:
+    needs = ", ".join(str(needed.number) for needed in step.depends_on)
+    return ListedRow((f"{step.number}. {step.title}", needs, step.duration, interruption_cell(runbook, step)))
 
 
 def open_runbook(context: CommandContext) -> PageDialog | None:

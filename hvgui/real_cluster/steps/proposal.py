@@ -63,7 +63,7 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """The sentence that takes the place of the forecast's own."""
     saved_vms: frozenset[VmId] = frozenset()
     pasted: str = ""
-    """The same change for a PowerShell that lacks hvgui's own functions and checks."""
+    """The same commands for a PowerShell that lacks hvgui's own functions and checks."""
     companions: tuple[StepProposal, ...] = ()
     """Further steps of the same confirmation. The forecast and the sentences of the first are then about all."""
 
@@ -151,7 +151,7 @@ def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> 
         answers=answers,
         outlook=kind.outlook(request, trial),
         saved_vms=frozenset(kind.saved_vms(request, trial)),
-        pasted=PastedCommands(before).of(request.powershell(before), answers),
+        pasted=PastedCommands(before).of_step(step, answers),
     )
 
 

@@ -92,7 +92,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Before 2012 a paused node keeps its VMs: each is moved."""
         if is_2012(cluster):
-            return on_node(cluster, "Suspend-ClusterNode", self.node, "-Drain")
+            return on_node(cluster, "Suspend-ClusterNode", self.node, "-Drain -Wait")
         node = get("Get-ClusterNode", node_name(cluster, self.node))
         return steps(on_node(cluster, "Suspend-ClusterNode", self.node), f"{node} | {VMS_LEAVE}")
 

@@ -450,15 +450,19 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             yield warning("merge-pending", text)
         yield from self._merge_problems(cluster, vm)
 
-    def _merge_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """Check that there is enough space for the merge that follows."""
+    def merging(self, vm: VirtualMachine) -> Merging | None:
+        """Return the merge that follows. None: other snapshots still depend on the files."""
         below = descendants(vm.snapshots, self.snapshot) if self.subtree else ()
         gone = {self.snapshot, *(one.id for one in below)}
         tree = tuple(replace(one, is_deleted=True) if one.id in gone else one for one in vm.snapshots)
-        merging = next_merging(replace(vm, snapshots=tree))
+        return next_merging(replace(vm, snapshots=tree))
+
+    def _merge_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        """Check that there is enough space for the merge that follows."""
+        merging = self.merging(vm)
         short = room_problem(cluster, vm, merging) if merging is not None else None
         if short is not None:
-            text = f"{short.message} The files are merged when there is enough space. No data is lost."
+            text = f"{short.message} The files are merged when there is enough space."
             yield warning("merge-needs-room", text, short.remedy)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:

@@ -532,7 +532,8 @@ def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(r
 
 def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: StandInCluster) -> None:
     run = start(real, lab(TakeVolumeOffline(VOLUME1)), "$Real.vms[1].State = 'Running'")
-    assert (run.code, run.commands) == (1, ["Save-VM"])
+    assert (run.code, run.commands) == (1, [])
+    assert "DB01 uses" in run.said
 
 
 def test_script_asks_for_an_adapter_that_the_lab_made_up(real: StandInCluster) -> None:

@@ -39,10 +39,7 @@ NEW_FILE = "C:\\ClusterStorage\\Volume2\\New\\New.vhdx"
 MORE = AddDisks(RUNS, (NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME1, slot=(Controller.SCSI, 1, 0)),))
 CHECKPOINT = "$b = @{ SnapshotName = 'Backup' }; & $Commands['Checkpoint-VM']"
 IS_PARENT = "$Real.parents[$Real.vms[1].drives[1].file] = $vm.drives[1].file"
-IS_FULL = (
-    "$info = $Real.disks.Values.Where({ $_.isShared })[0].SharedVolumeInfo[0]; $info.Partition.FreeSpace = 0;"
-    " $info.FriendlyVolumeName = 'C:\\ClusterStorage\\Volume2'"
-)
+IS_FULL = "foreach ($disk in $Real.disks.Values) { $disk.SharedVolumeInfo[0].Partition.FreeSpace = 0 }"
 
 
 def run_after(real: StandInCluster, rehearsal: Rehearsed, change: str, **arguments: Any) -> Run:

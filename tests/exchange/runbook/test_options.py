@@ -20,6 +20,7 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.steps import LEAVES_NO_TRACE, ONLY_SIMULATED, step_of
+from hvgui.lab.batch.runbook_making.twins import with_safe_choice
 from hvgui.requests.balancing.load_balancing import ImplementTip, SetLoadWatch
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, PassThroughDisk
@@ -209,5 +210,8 @@ def test_requests_with_the_same_script_have_the_same_result(case: Case) -> None:
     result = rehearsed_in(lab.fork(), case.request).after
     for path in field_paths(type(case.request)):
         for variant in accepted_variants(lab, case.request, path)[:3]:
+            # A copy for which nobody chose is connected only in the lab.
+            if with_safe_choice(variant, lab.world.cluster) is not variant:
+                continue
             if instructions(lab, variant) == usual:
                 assert differences(rehearsed_in(lab.fork(), variant).after, result) == {}, variant

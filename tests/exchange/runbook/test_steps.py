@@ -149,7 +149,7 @@ def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real
     [
         (SetLoadWatch(LoadWatch(WatchMode.MANUAL)), "2025"),
         (AddDisks(RUNS, (PassThroughDisk(SPARE),)), "2025"),
-        (CloneVm(OFF, "Copy", NEW_ID, lun=SPARE), "2025"),
+        (CloneVm(OFF, "Copy", NEW_ID, lun=SPARE, connect_anyway=False), "2025"),
         (CreateLun(SAN, "NEW", GIB), "2025"),
         (SetMemory(OFF, MemorySettings(2 * GIB)), OLD),
     ],

@@ -808,7 +808,7 @@ $Commands = @{
     'Move-VM' = { Move-Files $vm $b.DestinationStoragePath $b.DestinationHost; $vm.ComputerName = $b.DestinationHost }
     'Get-VMSnapshot' = {
         $of = if ($vm) { $vm } else { Get-Machine $b.ParentOf }
-        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; CreationTime = $one.Id; HardDrives = @($one.hardware.files.ForEach({ @{ Path = $_ } })) } }
+        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; CreationTime = $one.Id; State = $(if ($one.hasMemory) { 'Saved' } else { 'Off' }); HardDrives = @($one.hardware.files.ForEach({ @{ Path = $_ } })) } }
     }
     'Checkpoint-VM' = {
         $name = if ($b.SnapshotName) { $b.SnapshotName } else { "$($vm.Name) - (12/24/2026 - 10:00:00 PM)" }

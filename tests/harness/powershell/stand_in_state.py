@@ -247,8 +247,14 @@ def _disk(cluster: Cluster, lun: Any) -> State:
     volume = next((one for one in cluster.volumes.values() if one.lun == lun), None)
     state = VolumeState.DIRECT if volume is None else volume.state
     owner = cluster.luns[lun].owner if volume is None else volume.coordinator
-    info = {"RedirectedAccess": state is VolumeState.REDIRECTED, "MaintenanceMode": state is VolumeState.MAINTENANCE}
+    info: State = {
+        "RedirectedAccess": state is VolumeState.REDIRECTED,
+        "MaintenanceMode": state is VolumeState.MAINTENANCE,
+    }
     partition = {"Name": f"partition of {cluster.luns[lun].name}", "Size": cluster.luns[lun].size_bytes}
+    if volume is not None and not volume.share:
+        info["FriendlyVolumeName"] = volume.path
+        partition["FreeSpace"] = volume.size_bytes - volume.used_bytes
     return {
         "Name": cluster.luns[lun].name,
         "isShared": volume is not None and not volume.share,
@@ -428,6 +434,10 @@ _OWN = {
 _IN_ANY_ORDER = {"Groups", "GroupNames", "ProviderNames", "possible", "AntiAffinityClassNames"}
 
 
+_ONLY_READ = ("FriendlyVolumeName", "FreeSpace")
+"""Checks read them, but the stand-ins don't keep them up to date."""
+
+
 def differences(real: State, lab: State) -> dict[str, tuple[Any, Any]]:
     """Return the differences between the stand-in and a lab, by their path, such as `vms/SQL01/memory/Startup`."""
     one, other = _flat(real), _flat(lab)
@@ -442,7 +452,7 @@ def _flat(state: State) -> dict[str, Any]:
         key = place.rpartition("/")[2]
         if isinstance(value, dict):
             for name, part in value.items():
-                if name not in _OWN and not (key == "role" and name in ("State", "OwnerNode")):
+                if name not in (*_OWN, *_ONLY_READ) and not (key == "role" and name in ("State", "OwnerNode")):
                     # Hyper-V puts the disks that it moves into a folder of their own.
                     walk(f"{place}/{name}".replace("\\Virtual Hard Disks", ""), part)
         elif isinstance(value, list) and value and isinstance(value[0], dict):

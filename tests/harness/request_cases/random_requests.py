@@ -90,7 +90,7 @@ def random_request(dice: Random, cluster: Cluster, vm: VirtualMachine) -> Reques
         lambda: RemoveDisk(vm.id, slot, delete_file=True),
         lambda: ExpandDisk(vm.id, slot, dice.randint(50, 60) * GIB),
         lambda: MoveStorage(vm.id, volume.id),
-        lambda: CloneVm(vm.id, name, guid, to=node),
+        lambda: CloneVm(vm.id, name, guid, to=node, connect_anyway=False),
         lambda: DeleteVm(vm.id, delete_files=True),
     )
     others: tuple[Callable[[], Request], ...] = (

@@ -264,13 +264,18 @@ CASES = (
     Case(NewVm("New [1]", NEW_ID, NODE2, vcpus=2, size_bytes=GIB, volume=VOLUME2, then_start=True, switch="Clients")),
     Case(NewVm("Dynamic", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME2, dynamic_memory=True)),
     Case(NewVm("New", NEW_ID, NODE2, generation=2, size_bytes=GIB, iso="\\\\files\\iso\\setup.iso")),
-    Case(CloneVm(OFF, "Copy [1]", NEW_ID, to=NODE1), (SetOwners(OFF, (NODE1,)), TakeSnapshot(OFF))),
-    Case(CloneVm(RUNS, "Copy", NEW_ID, volume=VOLUME2, then_start=True)),
-    Case(CloneVm(OFF, "Copy", NEW_ID), (SetMoveType(OFF, MoveType.QUICK), SetVmResiliency(OFF, 600.0))),
+    Case(
+        CloneVm(OFF, "Copy [1]", NEW_ID, to=NODE1, connect_anyway=False), (SetOwners(OFF, (NODE1,)), TakeSnapshot(OFF))
+    ),
+    Case(CloneVm(RUNS, "Copy", NEW_ID, volume=VOLUME2, then_start=True, connect_anyway=False)),
+    Case(
+        CloneVm(OFF, "Copy", NEW_ID, connect_anyway=False),
+        (SetMoveType(OFF, MoveType.QUICK), SetVmResiliency(OFF, 600.0)),
+    ),
     Case(RecordExport(RUNS, "/exports")),
     Case(RecordExport(OFF, "/exports", "before"), (TakeSnapshot(OFF, "before"),)),
     Case(AddDisks(OFF, (NewDisk(DiskKind.FIXED, "more", GIB, volume=VOLUME1, slot=(Controller.SCSI, 1, 0)),), 1)),
-    Case(CloneVm(ALONE_OFF, "Copy", NEW_ID), profile="2012 R2"),
+    Case(CloneVm(ALONE_OFF, "Copy", NEW_ID, connect_anyway=False), profile="2012 R2"),
     Case(ImportVm(IMPORTED, then_start=True)),
     Case(ImportVm(replace(IMPORTED, adapters=(replace(IMPORTED.adapters[0], mac="", static_mac=True),)))),
     Case(DeleteVm(OFF)),

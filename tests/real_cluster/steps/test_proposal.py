@@ -1,13 +1,18 @@
 """What a proposal says and would send, and when there is none."""
 
+import contextlib
+import re
+
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import COPY_NAME, TWIN_NAME, VALUES, CarriedCluster, request_of
+from carried_cluster import COPY_NAME, KINDS, TWIN_NAME, VALUES, CarriedCluster, request_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
+from hvgui.exchange.runbook.plan import code_of
+from hvgui.gui.shell.following.step_commands import OWN_FUNCTIONS
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.steps import proposal as proposal_module
@@ -122,8 +127,27 @@ def test_pasted_commands_name_the_cluster_and_the_id_and_stop_at_an_error(propos
         == f"failoverclusters\\get-clustergroup -cluster 'practice.corp.example' -vmid '{migration.goal.vm}'"
     )
     assert move == "FailoverClusters\\Move-ClusterVirtualMachineRole -Node 'HV02' -MigrationType Live"
-    assert proposed("drain", domain="").pasted.endswith("Suspend-ClusterNode -Cluster 'PRACTICE' -Name 'HV03' -Drain")
+    assert proposed("drain", domain="").pasted.endswith("-Cluster 'PRACTICE' -Name 'HV03' -Drain -Wait")
     copying = proposed("import", domain="").pasted
     assert copying.startswith("& {\n    $ErrorActionPreference = 'Stop'\n    $ExportFolder = 'C:")
     assert "Read-Host" not in copying
     assert "Add-ClusterVirtualMachineRole -Cluster 'PRACTICE' -VMId" in copying
+
+
+@pytest.mark.quick_cases("drain")
+@pytest.mark.parametrize("kind", KINDS)
+def test_pasted_commands_are_those_that_are_shown(kind, tmp_path):
+    carried = CarriedCluster(tmp_path / "cluster.hvrec")
+    with contextlib.closing(carried.session):
+        carried.gate.allow(carried.session.name)
+        proposal = carried.prepare(carried.ready_for(kind))
+    shown, pasted = (_cmdlets_and_parameters(text) for text in (proposal.commands, proposal.pasted))
+    assert set(pasted).isdisjoint(OWN_FUNCTIONS)
+    left_out = {*OWN_FUNCTIONS, "-JustAsked", "-IfOwn"}
+    remaining = iter(pasted)
+    assert all(word in remaining for word in shown if word not in left_out and word != "-Name"), (shown, pasted)
+
+
+def _cmdlets_and_parameters(text):
+    code = " ".join(map(code_of, text.splitlines()))
+    return re.findall(r"[A-Z]\w+-[A-Z]\w+|(?<= )-[A-Z]\w+", code)

@@ -14,6 +14,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import SetNotes
 from powershell_stand_ins import StandInCluster
 from round_trip import assert_runbook_matches_lab
@@ -42,6 +44,27 @@ def test_completed_steps_are_saved_as_a_runbook(
     script = (tmp_path / "night.ps1").read_text("utf-8-sig")
     assert "Set-VM -Notes 'Ask the accountants first.'" in script and "'Ask first.'" not in script
     assert "<h2>Plan</h2>" in (tmp_path / "night.html").read_text("utf-8")
+    dialog.reject()
+
+
+@pytest.mark.thorough
+def test_clearing_a_step_that_another_one_needs_shows_a_warning(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    app = furnished(small_record(profile=PROFILES["2019"]))
+    bridge = app.window.context.bridge
+    assert bridge is not None
+    bridge.submit_all((TurnOffVm(VmId(0)), SetProcessors(VmId(0), 3)))
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].vcpus == 3)
+    run_command(app, "file.save-runbook")
+    (dialog,) = (each for each in app.window.findChildren(PageDialog) if each.isVisible())
+    page = dialog.page
+    assert isinstance(page, RunbookPage)
+    qtbot.waitUntil(lambda: not page.why_not())
+    assert not page.missing_steps.isVisible()
+    page.steps.value = (2,)
+    assert page.missing_steps.isVisible()
+    assert page.missing_steps.words.text().startswith("Step 2 depends on step 1 (Turn off ")
     dialog.reject()
 
 

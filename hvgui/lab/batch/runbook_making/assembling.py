@@ -23,7 +23,7 @@ def assembled_runbook(
     before: Cluster, cluster: Cluster, found: list[RunbookStep], left_out: list[str], past: RunbookReplay
 ) -> Runbook:
     """Return the runbook with these steps. `cluster` and `past` are those of the end."""
-    steps = [replace(step, number=number) for number, step in enumerate(found, start=1)]
+    steps = [_renumbered(step, number) for number, step in enumerate(found, start=1)]
     states = {node.id: past.nodes.state_of(node) for node in cluster.nodes.values()}
     states |= dict.fromkeys(past.failed_nodes, NodeState.UP)
     lacking = checks.has_witness(cluster) if past.nodes.lacks_witness else ""
@@ -46,6 +46,13 @@ def assembled_runbook(
             for drive in before.pool.weak_drives
         ),
     )
+
+
+def _renumbered(step: RunbookStep, number: int) -> RunbookStep:
+    """The steps that another version of hvgui made come first, and each part was numbered by itself."""
+    shift = number - step.number
+    depends_on = tuple(replace(needed, number=needed.number + shift) for needed in step.depends_on)
+    return replace(step, number=number, depends_on=depends_on)
 
 
 def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[NodeId, NodeState]) -> Iterator[str]:

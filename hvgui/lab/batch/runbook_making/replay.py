@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from itertools import takewhile
 
 import msgspec
 from msgspec.structs import replace
@@ -13,6 +14,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, in_seconds
 from hvgui.engine import run
@@ -21,7 +23,7 @@ from hvgui.exchange.runbook import checks
 from hvgui.exchange.runbook.early_checks import early_checks
 from hvgui.exchange.runbook.left_behind import stopped_by
 from hvgui.exchange.runbook.maintenance_steps import maintenance_steps
-from hvgui.exchange.runbook.plan import RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan import Dependency, RunbookStep
 from hvgui.exchange.runbook.steps import (
     CHOSEN_BY_CLUSTER,
     LEAVES_NO_TRACE,
@@ -30,7 +32,13 @@ from hvgui.exchange.runbook.steps import (
     with_forecast,
     with_result_checks,
 )
+from hvgui.lab.batch.runbook_making.dependencies import DependencyFinder
 from hvgui.lab.batch.runbook_making.history import HistoryPart
+from hvgui.lab.batch.runbook_making.interruptions import (
+    with_changes_of_vms,
+    with_interruptions_counted,
+    with_stops_of_tasks,
+)
 from hvgui.lab.batch.runbook_making.real_nodes import RealNodes
 from hvgui.lab.batch.runbook_making.timing import (
     forecast_of_tasks,
@@ -43,7 +51,7 @@ from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import ImplementTip
 from hvgui.requests.core.powershell import NOTHING
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -84,6 +92,10 @@ class _ReplayedRequest(msgspec.Struct):
     """How long it takes by itself, if it overlapped with another request on its VM."""
     checks_for_later: list[tuple[_ReplayedRequest, tuple[str, ...]]] = msgspec.field(default_factory=list)
     """If it stops a VM: the later requests on the stopped VM, each with the checks that can be made before that."""
+    needs: list[tuple[_ReplayedRequest, str]] = msgspec.field(default_factory=list)
+    """The earlier requests that it depends on, each with the reason."""
+    number: int = 0
+    """That of its first step, once the steps are listed."""
 
 
 class _Open(msgspec.Struct, eq=False):
@@ -146,6 +158,7 @@ class RunbookReplay:
         self._open: list[_Open] = []
         self._first = first
         self._twins = DisconnectedTwins()
+        self._dependencies = DependencyFinder[_ReplayedRequest](first)
         self._stops: dict[VmId, _Open] = {}
         """The request that stopped each VM last."""
         self._in_turn: dict[VmId, World] = {}
@@ -219,11 +232,12 @@ class RunbookReplay:
             problems = meant.check(before)
         self._twins.follow(meant, before, cluster)
         remarks = tuple(str(problem) for problem in problems)
+        self._find_needs(asked, before, problems)
         if isinstance(meant, PatchNodes):
             self._asked.append(asked)
             self._maintenance = _Maintenance(asked, meant, before, stopped, remarks)
         elif asked.steps:
-            asked.steps[0] = replace(asked.steps[0], remarks=remarks)
+            asked.steps[0] = replace(asked.steps[0], remarks=(*remarks, *asked.steps[0].remarks))
             self._asked.append(asked)
             made = self._world.cluster.last_vm_id
             opened = _Open(asked, meant, before, VmId(made) if made > last_vm else vm)
@@ -233,6 +247,12 @@ class RunbookReplay:
             else:
                 self._open.append(opened)
         self._settle()
+
+    def _find_needs(self, asked: _ReplayedRequest, before: Cluster, warnings: Iterable[Problem]) -> None:
+        if asked.steps or isinstance(asked.request, PatchNodes):
+            conditions = [line for step in asked.steps for line in step.before]
+            codes = {problem.code for problem in warnings}
+            asked.needs = self._dependencies.needed_by(asked.request, conditions, before, codes)
 
     def _when_free(self, vm: VmId | None) -> World | None:
         """Return a copy in which the work on a busy VM has ended, and complete its steps. None: the VM is free.
@@ -316,7 +336,17 @@ class RunbookReplay:
         involved = (opened.vm, *(getattr(opened.request, "vms", None) or ()))
         steps, after = opened.asked.steps, self._as_real(world, *involved)
         steps[0] = with_result_checks(steps[0], opened.request, opened.before, after, opened.vm)
+        steps[0] = with_changes_of_vms(steps[0], opened.request, opened.before, after, self._changed_by(opened))
+        self._dependencies.add(opened.asked, opened.request, opened.before, after)
         self._check_early(opened)
+
+    def _changed_by(self, opened: _Open) -> Iterable[VmId]:
+        """Return the VMs whose changes during a request are its own work."""
+        if opened.vm is not None:
+            return (opened.vm,)
+        later = takewhile(lambda asked: asked is not opened.asked, reversed(self._asked))
+        of_others = {getattr(asked.request, "vm", None) for asked in later} | {other.vm for other in self._open}
+        return (vm.id for vm in opened.before.vms.values() if vm.id not in of_others and vm.task is None)
 
     def _note_stops(self, opened: _Open) -> None:
         if opened.asked.steps[0].stops_vms:
@@ -402,6 +432,7 @@ class RunbookReplay:
     def steps(self) -> Iterator[RunbookStep]:
         """Return a step for each successful request. `left_out` has the others."""
         merged_ns: dict[VmId, int] = {}
+        count = 0
         for asked in self._asked:
             self._follow_pause(asked)
             if isinstance(asked.request, DeleteSnapshot) and asked.ended_ns is not None:
@@ -413,11 +444,19 @@ class RunbookReplay:
                 self.left_out.append(asked.failed)
                 continue
             times_ns = asked.times_ns or [(asked.began_ns, asked.ended_ns or asked.began_ns)] * len(asked.steps)
-            for step, (began_ns, ended_ns) in zip(asked.steps, times_ns, strict=True):
-                forecast = self._forecast(began_ns, ended_ns, asked)
-                if asked.seconds_alone is not None:
-                    forecast = replace(forecast, seconds=asked.seconds_alone)
-                yield with_forecast(_with_checks_for_later(step, asked), forecast)
+            asked.number = count + 1
+            for step, (began_ns, ended_ns) in zip(_numbered(asked), times_ns, strict=True):
+                count += 1
+                yield self._with_results(_with_checks_for_later(step, asked), asked, began_ns, ended_ns)
+
+    def _with_results(self, step: RunbookStep, asked: _ReplayedRequest, began_ns: int, ended_ns: int) -> RunbookStep:
+        cluster, tasks = self._world.cluster, self._tasks_of(began_ns, ended_ns, asked)
+        forecast = forecast_of_tasks(cluster, tasks, in_seconds(ended_ns - began_ns))
+        if asked.seconds_alone is not None:
+            forecast = replace(forecast, seconds=asked.seconds_alone)
+        if isinstance(asked.request, PatchNodes):
+            step = with_stops_of_tasks(step, cluster, tasks)
+        return with_interruptions_counted(with_forecast(step, forecast))
 
     def _follow_pause(self, asked: _ReplayedRequest) -> None:
         """Note the nodes that only a failed drain has paused. That is left out, so their resume is too."""
@@ -428,16 +467,23 @@ class RunbookReplay:
             unpaused.remove(request.node)
             asked.failed = f"{asked.title}: the drain before it is left out." * isinstance(request, ResumeNode)
 
-    def _forecast(self, began_ns: int, ended_ns: int, asked: _ReplayedRequest) -> StepForecast:
-        cluster, vm = self._world.cluster, getattr(asked.request, "vm", None)
+    def _tasks_of(self, began_ns: int, ended_ns: int, asked: _ReplayedRequest) -> list[Task]:
+        vm = getattr(asked.request, "vm", None)
         if asked.task is None:
             # Its tasks are those of its time, unless they are another VM's or another request's.
             of_others = {lived.task for lived in self._asked}
             meanwhile = (task for task in self._sink.tasks if is_within(task, began_ns, ended_ns))
-            found = [task for task in meanwhile if vm in (None, task.vm) and task.id not in of_others]
-        else:
-            found = [task for task in self._sink.tasks if task.id == asked.task]
-        return forecast_of_tasks(cluster, found, in_seconds(ended_ns - began_ns))
+            return [task for task in meanwhile if vm in (None, task.vm) and task.id not in of_others]
+        return [task for task in self._sink.tasks if task.id == asked.task]
+
+
+def _numbered(asked: _ReplayedRequest) -> Iterator[RunbookStep]:
+    """Yield the steps of a request with their numbers and dependencies. Those of a maintenance build on each other."""
+    needs = tuple(Dependency(other.number, other.title, reason) for other, reason in asked.needs if other.number)
+    for number, step in enumerate(asked.steps, start=asked.number):
+        yield replace(step, number=number, depends_on=needs)
+        if step.phase is not NightStep.MOVE_BACK:
+            needs = (Dependency(number, step.title),)
 
 
 def _with_checks_for_later(step: RunbookStep, asked: _ReplayedRequest) -> RunbookStep:
