@@ -131,7 +131,9 @@ def about_ended_task(cluster: Cluster, task: Task) -> EventDetails:
 
 
 def _about_hardware_of(cluster: Cluster, task: Task) -> EventDetails:
-    """Return the network of a task, and the storage that made it fail."""
+    """Return the network of a task, and the storage that it has moved files to, or that made it fail."""
+    if task.kind is TaskKind.STORAGE_MIGRATION and task.state is TaskState.SUCCEEDED and task.network is None:
+        return about_disks(cluster, cluster.vms[task.vm].disks)
     details = NO_DETAILS if task.network is None else about_networks(task.network)
     if task.state is not TaskState.FAILED or task.vm not in cluster.vms or task.target not in cluster.nodes:
         return details

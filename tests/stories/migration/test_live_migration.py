@@ -183,7 +183,7 @@ def test_migration_from_right_click_to_result(
     assert ("Compression and zero pages" in dialog.page.form.speed.text()) == (lab == "todays-business")
     assert "zero pages" in why
     assert dialog.page.form.speed.text().endswith("The link is the limit.") == (lab == "article-lab")
-    assert dialog.page.form.speed.text().startswith("338 MB/s") == (lab == "todays-business")
+    assert dialog.page.form.speed.text().startswith("1.2 GB/s") == (lab == "todays-business")
     # The click starts the clock. The end that the verdict names is that of the dashed line.
     session.set_speed(2.0)
     press(qtbot, dialog)

@@ -33,6 +33,13 @@ def _busy(number=0):
     return replace(vm, memory=replace(vm.memory, regions=(heap,)))
 
 
+def _large_and_busy():
+    """It outruns one TCP connection, and 6 GB take that more than two seconds."""
+    vm = small_vm(0, gigabytes=8)
+    heap = MemoryRegion("heap", 6 * GIB, 20e9, WritePattern.RANDOM)
+    return replace(vm, memory=replace(vm.memory, regions=(heap,)))
+
+
 def _with_fast(network, record):
     links = [replace(link, bytes_per_second=5e9) if link.network == network else link for link in record.links]
     return replace(record, links=tuple(links))
@@ -41,7 +48,7 @@ def _with_fast(network, record):
 REMEDIES = {
     "Use live migration": (TaskKind.QUICK_MIGRATION, small_record()),
     "Use network Clients": (LIVE, _with_fast(CLIENTS, small_record((_busy(),)))),
-    "Switch to SMB": (LIVE, _with_fast(MIGRATION, small_record((_busy(),), profile=PROFILES["2019"]))),
+    "Switch to SMB": (LIVE, _with_fast(MIGRATION, small_record((_large_and_busy(),), profile=PROFILES["2019"]))),
     "Wait until 12:00": (LIVE, small_record((replace(_busy(), load=_BUSIEST_AT_MIDNIGHT),))),
 }
 
@@ -86,9 +93,9 @@ def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furn
     app = furnished(load_sample("medium-business-3").record)
     vm = next(vm for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
     dialog = _open(app, vms=(vm.id,))
-    app.session.set_speed(80.0)
+    app.session.set_speed(20.0)
     dialog.buttons.main.click()
-    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.began_ns + 60 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.began_ns + 28 * NANOSECONDS)
     pause(qtbot, dialog)
     progress = dialog.job.parts[0].progress
     share = 1 - progress.pass_left_memory_bytes / vm.assigned_bytes

@@ -35,6 +35,7 @@ from hvgui.engine.cluster_service import storage_site_timer
 from hvgui.engine.procedures.migration import live_migration
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields, seconds_since
 from hvgui.engine.storage import growth
 from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWriting, links_to, write
@@ -169,7 +170,14 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
     if waits:
         world.procedures[task] = procedure
         world.queued_migrations[task] = None
-        world.log_event("move-storage-queued", f"{_title(world, procedure)} waits", vm=vm.id, node=vm.owner, task=task)
+        world.log_event(
+            "move-storage-queued",
+            f"{_title(world, procedure)} waits",
+            vm=vm.id,
+            node=vm.owner,
+            task=task,
+            details=about_disks(world.cluster, procedure.files),
+        )
     else:
         _begin(world, procedure)
     return task
@@ -177,7 +185,14 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
 
 def _begin(world: World, procedure: StorageMigration) -> None:
     text = f"{_title(world, procedure)} began"
-    world.log_event("move-storage-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    world.log_event(
+        "move-storage-began",
+        text,
+        vm=procedure.vm,
+        node=procedure.target,
+        task=procedure.task,
+        details=about_disks(world.cluster, procedure.files),
+    )
     write(world, procedure)
 
 
