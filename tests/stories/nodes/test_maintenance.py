@@ -17,6 +17,7 @@ from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.maintenance_status import maintenance_result
+from hvgui.gui.features.nodes.failure_confirmation import FailureConfirmation
 from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -27,7 +28,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, press, reveal, trigger, visible_page, visible_widget
+from user_actions import cluster_of, label_text, press, reveal, select_object, trigger, visible_page, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -182,4 +183,19 @@ def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furni
     line = dialog.answer
     qtbot.waitUntil(lambda: "1 VM will run again after" in line.text)
     assert cluster.nodes[NodeId(1)].state is NodeState.UP, "a forecast changes nothing"
+    dialog.reject()
+
+
+@pytest.mark.thorough
+def test_crash_is_forecast_although_a_selected_node_is_down(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _open_lab(furnished)
+    select_object(app, node_ref(0))
+    trigger(app.window.registry.actions["node.crash"])
+    visible_widget(app, ConfirmDialog).accept()
+    qtbot.waitUntil(lambda: not cluster.nodes[NodeId(0)].has_power)
+    app.window.context.refs = (node_ref(0), node_ref(1))
+    trigger(app.window.registry.actions["node.crash"])
+    dialog = visible_widget(app, FailureConfirmation)
+    assert dialog.requests == (CrashNode(NodeId(1)),)
+    qtbot.waitUntil(lambda: "offline" in dialog.answer.text)
     dialog.reject()
