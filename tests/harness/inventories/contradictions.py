@@ -87,6 +87,7 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
         Topic.NODE_PROCESSORS,
         setting("hosts.1.VMHost", LogicalProcessorCount=2),
     ),
+    "an unknown processor beside others": (Topic.PROCESSOR_MODELS, setting("hosts.1.Processors.0", Name="Xeon W-3375")),
     "a smaller second socket": (Topic.NODE_PROCESSORS, _unequal_sockets),
     "a configuration on no volume": (Topic.VM_FOLDERS, setting("vms.0", ConfigurationLocation=_NO_VOLUME)),
     "a parent on no volume": (

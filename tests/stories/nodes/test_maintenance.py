@@ -194,6 +194,7 @@ def test_crash_is_forecast_although_a_selected_node_is_down(qtbot: QtBot, furnis
     visible_widget(app, ConfirmDialog).accept()
     qtbot.waitUntil(lambda: not cluster.nodes[NodeId(0)].has_power)
     app.window.context.refs = (node_ref(0), node_ref(1))
+    app.window.registry.refresh()
     trigger(app.window.registry.actions["node.crash"])
     dialog = visible_widget(app, FailureConfirmation)
     assert dialog.requests == (CrashNode(NodeId(1)),)
