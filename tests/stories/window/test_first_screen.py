@@ -51,7 +51,8 @@ def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcome
         dialog = user.sees(QDialog)
         assert word in dialog.windowTitle().lower()
         dialog.close()
-    user.opens(next_step(), TOUR[1])
+    user.clicks(next_step())
+    user.opens("confirm tour", TOUR[1])
     assert window.controls.tour.isVisible()
 
 
