@@ -212,7 +212,7 @@ class FastMemory(MemoryColumns):
         forecast.assigned[row] = vm.assigned_bytes
         forecast.doubt_room()
         # A migration freezes a VM's memory, which makes no difference if it wouldn't have changed anyway.
-        if vm.memory.settings.dynamic and (row in forecast.restless or not has_same_memory):
+        if vm.memory.settings.dynamic and not (has_same_memory and forecast.leaves_alone(row)):
             forecast.outdated.add(row)
             if len(forecast.outdated) > _MAX_OUTDATED:
                 self.forecast = None
@@ -331,6 +331,10 @@ class MemoryAhead:
         seconds = tick - self.first_tick
         self.average, self.demand, self.changes = self.average[:seconds], self.demand[:seconds], []
         self._last_tick = tick + _FIRST_SECONDS
+
+    def leaves_alone(self, vm: VmId) -> bool:
+        """Return whether a VM keeps its memory in these seconds, whether it's busy or not."""
+        return vm not in self.restless
 
     def doubt_room(self) -> None:
         """Have `still_has_room` asked before the next second."""
