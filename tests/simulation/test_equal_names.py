@@ -68,7 +68,7 @@ def test_record_of_a_deleted_vm_does_not_mean_its_namesake(lab: Lab) -> None:
 
 def test_vm_cannot_get_the_name_of_the_role_of_a_namesake(lab: Lab) -> None:
     role = next(vm.role_name for vm in twins(lab) if vm.role_name != "TEST")
-    with pytest.raises(RefusedError, match="the role of TEST is named"):
+    with pytest.raises(RefusedError, match="already has a role named TEST"):
         lab.ask("rename-vm", vm="ERP", name=role)
 
 
