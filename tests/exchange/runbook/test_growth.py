@@ -18,6 +18,7 @@ from pool_labs import pool_record
 from powershell_checker import check_powershell
 from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import RUNS, Rehearsed, record_of, rehearsed
+from stand_in_state import differences
 from storage_labs import VOLUME1
 
 
@@ -46,7 +47,7 @@ def test_volume_on_san_is_extended_after_its_lun(real: StandInCluster) -> None:
     run = start(real, found, byHand=f"foreach ($disk in $Real.disks.Values) {{ $disk.lunBytes = {size_bytes} }}")
     assert (run.code, run.commands) == (0, ["by hand", "Update-HostStorageCache", "Resize-Partition"]), run.said
     name = record.luns[record.volumes[0].lun].name
-    assert real.state()["disks"][name] == found.after["disks"][name]
+    assert [place for place in differences(real.state(), found.after) if name in place] == []
     assert start(real, found).code == 1
 
 
