@@ -572,19 +572,20 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
         ),
         HealthCheck(
             "Lost paths to a LUN",
-            ("san-paths-lost", "san-single-path"),
+            ("san-paths-lost",),
             (Topic.SAN_PATHS,),
-            _NOTHING,
-            _NO_ACTION,
+            _DRAIN,
+            (RequestAction.MOVE_TO,),
             listed_as="SAN paths",
             reads=Check.SAN_PATHS,
             remark="With Microsoft's MPIO. The node's **Properties** tab shows them.",
         ),
+        HealthCheck("Only one path to a LUN", ("san-single-path",), (Topic.SAN_PATHS,), _NOTHING, _NO_ACTION),
         HealthCheck(
             "A node lacks a LUN that most nodes have",
             ("san-lun-missing",),
             (Topic.SAN_PATHS,),
-            _NOTHING,
+            _DRAIN,
             (RequestAction.MOVE_TO,),
             remark="With Microsoft's MPIO, from three nodes on",
         ),
@@ -630,7 +631,11 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             reads=Check.ISCSI,
         ),
         HealthCheck(
-            "Lost iSCSI connections", ("iscsi-connections-lost",), (Topic.NODE_CONDITION,), _NOTHING, _NO_ACTION
+            "Lost iSCSI connections",
+            ("iscsi-connections-lost",),
+            (Topic.NODE_CONDITION,),
+            _DRAIN,
+            (RequestAction.MOVE_TO,),
         ),
         HealthCheck(
             "Recent storage errors",

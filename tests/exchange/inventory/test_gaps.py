@@ -42,6 +42,7 @@ OF_QUESTION = {
         *("without the pool's drives", "without one drive", "without virtual disks"),
     ),
     DRAIN: (
+        ": SAN paths",
         *("networks for live migration", "move types", ": processors", ": adapters", ": Get-VMHost"),
         *(": Get-VMMigrationNetwork", "Get-VMMemory"),
         *(": clock", ": pending restart", ": system drive", ": firmware", ": iSCSI sessions", ": migration port"),
@@ -55,7 +56,7 @@ OF_QUESTION = {
         "performance history of volumes",
     ),
     None: (
-        *(": SAN paths", "Get-HealthFault", "repair speed (Get-StorageSubSystem)", ": updates"),
+        *("Get-HealthFault", "repair speed (Get-StorageSubSystem)", ": updates"),
         *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems", ": guest addresses"),
         *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),

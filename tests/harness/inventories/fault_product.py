@@ -15,7 +15,7 @@ from dormant_conditions import CRITICAL, KESSEL, NO_ADAPTER, VMMS_STOPPED, WARNI
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.verdict import VerdictValue
-from hvgui.cluster.rules.effects import maintaining
+from hvgui.cluster.rules.effects import RequestAction, maintaining
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.rules.quorum import with_assigned_votes
@@ -124,7 +124,10 @@ _DEGRADED = (
     "storageJobs.JobState Suspended",
 )
 _DETACHED = ("virtualDisks.HealthStatus Unknown", "virtualDisks.OperationalStatus Detached")
+_WEAK = ("physicalDisks.OperationalStatus Predictive Failure", "physicalDisks.OperationalStatus Abnormal Latency")
+"""These are of the same drive as the other bad values of drives. Once it's out of use, its warning is past."""
 _CAUSES_OF_SYMPTOMS = (
+    (("physicalDisks.",), _WEAK),
     (("physicalDisks.", "nodes.State", "nodes.StatusInformation", "storageJobs.", _DEGRADED[2]), _DEGRADED),
     (("sharedVolumes.State", "sharedVolumes.SharedVolumeInfo.FaultState"), _DETACHED),
 )
@@ -186,7 +189,11 @@ def answers_of(inventory: Json) -> Answers:
     yes = set()
     if all(verdict.value is VerdictValue.YES for verdict in verdicts.of_each_node):
         yes.add(Question.FAILOVER)
-        findings = endangering(cluster, maintaining(cluster, verdicts.up))
+        # Whether the cluster can do without a node's vote is the question of quorum.
+        effects = [
+            effect for effect in maintaining(cluster, verdicts.up) if effect.action is not RequestAction.TAKE_OUT
+        ]
+        findings = endangering(cluster, effects)
         is_warned = verdicts.doubts_on_drains() or any(found.severity is not HealthSeverity.INFO for found in findings)
         is_warned = is_warned or any(workgroup_problems(cluster, verdicts.up))
         if not is_warned and not any(bound_vms(cluster, node) for node in verdicts.up):
