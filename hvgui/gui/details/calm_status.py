@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from PySide6.QtCore import QObject, Signal
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
@@ -155,7 +156,18 @@ def _of_vms(view: ClusterView, ref: Ref) -> Status:
         vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
         tint = vms_tint(view, ref)
     whole = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
-    return calm(_tally(whole, (vm_status(cluster, vm) for vm in vms)), tone=_tone_of(tint))
+    return calm(_tally(whole, _states_of_vms(cluster, vms)), tone=_tone_of(tint))
+
+
+def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
+    """Return the state of each VM. Thousands of them simply run, and are worded once."""
+    nodes = cluster.nodes.values()
+    certain = {node.id for node in nodes if node.isolated_since_ns is None and node.unanswered_since_ns is None}
+    running = [vm for vm in vms if vm.state is VmState.RUNNING and vm.owner in certain]
+    states = [vm_status(cluster, vm) for vm in vms if vm.state is not VmState.RUNNING or vm.owner not in certain]
+    if running:
+        states += [vm_status(cluster, running[0])] * len(running)
+    return states
 
 
 def _of_object(view: ClusterView, ref: Ref) -> Status:

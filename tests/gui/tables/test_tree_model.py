@@ -41,15 +41,15 @@ def _catch_up(bridge: Bridge, cluster_view: ClusterView) -> None:
     cluster_view.flush()
 
 
-def test_the_branches_begin_with_the_nodes(model: TreeModel, office_facts: ClusterView) -> None:
+def test_the_branches_begin_with_the_nodes_and_end_with_the_vms(model: TreeModel, office_facts: ClusterView) -> None:
     assert _below(model, Ref(Kind.CLUSTER)) == [
         "Nodes",
         "Cluster Shared Volumes",
-        "Virtual machines",
         "Storage",
         "Networks",
         "Virtual switches",
         "Cluster Events",
+        "Virtual machines",
     ]
     assert _below(model, Ref(Kind.SWITCHES)) == ["Client"]
     names = _below(model, Ref(Kind.SERVICES))

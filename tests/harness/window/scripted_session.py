@@ -71,6 +71,10 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
+    def job_ends(self) -> Future[object]:
+        """Never answered, so a dialog shows the time of its own forecast."""
+        return Future()
+
     def watch_figures(self) -> Future[BalancingMetrics]:
         """Never answered."""
         return Future()

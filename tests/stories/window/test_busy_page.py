@@ -219,10 +219,3 @@ def test_task_that_fails_behind_the_closed_bar_is_counted_until_it_is_seen(user)
     user.skips_until(lambda: activity._titles[0] == "Tasks (1 failed)")
     activity.open_at("tasks")
     assert "failed" not in activity._titles[0]
-
-
-@pytest.mark.thorough
-def test_vms_come_last_in_the_tree(user):
-    model = _panes(user).model
-    cluster = model.index_of_ref(CLUSTER)
-    assert model.index_of_ref(Ref(Kind.SERVICES)).row() == model.rowCount(cluster) - 1
