@@ -10,6 +10,7 @@ JSON object of figures. So that earlier commits can run it, this file uses the m
 from __future__ import annotations
 
 import cProfile
+import gc
 import json
 import sys
 import time
@@ -343,6 +344,7 @@ def measure(work: Work, *, counts_calls: bool = False) -> Figures:
         with cProfile.Profile() as profile:
             found = work() or {}
         return found | {"value": sum(entry.callcount for entry in profile.getstats())}
+    gc.collect()  # Otherwise chance decides whether the work pays for going through everything that was imported.
     began = time.process_time()
     found = work() or {}
     return found | {"value": time.process_time() - began}
