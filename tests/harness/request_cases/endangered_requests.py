@@ -72,21 +72,21 @@ cancel-maintenance cancel-memory-change cancel-migration cancel-snapshot cancel-
 change-tags clear-quarantine confirm-table correct-memory-writes correct-node-memory correct-node-processors
 correct-san-speed correct-vm-size correct-volume-size crash-cluster-service crash-node create-lun create-partition
 create-volume cut-link delete-disk-file delete-partition delete-saved-state delete-vm disable-storage-maintenance
-dismiss-tip enable-csv extend-lun extend-volume fail-drive fail-fault-domain fail-lun fail-path fail-san
-fail-witness-share force-quorum format-partition generalise hang-cluster-service heal-network implement-tip
-initialise-disk install-integration-services install-updates make-highly-available misconfigure-node
-move-coordinator move-lun new-server partition-network pause pause-node power-on-node present-lun release-devices
-remove-adapter remove-affinity-rule remove-controller remove-csv remove-disk remove-group-set remove-server
-remove-switch rename-snapshot rename-vm replace-drive replace-processors restore-drive restore-fault-domain
-restore-link restore-lun restore-path restore-san restore-witness-share resume set-adapter set-address
-set-affinity-rule set-anti-affinity set-auto-balancer set-automatic-actions set-checkpoint-type set-clients
-set-disk-online set-domain-controller set-dvd-drive set-failover-policy set-fault-domain set-file-system set-gpus
-set-group-set set-heartbeat set-heartbeat-loss set-integration-services set-link-latency set-link-speed set-load
-set-load-watch set-memory set-migration set-move-type set-network-role set-node-memory set-node-right set-node-vote
-set-notes set-odx set-owners set-path-speed set-preferred-site set-processors set-quorum set-repair-speed
-set-reservations set-resiliency set-san-fault-domain set-san-latency set-san-network set-start-order set-switch
-set-template set-vm-resiliency start-chaos start-cluster start-cluster-service stop-chaos take-volume-offline
-turn-off-maintenance turn-off-redirected-access turn-on-maintenance turn-on-redirected-access
+dismiss-tip enable-csv enter-copy-time enter-migration-time extend-lun extend-volume fail-drive fail-fault-domain
+fail-lun fail-path fail-san fail-witness-share force-quorum format-partition generalise hang-cluster-service
+heal-network implement-tip initialise-disk install-integration-services install-updates make-highly-available
+misconfigure-node move-coordinator move-lun new-server partition-network pause pause-node power-on-node present-lun
+release-devices remove-adapter remove-affinity-rule remove-controller remove-csv remove-disk remove-group-set
+remove-server remove-switch rename-snapshot rename-vm replace-drive replace-processors restore-drive
+restore-fault-domain restore-link restore-lun restore-path restore-san restore-witness-share resume set-adapter
+set-address set-affinity-rule set-anti-affinity set-auto-balancer set-automatic-actions set-checkpoint-type
+set-clients set-disk-online set-domain-controller set-dvd-drive set-failover-policy set-fault-domain set-file-system
+set-gpus set-group-set set-heartbeat set-heartbeat-loss set-integration-services set-link-latency set-link-speed
+set-load set-load-watch set-memory set-migration set-move-type set-network-role set-node-memory set-node-right
+set-node-vote set-notes set-odx set-owners set-path-speed set-preferred-site set-processors set-quorum
+set-repair-speed set-reservations set-resiliency set-san-fault-domain set-san-latency set-san-network
+set-start-order set-switch set-template set-vm-resiliency start-chaos start-cluster start-cluster-service stop-chaos
+take-volume-offline turn-off-maintenance turn-off-redirected-access turn-on-maintenance turn-on-redirected-access
 update-functional-level update-vm-version
 """
 WITHOUT_EFFECTS = frozenset(_WITHOUT_EFFECTS.split())
