@@ -51,8 +51,8 @@ class GuestMemoryColumns(msgspec.Struct, frozen=True, eq=False):
     size: Column
     rate: Column
     cyclic: NDArray[np.bool_]
-    setup_seconds: Column
-    """The time until copying begins, which grows with the memory."""
+    setup_seconds: Column | None = None
+    """The time until copying begins, which grows with the memory. None: only the fixed part."""
 
 
 def guests_of(
@@ -122,7 +122,8 @@ def predicted(
     handover = timings.storage_handover_seconds if handover_seconds is None else handover_seconds
     fixed = timings.stop_seconds + timings.resume_seconds + timings.arp_seconds + handover
     blackout = fixed + last / (own_line if own_line > 0.0 else np.where(goes, line, 1.0))
-    seconds = guests.setup_seconds + course.seconds + blackout - np.minimum(in_flight, course.sent) / course.speed
+    setup_seconds = timings.setup_seconds if guests.setup_seconds is None else guests.setup_seconds
+    seconds = setup_seconds + course.seconds + blackout - np.minimum(in_flight, course.sent) / course.speed
     return Predicted(
         np.where(goes, seconds, np.inf), np.where(goes, blackout, np.inf), course.passes, course.sent + rest
     )
@@ -206,10 +207,10 @@ def saved_memory_bytes(vm: VirtualMachine, timings: MigrationTimings) -> int:
     return round(memory_bytes - (memory_bytes - used_bytes) * (1.0 - timings.unused_memory_share))
 
 
-def plan_quick(memory_bytes: int, timings: MigrationTimings, *, moves_owner: bool) -> QuickPlan:
+def plan_quick(assigned_bytes: int, timings: MigrationTimings, *, moves_owner: bool) -> QuickPlan:
     """Return the steps for saving this much memory. `moves_owner`: the VM's disk isn't on a shared volume."""
     return QuickPlan(
-        state_bytes=memory_bytes + timings.device_state_bytes,
+        state_bytes=assigned_bytes + timings.device_state_bytes,
         flush_seconds=timings.quick_flush_seconds,
         owner_change_seconds=timings.lun_move_seconds if moves_owner else 0.0,
         fixed_seconds=timings.quick_fixed_seconds,

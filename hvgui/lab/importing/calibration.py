@@ -251,8 +251,9 @@ class _Model:
         rows = np.tile(np.arange(len(memories)), len(candidates))
         factors = np.repeat([candidate.write_factor for candidate in candidates], len(memories))
         rate = guests.rate[rows] * factors[:, np.newaxis]
+        setup_seconds = np.array([in_use[0].setup_seconds_of(past.memory_bytes) for past in self._migrations])[rows]
         all_guests = GuestMemoryColumns(
-            guests.first_bytes[rows], guests.size[rows], rate, guests.cyclic[rows], guests.setup_seconds[rows]
+            guests.first_bytes[rows], guests.size[rows], rate, guests.cyclic[rows], setup_seconds
         )
         speeds = np.concatenate([self._speeds(timings) for timings in in_use])
         unlimited = replace(in_use[0], stream_bytes_per_second=0.0)
