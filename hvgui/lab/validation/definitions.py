@@ -301,7 +301,7 @@ APPLIES_BY: dict[Need, bases.Bases] = {
 
 def failure_finding(
     about: str,
-    text: str,
+    sentence: str,
     remedy: str = "",
     *,
     code: str = "",
@@ -309,15 +309,15 @@ def failure_finding(
     consequence: str = "",
     detail: str = "",
 ) -> ValidationFinding:
-    """Return a finding that makes the test fail. `text` is one sentence, and `detail` has figures or lists."""
-    sentence = " ".join(filter(None, (text, consequence, detail)))
-    title = text.removesuffix(".")
-    return ValidationFinding(Verdict.FAILED, about, sentence, remedy, code, examined(of), title, consequence)
+    """Return a finding that makes the test fail. `sentence` is its title, and `detail` has figures or lists."""
+    whole = " ".join(filter(None, (sentence, consequence, detail)))
+    title = sentence.removesuffix(".")
+    return ValidationFinding(Verdict.FAILED, about, whole, remedy, code, examined(of), title, consequence)
 
 
 def warning_finding(
     about: str,
-    text: str,
+    sentence: str,
     remedy: str = "",
     *,
     code: str = "",
@@ -326,9 +326,9 @@ def warning_finding(
     detail: str = "",
 ) -> ValidationFinding:
     """Return a finding that is a warning."""
-    sentence = " ".join(filter(None, (text, consequence, detail)))
-    title = text.removesuffix(".")
-    return ValidationFinding(Verdict.WARNING, about, sentence, remedy, code, examined(of), title, consequence)
+    whole = " ".join(filter(None, (sentence, consequence, detail)))
+    title = sentence.removesuffix(".")
+    return ValidationFinding(Verdict.WARNING, about, whole, remedy, code, examined(of), title, consequence)
 
 
 def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
