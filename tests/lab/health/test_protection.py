@@ -174,7 +174,9 @@ CONDITIONS: dict[str, list[Change]] = {
     "warning: ERP's replica is 2 hours old": [replication(LastReplicationTime=ago(hours=2))],
     "warning: The replica ERP is 2 hours old": [*replica(4), replication(LastReplicationTime=ago(hours=2))],
     "critical: The replication of ERP has failed": [erp(ReplicationState=9, Replication=None)],
-    "warning: The replication of ERP has never started": [erp(ReplicationState="ReadyForInitialReplication")],
+    "warning: The replication of ERP has never started": [
+        erp(ReplicationState="ReadyForInitialReplication", Replication=None)
+    ],
     "info: The replication of ERP isn't healthy": [erp(ReplicationHealth="Warning")],
     "warning: ERP's replica lacks logs.vhdx": [erp(HardDrives=[drive("ERP.vhdx"), drive("logs.vhdx", 1)])],
     "warning: Broker, the Hyper-V Replica Broker, isn't online": [BROKER],
