@@ -203,6 +203,11 @@ class RunbookStep(msgspec.Struct, frozen=True):
         return tuple(instructions)
 
     @property
+    def has_untimed_work(self) -> bool:
+        """Return whether work by hand comes on top of its forecast. The time of an installation includes that."""
+        return bool(self.instructions) and not self.is_by_hand and self.phase is not NightStep.INSTALL
+
+    @property
     def has_forecast(self) -> bool:
         """Return whether it has a duration. Of manual steps, only an installation whose time was chosen has one."""
         return not self.is_by_hand or (self.phase is NightStep.INSTALL and self.forecast.seconds > 0.0)
@@ -212,7 +217,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
         """Return the forecast duration in words."""
         if not self.has_forecast:
             return "by hand"
-        if self.instructions and not self.is_by_hand:
+        if self.has_untimed_work:
             return f"{self.forecast.duration}, and work by hand"
         return self.forecast.duration
 

@@ -110,7 +110,7 @@ def _forecast_text(step: RunbookStep) -> str:
     if not step.has_forecast:
         return step.duration
     text = step_forecast_text(step.forecast)
-    if step.instructions and not step.is_by_hand:
+    if step.has_untimed_work:
         text += ", and work by hand"
     return text
 
