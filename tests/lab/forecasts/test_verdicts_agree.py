@@ -112,6 +112,7 @@ def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, fu
     assert value_of(outcome) is VerdictValue.AT_A_PRICE
 
     after = _drained(name, node)
+    after.run(seconds=1)  # The overview's performance data is of whole seconds, and so lacks the last VM to arrive.
     cluster, real = after.world.cluster, after.assess()
     assert _troubles(foretold.consequences.without(Aspect.CLIENTS)) <= _troubles(real)
     shown = overview_verdicts(cluster, metrics_sample(after.world))

@@ -69,7 +69,7 @@ def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
     for request, seconds in (
         (LiveMigrate(first, NodeId(1)), 30),
         (None, 30),
-        (LiveMigrate(second, NodeId(1)), 5),
+        (LiveMigrate(second, NodeId(1)), 9),
         (ShutDownVm(third), 0),
     ):
         assert request is None or simulated.apply(request).accepted
