@@ -408,6 +408,7 @@ CHECKS_BY_SUBJECT: dict[str, tuple[HealthCheck, ...]] = {
             (Topic.SWITCHES, Topic.VM_ADAPTERS),
             _MOVES,
             _START_OR_LEAVE,
+            told_as=("no-switch",),
             doubt="no node has a virtual switch that is set for {names}",
         ),
         HealthCheck(

@@ -53,7 +53,12 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.findings.conditions import condition_findings, symptom_keys, vms_on_one_connection
+from hvgui.requests.findings.conditions import (
+    condition_findings,
+    symptom_keys,
+    vms_on_one_connection,
+    vms_without_switch,
+)
 from hvgui.requests.findings.nodes import system_drive_findings
 from hvgui.requests.findings.own_shares import own_share_findings
 from hvgui.requests.findings.parts import CRITICAL
@@ -153,6 +158,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
     explained |= without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
+    explained |= vms_without_switch(evidence.cluster)
     findings = [
         *present_findings(evidence, explained),
         *space_findings(evidence),

@@ -134,6 +134,7 @@ _OF_NETWORKS = {
         "Connect the adapter to a switch that all nodes have.",
         Urgency.ON_FAILURE,
         Each.PART,
+        CRITICAL,
     ),
     BadState.MIGRATION_OPTIONS: ConditionWording(
         "{who} {has} another performance option for live migration",

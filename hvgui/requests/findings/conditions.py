@@ -93,6 +93,12 @@ def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
     return {vm for volume in volumes if volume is not None for vm in cluster.vms_on_volume(volume.id)}
 
 
+def vms_without_switch(cluster: Cluster) -> set[VmId]:
+    """Return the VMs whose virtual switch no node has. That explains why they neither move nor fail over."""
+    faults = (fault for fault in open_faults(cluster) if fault.kind is BadState.SWITCH_UNKNOWN)
+    return {fault.vm for fault in faults if fault.vm is not None}
+
+
 def _volume_of(cluster: Cluster, fault: ReportedFault) -> Volume | None:
     return next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
 

@@ -158,13 +158,13 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("storage-errors", "HV1", logged(129, 12)),
     ("file-system-errors", "HV1", logged(55)),
     ("health-service", "fault StorageEnclosure.FanError", health_fault("StorageEnclosure.FanError")),
-    ("switch-unknown", "Gone of Kessel", setting("vms.0.NetworkAdapters.0", SwitchName="Gone")),
     ("disk-used-twice", "Kessel", same_disk),
     ("share-inside", "Kessel", setting("vms.0", ConfigurationLocation="\\\\HV2\\VMs\\Kessel")),
     ("witness-in-dfs", "DFS", setting("quorum", SharePath="\\\\WERK.example\\shares\\witness")),
     ("strict-heartbeats", "only 5 s", setting("cluster", SameSubnetThreshold=5)),
 ]
 CRITICAL: list[tuple[str, str, Change]] = [
+    ("switch-unknown", "Gone of Kessel", setting("vms.0.NetworkAdapters.0", SwitchName="Gone")),
     ("switch-not-external", "HV2", setting("hosts.1.Switches.0", SwitchType="Private")),
 ]
 NOTES: list[tuple[str, str, Change]] = [

@@ -87,7 +87,8 @@ def test_request_warns_in_the_words_of_a_finding_exactly_if_it_is_endangered(kin
         if ACTIONS[request_type].isdisjoint(finding.endangers):
             is_right = not warnings
         else:
-            is_told = any(problem.code in check.told_as for problems in accepted for problem in problems)
+            # Where the lab knows that the request must fail, it refuses instead.
+            is_told = any(problem.code in check.told_as for problems in results for problem in problems)
             has_words = any(is_worded_like(problem, finding) for problem in warnings)
             is_right = has_words or is_told or not accepted
         if not is_right or any(_repeats(problems) for problems in accepted):

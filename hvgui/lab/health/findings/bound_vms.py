@@ -31,6 +31,7 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveTy
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.failover_rules.reasons import RefusalCode
+from hvgui.requests.findings.conditions import vms_without_switch
 from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
@@ -76,6 +77,7 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     told = {thing.id for finding in found for thing in finding.objects if thing.kind == "vm"}
     if cluster.migration.excludes_all_networks:  # That has a finding of its own.
         told |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
+    told |= vms_without_switch(cluster)
     found += _held_otherwise(evidence, [vm for vm in evidence.bound if vm not in told], nodes)
     return [*found, *_saved_by_drains(evidence), *missed_later(cluster, clustered)]
 
