@@ -268,6 +268,9 @@ def _with_summary(view: ClusterView, ref: Ref, status: Status, affected: Affecte
     coming = [words for words, _ in waits if words]
     if not coming:
         return status
+    if ref.kind is Kind.VM:
+        # The header already has the VM's state, so that is what a narrow line may cut off.
+        return replace(status, summary=joined(sentence(status.title), *coming, _present_text(affected)))
     return replace(status, summary=joined(sentence(status.title), _present_text(affected), *coming))
 
 
