@@ -9,6 +9,7 @@ import pytest
 from disk_cases import Grove
 from hvgui import Lab, cli
 from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
+from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.lab.forecasts.forecast import forecast
@@ -39,6 +40,12 @@ def moved(lab: Lab):
     vm = next(vm for vm in lab.vms if vm.name == "ERP")
     volume = next(volume for volume in lab.volumes if all(disk.volume != volume.id for disk in vm.disks))
     return lab.forecast("move-storage", vm="ERP", volume=volume.name), sum(disk.file_bytes for disk in vm.disks)
+
+
+def test_only_a_real_san_may_lack_the_space_to_extend_a_volume(lab: Lab) -> None:
+    for each_lab, warns in ((lab, True), (Lab.new(nodes=2, vms=1), False)):
+        each_lab.ask("extend-volume", volume="Volume1", size="20 TB")
+        assert any("doesn't know whether" in str(warning) for warning in each_lab.warnings) is warns
 
 
 def test_made_up_lab_has_one_time_and_an_exact_blackout() -> None:
@@ -165,6 +172,10 @@ def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
     assert (tight.fits_window, tight.answer) == (False, "unknown" if roomy.can_work else "no")
     assert tight.verdict.startswith("It may not fit.")
     assert any("at the slow end" in finding.text for finding in tight.findings)
+    too_short = planned(round(roomy.range_seconds[0] / 60) - 10)
+    (too_long,) = (finding for finding in too_short.forecast.findings if finding.kind is FindingKind.TOO_LONG)
+    offered = too_long.ways_out[-1].choices
+    assert offered.end_ns - too_short.forecast.night.start_ns >= slow_seconds * 1e9
 
 
 @pytest.mark.thorough

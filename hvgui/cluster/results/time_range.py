@@ -96,4 +96,7 @@ def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, 
         figure, unit = _rounded(blackout_seconds, is_upward=True)
         return f"about {figure:g} {unit}"
     share = blackout_seconds / time_range.seconds
+    if share * time_range.low_seconds < REAL_BLACKOUT_SECONDS:
+        figure, unit = _rounded(share * time_range.high_seconds, is_upward=True)
+        return f"up to {figure:g} {unit}"
     return format_time_range(share * time_range.low_seconds, share * time_range.high_seconds)

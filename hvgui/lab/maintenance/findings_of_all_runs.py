@@ -82,13 +82,15 @@ def _too_long(
         is_not = "isn't" if len(left) == 1 else "aren't"
         text += f" {is_not} done at {calendar.night_time(end_ns, start_ns)}."
     else:
-        minutes = max(ends) // MINUTE_NS - end_ns // MINUTE_NS  # As the clock shows the two.
+        slowest_ns = max(ends) + night.later_ns
+        minutes = slowest_ns // MINUTE_NS - end_ns // MINUTE_NS  # As the clock shows the two.
         text = f"{late} of {1 + len(others)} runs {'ends' if late == 1 else 'end'} after the window,"
-        text += f" by up to {format_minutes(60 * minutes or in_seconds(max(ends) - end_ns))}."
+        text += f" by up to {format_minutes(60 * minutes or in_seconds(slowest_ns - end_ns))}"
+        text += " if migrations are slow." if night.later_ns else "."
     # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
     node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
     unseen_ns = 0 if len(others) + 1 >= RUNS else nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
-    ways = _longer_window(calendar, choices, max(*ends, night.end_ns + unseen_ns))
+    ways = _longer_window(calendar, choices, max(*ends, night.end_ns + unseen_ns) + night.later_ns)
     text += "" if ways else " Divide the nodes among several windows."
     rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
     yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))

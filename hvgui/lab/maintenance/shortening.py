@@ -342,8 +342,8 @@ class _Judge:
             return finding
         forecast = self._forecast
         ends: Mapping[WayOut, int] = {one.way: self._tried[one.way.choices].night.end_ns for one in shortcuts}
-        # With other seeds, their nights will be longer by about as much as this one is.
-        spread_ns = 0 if forecast.end_range_ns is None else forecast.end_range_ns[1] - self._night.end_ns
+        # With other seeds and at the slow end of guessed speeds, their nights will be longer by about as much as this.
+        spread_ns = 0 if forecast.outer_range_ns is None else forecast.outer_range_ns[1] - self._night.end_ns
         ways = [way for way, end_ns in ends.items() if end_ns + spread_ns <= forecast.end_ns]
         if not ways and self._night.end_ns > forecast.end_ns:
             tight = (way for way, end_ns in ends.items() if end_ns <= forecast.end_ns)

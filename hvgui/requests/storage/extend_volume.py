@@ -16,6 +16,7 @@ from hvgui.cluster.records.storage_pool import PoolVolume, StoragePool, lun_name
 from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import promised_bytes
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps
@@ -88,7 +89,7 @@ class LunExtension:
             yield Problem("size", text, "Enter a smaller size.")
         elif self.in_pool is not None:
             yield from self._pool_problems(self.in_pool)
-        else:
+        elif is_imported(self.cluster):  # A made-up SAN has room for anything.
             text = f"hvgui doesn't know whether {san.name} has another {format_bytes(self.more_bytes)} free."
             yield warning("san-space-unknown", text, "Check that in its management tool.")
 

@@ -6,7 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.cluster.results.time_range import blackout_text, format_time_range
+from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.results.time_range import TimeRange, blackout_text, format_time_range
 
 UNIT_SECONDS = {"s": 1, "min": 60, "h": 3600, "d": 86_400}
 
@@ -30,3 +31,4 @@ def test_only_a_made_up_blackout_has_milliseconds() -> None:
     assert blackout_text(0.072, is_real=False) == "72 ms"
     assert blackout_text(0.072, is_real=True) == "about 1 s or less"
     assert blackout_text(2.31, is_real=True) == "about 3 s"
+    assert blackout_text(5.0, TimeRange(60.0, 6.0, 180.0, Guess.MIGRATION_SPEED), is_real=True) == "up to 15 s"

@@ -21,6 +21,7 @@ from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.past_use import past_use_of, volume_trend
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
@@ -214,7 +215,9 @@ def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthF
         return replace(drives, advice=advice, requests=(*drives.requests, request))
     san = cluster.sans[cluster.luns[volume.lun].san].name
     question = f"Extend {what}? hvgui doesn't know whether {san} has another {format_bytes(more_bytes)} free."
-    return offered(cluster, "Extend", f"Extend {what}.", [request], question if in_pool is None else "")
+    if in_pool is not None or not is_imported(cluster):
+        question = ""
+    return offered(cluster, "Extend", f"Extend {what}.", [request], question)
 
 
 def _merge_room_bytes(olds: Sequence[_Old]) -> int:

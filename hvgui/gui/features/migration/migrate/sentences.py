@@ -62,7 +62,9 @@ def verdict_before(
     outcome = tr("It will be on {node} after {span}.", **values)
     if _will_be_noticed(forecast):
         words = "Clients will notice: {vm} will have a blackout of {blackout}."
-        if not knows_clients:
+        if kind is TaskKind.LIVE_MIGRATION and _is_short_at_fast_end(blackout_seconds, forecast.time_range):
+            words = "Clients may notice: {vm} will have a blackout of {blackout}."
+        elif not knows_clients:
             words = "{vm} will have a long blackout of {blackout}."
         losses = _coming_losses(forecast, kind)
         return Brief(tr(words, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
@@ -81,6 +83,12 @@ def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) 
     if time_range is None:
         return False
     return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
+
+
+def _is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+    if time_range is None:
+        return False
+    return not is_long_blackout(blackout_seconds * time_range.low_seconds / time_range.seconds)
 
 
 def _will_be_noticed(forecast: Forecast) -> bool:
