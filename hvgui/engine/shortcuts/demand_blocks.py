@@ -1,8 +1,10 @@
 """Calculates the guests' demands for many seconds at once, because numpy takes almost as long for one second.
 
 Caches: the load curves of all VMs, one block of seconds for each resource, and the last few blocks of any world.
+A world whose copies go through the same hours can also keep the blocks of all of them (`KeptBlocks`).
 Stale when: `Cluster.load_changes` has moved on. A block also holds for one seed only.
 Compared with `Guests.wanted_now` in: tests/engine/shortcuts/test_fast_world.py.
+Kept blocks are compared with new ones in: tests/lab/maintenance/test_work_of_a_plan.py.
 """
 
 from __future__ import annotations
@@ -26,6 +28,8 @@ _BRIEF_VALUES, _BRIEF_SECONDS = 24_000, 16
 _FIRST_SECONDS, _SECONDS_FOR_TASK = 16, 64
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
+_MAX_KEPT_VALUES = 2**22
+"""32 MB, which is enough for a patch night with 400 VMs."""
 
 
 @dataclass(frozen=True)
@@ -53,6 +57,32 @@ class DemandBlock:
         return highest
 
 
+class KeptBlocks:
+    """The blocks of consecutive seconds that the copies of a world have calculated with one seed."""
+
+    def __init__(self, seed: int) -> None:
+        self._seed = seed
+        self._blocks: dict[Curves, list[DemandBlock]] = {}
+        self._values = 0
+
+    def find(self, curves: Curves, tick: int, seed: int) -> DemandBlock | None:
+        """Return a block that has this second, if there is one."""
+        if seed != self._seed:
+            return None
+        for block in self._blocks.get(curves, ()):
+            if tick in block.ticks:
+                return block
+        return None
+
+    def add(self, curves: Curves, block: DemandBlock) -> None:
+        """Keep a block, unless it has another seed, is too short to be worth it, or there is no room left."""
+        if block.seed != self._seed or len(block.ticks) < _FIRST_SECONDS:
+            return
+        if self._values + block.values.size <= _MAX_KEPT_VALUES:
+            self._values += block.values.size
+            self._blocks.setdefault(curves, []).append(block)
+
+
 class DemandBlocks:
     """The curves and blocks of one world."""
 
@@ -63,6 +93,7 @@ class DemandBlocks:
         self._last_read: dict[Use, Curves] = {}
         """The curves of some VMs that this world or a copy of it has read last."""
         self._blocks: dict[Curves, DemandBlock] = {}
+        self._kept: KeptBlocks | None = None
 
     def fork(self) -> DemandBlocks:
         """Return a copy. It shares the curves until its loads change, so only the first of many copies reads them."""
@@ -70,9 +101,13 @@ class DemandBlocks:
         fork._blocks = self._blocks.copy()
         return fork
 
+    def keep_for_copies(self, seed: int) -> None:
+        """Let all later copies with this seed use each other's blocks."""
+        self._kept = KeptBlocks(seed)
+
     def drop_blocks(self) -> None:
         """Release the memory of the blocks."""
-        self._blocks = {}
+        self._blocks, self._kept = {}, None
 
     def curves(self, use: Use, cluster: Cluster) -> Curves:
         """Return the load curves of all VMs."""
@@ -131,7 +166,14 @@ class DemandBlocks:
         return block.values[block.ticks.index(tick) :]
 
     def _calculate(self, curves: Curves, ticks: range, seed: int) -> DemandBlock:
-        block = self._blocks[curves] = DemandBlock(seed, ticks, recent_demands(curves, ticks, seed))
+        """Return a block that has the first of these seconds. A kept one may begin earlier, and end at any time."""
+        kept = self._kept if ticks.step == 1 else None
+        block = None if kept is None else kept.find(curves, ticks.start, seed)
+        if block is None:
+            block = DemandBlock(seed, ticks, recent_demands(curves, ticks, seed))
+            if kept is not None:
+                kept.add(curves, block)
+        self._blocks[curves] = block
         return block
 
 

@@ -29,6 +29,9 @@ class FastWorld(World, kw_only=True, eq=False):
         self.guests.demands.drop_if_stale(self.cluster)
         return super().fork(seed)
 
+    def expect_many_copies(self) -> None:
+        self.guests.demands.keep_for_copies(self.random_key)
+
     def new_rooms(self) -> Rooms:
         return Rooms(self.cluster)
 

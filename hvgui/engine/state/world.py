@@ -212,6 +212,9 @@ class World(PlainState, kw_only=True, eq=False):
     def drop_caches(self) -> None:
         """Make a copy smaller before it is stored. Only a world with `shortcuts` has anything to drop."""
 
+    def expect_many_copies(self) -> None:
+        """Say that many copies will go through the same hours. A world with shortcuts lets them share some work."""
+
     def new_rooms(self) -> PlainRooms:
         """Return the room on each node, for one round of placement."""
         return PlainRooms(self.cluster)

@@ -87,7 +87,7 @@ def plan_maintenance(
     workers fail, the executor's exception is raised.
     """
     choices = filled_in(world.cluster, world.now_ns, choices)
-    workers = _inline if executor is None else partial(_mapped, executor)
+    workers = _inline_workers() if executor is None else partial(_mapped, executor)
     planner = Planner(world, choices, workers, watch or (lambda *_: True))
     return planner.plan(planner.state_at_start(saved_world.snapshot(world)), runs, stages)
 
@@ -253,13 +253,25 @@ def run_job(state: bytes, job: Job, on_progress: ProgressCallback | None = None)
 
 @lru_cache(maxsize=1)
 def _restored(state: bytes) -> World:
-    return saved_world.restore(state)
+    return _start_of_jobs(state)
 
 
-def _inline(state: bytes, jobs: Sequence[Job]) -> Results:
+def _start_of_jobs(state: bytes) -> World:
     world = saved_world.restore(state)
-    for number, job in enumerate(jobs):
-        yield number, job(world, between_steps)
+    world.expect_many_copies()
+    return world
+
+
+def _inline_workers() -> Workers:
+    """Return what runs jobs in this thread. As in a worker process, all jobs of a state start from one world."""
+    restored = lru_cache(maxsize=1)(_start_of_jobs)
+
+    def run_jobs(state: bytes, jobs: Sequence[Job]) -> Results:
+        world = restored(state)
+        for number, job in enumerate(jobs):
+            yield number, job(world, between_steps)
+
+    return run_jobs
 
 
 def _mapped(executor: Executor, state: bytes, jobs: Sequence[Job]) -> Results:

@@ -99,7 +99,10 @@ class FailureVerdicts:
         if loss is None:
             loss = self.loss_of(failure)
         reasons = [loss.reason] if loss.reason else []
-        shortage = None if loss.answer == "no" else self.peak.shortage(failure.nodes)
+        # Adding up the loads takes long, so it's left out where they can be neither a reason nor a price.
+        shortage = None
+        if loss.answer != "no" and (self._with_prices or has_real_loads(self.cluster)):
+            shortage = self.peak.shortage(failure.nodes)
         # Loads that are made up can warn, but they can't be the reason for a no.
         if shortage is not None and has_real_loads(self.cluster):
             reasons.append(shortage)

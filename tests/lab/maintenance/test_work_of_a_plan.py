@@ -8,15 +8,23 @@ from functools import cache
 from types import FrameType
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
+from hvgui.engine.physics.balloon import Column
+from hvgui.engine.physics.guest_load import Curves, Use
+from hvgui.engine.saving import saved_world
+from hvgui.engine.shortcuts import demand_blocks
+from hvgui.engine.state.guests import demand_in
+from hvgui.engine.state.world import World
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.maintenance.can_lose import rank_of, tolerance, tolerance_up_to_one
 from hvgui.lab.maintenance.choices import filled_in
-from hvgui.lab.maintenance.night import try_seed
+from hvgui.lab.maintenance.night import run_night, try_seed
 from hvgui.lab.maintenance.risks import can_lose_of, least_to_lose
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tight_clusters import tight_cluster
@@ -58,6 +66,42 @@ def test_memory_is_calculated_about_once_for_each_block_of_a_night() -> None:
 def test_night_needs_few_calls() -> None:
     calls, _ = _night_of_first_sample()
     assert calls.total() <= 330_000, "about 275,000 today"
+
+
+@pytest.mark.thorough
+def test_nights_with_one_seed_share_their_demands_and_end_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
+    alone, sharing = new_world(sample("medium-business-3"), 1), new_world(sample("medium-business-3"), 1)
+    sharing.expect_many_copies()
+    usual = filled_in(alone.cluster, 0, MaintenanceChoices(start_ns=0))
+    faster = replace(usual, simultaneous_migrations=4)
+    calculated_seconds: list[int] = []
+
+    def counted_demands(curves: Curves, ticks: range, seed: int) -> Column:
+        calculated_seconds.append(len(ticks))
+        return demand_in(curves, ticks, seed)
+
+    def night_and_work(start: World, seed: int) -> tuple[bytes, int]:
+        calculated_seconds.clear()
+        ended = run_night(start, faster, seed=seed).world
+        return saved_world.snapshot(ended), sum(calculated_seconds)
+
+    monkeypatch.setattr(demand_blocks, "recent_demands", counted_demands)
+    run_night(sharing, usual)
+    expected, work_alone = night_and_work(alone, 1)
+    night, work = night_and_work(sharing, 1)
+    assert night == expected
+    assert work < work_alone / 4
+    assert night_and_work(sharing, 2) == night_and_work(alone, 2)
+
+
+def test_kept_demands_are_limited(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(demand_blocks, "_MAX_KEPT_VALUES", 100)
+    curves, kept = Curves(Use.CPU, [LoadCurve()]), demand_blocks.KeptBlocks(seed=1)
+    for ticks in (range(64), range(64, 128)):
+        kept.add(curves, demand_blocks.DemandBlock(1, ticks, demand_in(curves, ticks, 1)))
+    assert kept.find(curves, 63, seed=1) is not None
+    assert kept.find(curves, 63, seed=2) is None
+    assert kept.find(curves, 64, seed=1) is None
 
 
 @pytest.mark.quick_cases("0")
