@@ -114,6 +114,15 @@ def restarting_nodes(cluster: Cluster, nodes: Collection[NodeId]) -> list[Effect
     return effects
 
 
+def failing_over(cluster: Cluster, nodes: Collection[NodeId]) -> list[Effect]:
+    """Return the effects of losing nodes at once. Their clustered VMs may start on any of the others."""
+    vms = leaving_vms(cluster, nodes)
+    if not vms:
+        return []
+    targets = [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in nodes]
+    return [Effect(RequestAction.START, vms, targets)]
+
+
 def maintaining(cluster: Cluster, nodes: Collection[NodeId], *, restarts: bool = True) -> list[Effect]:
     """Return the effects of a patch night."""
     effects = draining(cluster, nodes)

@@ -96,7 +96,9 @@ class ForecastPanel(AnswerView):
             if (view := self._context.cluster_view) is not None and view.health.caveat:
                 brief = replace(brief, remarks=(*brief.remarks, Remark(Rating.IN_PROGRESS, view.health.caveat)))
         known = self._known if forecast.result == "unfinished" else ()
-        details = (Detail("Warnings and advice", self._advice), *brief.details)
+        in_view = brief.text.splitlines()
+        advice = tuple(line for line in self._advice if line not in in_view)
+        details = (Detail("Warnings and advice", advice), *brief.details)
         self.show_brief(extended(replace(brief, details=details), known))
         self.guess.show_range(forecast.time_range)
         if self._context.bridge is not None:

@@ -25,6 +25,7 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.lab.failures.trial import FailureTrial, is_down
 from hvgui.lab.failures.verdicts import verdict_of_trial
+from hvgui.lab.forecasts.finding_remarks import restart_warnings
 from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
@@ -73,7 +74,8 @@ def failure_brief(
     before = trial.before
     verdict = None if failure is None else _verdict(trial, failure)
     stay_offline = sorted(set(found.offline).difference(found.made_room))
-    sentence = _sentence(before, found, restarts, stay_offline)
+    condition = " if nothing prevents the start" if restart_warnings(before, trial.recorder.tasks) else ""
+    sentence = _sentence(before, found, restarts, stay_offline, condition)
     rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
     remarks = [Remark(Rating.IN_PROGRESS, restarts.note)] if restarts.note else []
     if found.made_room and stay_offline:
@@ -89,7 +91,7 @@ def failure_brief(
         said.append(Aspect.PROCESSORS)
         load = verdict.reason(*OF_LOAD)
         if load and restarts.count and not found.offline and not verdict.reason(ReasonCode.NOT_READ):
-            sentence = f"{_restarts_text(restarts)}, but {reason_clause(before, load)}."
+            sentence = f"{_restarts_text(restarts)}{condition}, but {reason_clause(before, load)}."
             rating = load.code.verdict.rating
         elif load:
             remarks.append(Remark(load.code.verdict.rating, f"Afterward, {reason_clause(before, load)}."))
@@ -120,18 +122,24 @@ def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
     return f"{_vms(restarts.count, kind)} will run again after {format_seconds(restarts.seconds)}"
 
 
-def _sentence(before: Cluster, found: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId]) -> str:
+def _sentence(
+    before: Cluster, found: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId], condition: str
+) -> str:
+    """`condition` follows the promise that VMs run again, if a finding of Health endangers that."""
     if not found.has_quorum:
         vms = f", and {_vms(len(found.offline))} will be offline" if found.offline else ""
         return f"The cluster will stop because it loses quorum{vms}."
     if stay_offline:
-        others = f" {_restarts_text(restarts, 'other ')}." if restarts.count else ""
+        others = f" {_restarts_text(restarts, 'other ')}{condition}." if restarts.count else ""
         room = f", and so will {_vms(len(found.made_room))} stopped to make room" if found.made_room else ""
         return f"{vm_names(before, stay_offline)} will stay offline{room}.{others}"
     if not restarts.count:
         return "No VM will be restarted." if found.offline else "No VM will be restarted, and none stays offline."
     if found.made_room:
-        return f"{_restarts_text(restarts)}, but {vm_names(before, found.made_room)} will be stopped to make room."
+        stopped = vm_names(before, found.made_room)
+        return f"{_restarts_text(restarts)}{condition}, but {stopped} will be stopped to make room."
+    if condition:
+        return f"{_restarts_text(restarts)}{condition}."
     return f"{_restarts_text(restarts)}. None stays offline."
 
 

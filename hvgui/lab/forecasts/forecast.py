@@ -43,6 +43,7 @@ from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.failures.trial import try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of, failure_brief
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
+from hvgui.lab.forecasts.finding_remarks import critical_warnings, restart_warnings, with_warnings
 from hvgui.lab.forecasts.forecast_text import describe_forecast, forecast_brief
 from hvgui.lab.forecasts.growth import growth_forecast_text, outgrows_pool
 from hvgui.lab.forecasts.guessed_times import doubt_of, real_blackout, with_time_range
@@ -66,7 +67,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from hvgui.requests.nodes.shutdown import ShutDownCluster
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.verdicts.failures import place_failure
 
 RUNS = 5
@@ -374,8 +375,14 @@ def _summary(
     brief = first.brief or forecast_brief(text, draft, unsaid)
     if gain and brief.rating is Rating.GOOD and outgrows_pool(cluster, request):
         brief = replace(brief, rating=Rating.WARNING)
+    in_view = restart_warnings(cluster, first.ended)
+    problems = tuple(dict.fromkeys((*in_view, *draft.problems)))
+    if isinstance(request, ShutDownNode) and first.accepted:
+        in_view += critical_warnings(cluster, (request,))
+    brief = with_warnings(brief, in_view)
     return replace(
         draft,
+        problems=problems,
         message=" ".join(filter(None, (text, doubt_of(draft.time_range), unsaid.warning))),
         seconds_of_work=seconds_of_work,
         consequences=first.consequences,

@@ -33,6 +33,7 @@ from hvgui.lab.failures.rest import is_reacting
 from hvgui.lab.failures.trial import FailureTrial
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.finding_remarks import critical_warnings, with_warnings
 from hvgui.lab.forecasts.guessed_times import doubt_of, with_time_range
 from hvgui.lab.messages.frames import Forecast, Milestones, RestartSummary, Span
 from hvgui.requests.checks.drain_checks import stay_lines, still_there
@@ -120,6 +121,12 @@ def forecast_drain(
     basis = rests_on(worse)
     if estimate := unmeasured_speed_text(world.cluster, ended):
         basis = Detail(basis.link, (estimate, *basis.lines))
+    brief = brief_of(
+        f"{text.removesuffix('.')}, but not all can leave." if result == "failed" and left else text,
+        RATINGS.get(result, Rating.BAD),
+        (*stays, *forecast_remarks(worse), *notes),
+        (basis,),
+    )
     draft = Forecast(
         result,
         " ".join(filter(None, (text, doubt_of(time_range), *unread, *left, worse.warning, drives))),
@@ -129,12 +136,7 @@ def forecast_drain(
         seconds_of_work=clock() - began,
         consequences=worse,
         is_of_cluster=True,
-        brief=brief_of(
-            f"{text.removesuffix('.')}, but not all can leave." if result == "failed" and left else text,
-            RATINGS.get(result, Rating.BAD),
-            (*stays, *forecast_remarks(worse), *notes),
-            (basis,),
-        ),
+        brief=with_warnings(brief, critical_warnings(world.cluster, drains)),
         aftermath=aftermath_of(world.cluster, fork),
     )
     return with_time_range(draft, time_range)

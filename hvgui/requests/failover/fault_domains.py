@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import San
+from hvgui.cluster.rules.effects import Effect, failing_over
 from hvgui.cluster.rules.quorum import FaultDomain, has_witness, has_witness_without_site, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.pool_checks import offline_warnings
@@ -18,6 +19,7 @@ from hvgui.requests.core.powershell import comment, get, get_role, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, san_name, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names, vm_name
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan, SanRequest
 
@@ -206,7 +208,11 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
             found = (warning("vms-die", f"{count} in {name} will fail."),)
         above = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
         found += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
-        return (*found, *offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
+        found += (*offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
+        return with_findings(self, cluster, found)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return failing_over(cluster, nodes_in(cluster, self.place))
 
     def _witness_problems(self, cluster: Cluster, name: str) -> Iterator[Problem]:
         """Warn that the file share witness fails as well, or that it's only assumed to survive."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
@@ -11,6 +11,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.effects import Effect, failing_over
 from hvgui.cluster.rules.misconfigurations import (
     STOPPED_SERVICE,
     UNSIGNED_DRIVER,
@@ -27,6 +28,7 @@ from hvgui.requests.checks.pool_checks import leaving_warnings
 from hvgui.requests.core.powershell import comment, is_2012, quoted
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name
+from hvgui.requests.findings.join import with_findings
 
 _REGISTRY = "HKLM:\\SYSTEM\\CurrentControlSet\\Control\\CrashControl"
 
@@ -37,6 +39,12 @@ class CrashNode(NodeRequest, frozen=True, tag="crash-node"):
     acts_over_time = True
     title_text = "Simulate failure of {node}"
     cmdlet = "# No cmdlet lets {node} crash."
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return failing_over(cluster, (self.node,))
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         name = node_name(cluster, self.node)
@@ -80,6 +88,12 @@ class HangClusterService(NodeRequest, frozen=True, tag="hang-cluster-service"):
     title_text = "Simulate an unresponsive Cluster service on {node}"
     cmdlet = "# No cmdlet lets the Cluster service on {node} hang."
 
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return failing_over(cluster, (self.node,))
+
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         node = cluster.nodes[self.node]
         if not node.is_up:
@@ -96,6 +110,14 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
     acts_over_time = True
     title_text = "Simulate a crash of the Cluster service on {node}"
     cmdlet = "# On {node}, run Stop-Process -Name clussvc -Force."
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return with_findings(self, cluster, super().check(cluster))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        if cluster.profile.failures.isolates:
+            return ()  # Its VMs wait for the service.
+        return failing_over(cluster, (self.node,))
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         node = cluster.nodes[self.node]

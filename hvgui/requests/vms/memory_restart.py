@@ -52,9 +52,14 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         """Check all three steps, so that a VM isn't shut down if it couldn't start again. `scratch` is changed."""
         if refusals := ShutDownVm(self.vm).refusals(scratch):
             return refusals
+        # The advice of a finding is that for the VM as it is now, while it runs.
+        warnings = with_findings(self, scratch, ())
         off = _turned_off(scratch.vms[self.vm])
         scratch.put(off)
-        return with_findings(self, scratch, self._problems_while_off(scratch, off))
+        problems = self._problems_while_off(scratch, off)
+        if blockers(problems):
+            return problems
+        return (*warnings, *problems)
 
     def _problems_while_off(self, cluster: Cluster, off: VirtualMachine) -> tuple[Problem, ...]:
         problems = self.change.problems_of(cluster, off)

@@ -24,6 +24,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
@@ -57,6 +58,8 @@ ACTIONS: dict[type[Request], set[RequestAction]] = {
     **dict.fromkeys((AddDisks, ImportVm, NewVm), _WRITE),
     CloneVm: _WRITE | {RequestAction.COPY},
     RecordExport: {RequestAction.COPY},
+    **dict.fromkeys((CrashNode, HangClusterService), _START),
+    CrashClusterService: set(),
     ResumeNode: _LIVE,
     DrainNode: _LIVE | {RequestAction.DRAIN},
     StopClusterService: _STOP_SERVICE,
@@ -70,10 +73,10 @@ accept-risk add-adapter add-affinity-rule add-controller add-csv add-drives add-
 add-readings add-switch assign-device bring-volume-online cancel-add-disks cancel-expand-disk cancel-import
 cancel-maintenance cancel-memory-change cancel-migration cancel-snapshot cancel-storage change-drive-letter
 change-tags clear-quarantine confirm-table correct-memory-writes correct-node-memory correct-node-processors
-correct-san-speed correct-vm-size correct-volume-size crash-cluster-service crash-node create-lun create-partition
+correct-san-speed correct-vm-size correct-volume-size create-lun create-partition
 create-volume cut-link delete-disk-file delete-partition delete-saved-state delete-vm disable-storage-maintenance
 dismiss-tip enable-csv enter-copy-time enter-migration-time extend-lun extend-volume fail-drive fail-fault-domain
-fail-lun fail-path fail-san fail-witness-share force-quorum format-partition generalise hang-cluster-service
+fail-lun fail-path fail-san fail-witness-share force-quorum format-partition generalise
 heal-network implement-tip initialise-disk install-integration-services install-updates make-highly-available
 misconfigure-node move-coordinator move-lun new-server partition-network pause pause-node power-on-node present-lun
 release-devices remove-adapter remove-affinity-rule remove-controller remove-csv remove-disk remove-group-set
@@ -90,7 +93,10 @@ take-volume-offline turn-off-maintenance turn-off-redirected-access turn-on-main
 update-functional-level update-vm-version
 """
 WITHOUT_EFFECTS = frozenset(_WITHOUT_EFFECTS.split())
-"""The requests that no finding endangers: settings, repairs, simulated failures, and those that ask another one."""
+"""The requests that no finding endangers: settings, repairs, most failures, and those that ask another one.
+
+The failure of a place has the effects of `CrashNode`, and a test of its own, because these clusters have no places.
+"""
 _GUID = "00000000-0000-0000-0000-0000000000aa"
 
 
@@ -103,6 +109,8 @@ def requests_in(cluster: Cluster) -> Iterator[tuple[Request, Cluster]]:
     for node in cluster.nodes:
         for kind in (DrainNode, StopClusterService, ShutDownNode, EnableStorageMaintenance):
             yield kind(node), cluster
+        for failure in (CrashNode, HangClusterService, CrashClusterService):
+            yield failure(node), cluster
         for volume in cluster.volumes:
             yield NewVm("New", _GUID, node, size_bytes=GIB, volume=volume), cluster
         off = (_off(cluster.vms[vm]) for vm in cluster.vms_on(node))

@@ -1,0 +1,76 @@
+"""Forecasts and dialogs tell the findings that the simulation runs without, in Health's words and in view."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from endangered_requests import AILMENTS
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.new_world import new_world
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.vms.lifecycle import ResetVm
+from hvgui.requests.vms.memory_restart import RestartWithMemory
+
+KESSEL = VmId(0)
+HV1, HV2 = NodeId(0), NodeId(1)
+
+
+def forecast_in(cluster: Cluster, request: Request) -> Forecast:
+    return forecast(new_world(cluster.record(), seed=1), request, runs=1, clock=lambda: 0.0)
+
+
+def warning_of(cluster: Cluster, kind: str) -> str:
+    (problem,) = (problem for problem in ResetVm(KESSEL).check(cluster) if problem.cause == kind)
+    return str(problem)
+
+
+@pytest.mark.quick_cases("chain-broken")
+@pytest.mark.parametrize("kind", ["chain-broken", "checkpoint-failed", "missing-iso"])
+def test_failure_warns_of_what_endangers_the_starts(kind: str) -> None:
+    _, cluster = AILMENTS[kind].clusters()
+    result = forecast_in(cluster, CrashNode(HV1))
+    assert result.brief is not None
+    assert warning_of(cluster, kind) in map(str, CrashNode(HV1).check(cluster))
+    assert list(map(str, result.problems)).count(warning_of(cluster, kind)) == 1
+    assert warning_of(cluster, kind) in result.brief.text.splitlines()
+    assert result.brief.rating.is_trouble
+    assert "None stays offline" not in result.brief.text
+
+
+def test_failure_of_a_rack_warns_too() -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    cluster.put(replace(cluster.nodes[HV1], rack="Left"))
+    assert warning_of(cluster, "chain-broken") in map(str, FailPlace(rack="Left").check(cluster))
+
+
+@pytest.mark.thorough
+def test_failure_of_another_node_stays_quiet() -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    assert [problem for problem in forecast_in(cluster, CrashNode(HV2)).problems if problem.cause] == []
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("request_", [DrainNode(HV1), StopClusterService(HV1), ShutDownNode(HV1)])
+def test_critical_finding_leads_the_forecast_of_a_drain(request_: Request) -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    brief = forecast_in(cluster, request_).brief
+    assert brief is not None
+    assert warning_of(cluster, "chain-broken") in brief.text.splitlines()[:3]
+    assert brief.rating is Rating.WARNING
+
+
+def test_restart_for_memory_gives_the_advice_for_a_running_vm() -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    settings = replace(cluster.vms[KESSEL].memory.settings, buffer_percent=30)
+    problems = RestartWithMemory(KESSEL, settings).try_on(cluster.fork())
+    assert [str(problem) for problem in problems if problem.cause] == [warning_of(cluster, "chain-broken")]
