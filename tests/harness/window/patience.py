@@ -21,7 +21,7 @@ PATIENCE_SECONDS = 150
 """The limit of all waiting, even while something is at work."""
 QUIET_SECONDS = 10.0
 """How long nothing may be at work. It is longer than the timers that stories wait for."""
-MAX_STEPS = 4_000
+MAX_STEPS = 1_500
 """The steps of a playing clock that count as work. No story needs half as many for one wait."""
 _IDLE_PROCESSOR_SECONDS = 0.1
 _TESTS = str(Path(__file__).resolve().parents[2])
