@@ -108,6 +108,7 @@ _KINDS = {
 }
 _MAX_TOLD = 2
 """How many failures a sentence names. The others are counted."""
+_MAX_NAMED_STOPS = 4
 
 
 # An incident as a whole
@@ -275,13 +276,18 @@ def _rounded_up(time_ns: int, moment: MomentText) -> str:
 def _outage_title(incident: IncidentAccount) -> str:
     if incident.parts and not incident.is_simulated:
         part = incident.parts[0]
-        was_on_purpose = part.cause is IncidentCause.REQUESTED_RESTART or part.symptom is Symptom.SERVICE_STOPPED
-        if incident.lost_quorum and was_on_purpose:
+        if _is_stop_of_cluster(incident, part):
             return "The whole cluster stopped"
         if part.quarantine is not None:
             return f"{part.name} was quarantined"
     first, _ = _failures(incident)[0]
     return first
+
+
+def _is_stop_of_cluster(incident: IncidentAccount, part: IncidentPart) -> bool:
+    """Return whether a node was stopped on purpose, in an incident that stopped the real cluster."""
+    was_on_purpose = part.cause is IncidentCause.REQUESTED_RESTART or part.symptom is Symptom.SERVICE_STOPPED
+    return incident.lost_quorum and was_on_purpose and not incident.is_simulated
 
 
 def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
@@ -292,23 +298,32 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
         return [("VMs were interrupted", incident.began_ns)]
     places = (part for part in incident.parts if part.kind is IncidentPartKind.PLACE)
     places_failed_ns = {_failed_ns(incident, place) for place in places}
-    together: dict[tuple[str, str, int], list[IncidentPart]] = {}
+    together: dict[tuple[str, str, int | None], list[IncidentPart]] = {}
     for part in incident.parts:
         failed_ns = _failed_ns(incident, part)
         pattern = _failure_pattern(part)
         if incident.is_continuation and part.cause is IncidentCause.UNKNOWN and failed_ns <= incident.began_ns:
             pattern = "{name} {was} out when the lab began"
+        second: int | None = failed_ns // NANOSECONDS
+        if _is_stop_of_cluster(incident, part):
+            second = None  # Stopping the nodes in turn is one act.
         # A site stands for what is in it.
         if part.kind is IncidentPartKind.PLACE or failed_ns not in places_failed_ns:
-            together.setdefault((pattern, part.reached_from, failed_ns // NANOSECONDS), []).append(part)
-    return [(_words_for(key[0], parts), _failed_ns(incident, parts[0])) for key, parts in together.items()]
+            together.setdefault((pattern, part.reached_from, second), []).append(part)
+    failures = []
+    for (pattern, _, second), parts in together.items():
+        words = _words_for(pattern, parts)
+        if second is None and len(parts) > 1:
+            words = f"{_words_for(pattern, parts, _MAX_NAMED_STOPS)}, beginning"
+        failures.append((words, _failed_ns(incident, parts[0])))
+    return failures
 
 
-def _words_for(pattern: str, parts: Sequence[IncidentPart]) -> str:
+def _words_for(pattern: str, parts: Sequence[IncidentPart], max_names: int = 2) -> str:
     names = list(dict.fromkeys(part.name for part in parts))
     nodes = list(dict.fromkeys(part.reached_from for part in parts))
     grammar = {"was": plural(len(names), "was", "were"), "s": plural(len(names), "", "s")}
-    return pattern.format(name=list_names(names, 2), node=list_names(nodes, 2), **grammar)
+    return pattern.format(name=list_names(names, max_names), node=list_names(nodes, 2), **grammar)
 
 
 def _failed_ns(incident: IncidentAccount, part: IncidentPart) -> int:

@@ -333,3 +333,26 @@ def test_crashes_without_a_restart_between_them_are_all_counted() -> None:
         logs.vm(25 * crash, "A", 18590, "ERP", "0")
     (loop,) = series_of(logs.told().incidents)
     assert loop.title() == "The guest of ERP crashed 50 times"
+
+
+@pytest.mark.parametrize("apart_seconds", [0, 1, 25])
+def test_requested_shutdowns_of_all_nodes_are_one_sentence(apart_seconds: int) -> None:
+    logs = WrittenLogs("A B C D")
+    for turn, node in enumerate("ABCD"):
+        logs.clean_restart(1000 + turn * apart_seconds, node)
+    expected = "A, B, C and D were shut down on request, beginning at 1000. The cluster lost quorum."
+    assert sentence(logs.incident()).startswith(expected)
+
+
+def test_no_more_vms_are_suspected_once_all_are_named() -> None:
+    logs = two_nodes()
+    logs.clean_restart(1000, "NODE1")
+    logs.clean_restart(1002, "NODE2")
+    logs.vm(1010, "NODE1", 18510, "SQL")
+    logs.vm(1300, "NODE1", 18596, "SQL")
+    cluster = cluster_with()
+    assert "More VMs" not in sentence(logs.incident(cluster=cluster))
+    with_another = Cluster(replace(cluster.record(), vms=(*cluster.record().vms, small_vm(1))))
+    assert "More VMs" in sentence(logs.incident(cluster=with_another))
+    assert "More VMs" in sentence(logs.incident(("NODE2", WindowsLog.WORKER), cluster=cluster))
+    assert "More VMs" in sentence(logs.incident())

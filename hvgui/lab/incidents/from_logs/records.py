@@ -11,6 +11,7 @@ from itertools import pairwise
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import (
@@ -26,6 +27,7 @@ from hvgui.cluster.results.incident import (
     VmOutage,
     VmRecovery,
 )
+from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.values.windows_errors import error_meaning
 from hvgui.lab.incidents.from_logs import ends
 from hvgui.lab.incidents.from_logs.all_events import logged_events
@@ -73,7 +75,11 @@ class LogAccountWriter:
         self._zone: tzinfo | None = None
         self._key_counts: dict[str, int] = {}
         self._nodes: dict[str, Node] = {}
+        self._every_vm: set[LoggedVm] = set()
+        """Empty: it isn't known which VMs the cluster has."""
         if cluster is not None:
+            if not any(gap.topic in (Topic.NODE, Topic.VMS) for gap in open_gaps(cluster)):
+                self._every_vm = vms.every_vm()
             self._nodes = {node_key(node.name): node for node in cluster.nodes.values()}
             with suppress(ValueError):  # A made-up cluster was never read.
                 self._zone = datetime.fromisoformat(cluster.collected).tzinfo
@@ -126,11 +132,12 @@ class LogAccountWriter:
         )
         if kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
             return account
+        has_all_vms = all(self._has_all_vms(failure, last_ms) for failure in failures)
         account = replace(
             account,
             vms=self._vms(hits, last_ms),
             roles=self._vms([role for failure in failures for role in failure.roles], last_ms),
-            has_all_vms=all(self._has_all_vms(failure, last_ms) for failure in failures),
+            has_all_vms=has_all_vms or self._names_every_vm(hits, began_ms, last_ms),
             lost_quorum=any(failure.lost_quorum for failure in failures),
             stopped_seconds=ends.stopped_seconds(failures),
             blind_spots=self._blind_spots_between(began_ms, last_ms),
@@ -222,6 +229,13 @@ class LogAccountWriter:
         elif failure.kind is IncidentPartKind.NODE and (failure.has_unexplained_start or not failure.names_its_vms):
             return False
         return all(self._logs.coverage.covers(node, WindowsLog.WORKER, failure.began_ms, last_ms) for node in nodes)
+
+    def _names_every_vm(self, hits: list[LoggedInterruption], began_ms: int, last_ms: int) -> bool:
+        """Return whether no VM is left that could have been interrupted without an event."""
+        if not self._every_vm or not self._every_vm <= {hit.vm for hit in hits}:
+            return False
+        coverage = self._logs.coverage
+        return all(coverage.covers(node, WindowsLog.WORKER, began_ms, last_ms) for node in self._logs.node_names)
 
     def _parts(self, failures: list[LoggedFailure], last_ms: int) -> tuple[IncidentPart, ...]:
         """A part that fails repeatedly is listed once, with its first cause."""

@@ -49,6 +49,10 @@ class LoggedVms:
             if vm.record is None and self._by_name[vm.name.casefold()] not in logged:
                 self._by_name[vm.name.casefold()] = vm
 
+    def every_vm(self) -> set[LoggedVm]:
+        """Return the VMs that the cluster has, and those that Hyper-V has logged."""
+        return set(self._by_guid.values())
+
     def of_worker(self, entry: LogEntry) -> LoggedVm:
         """Return the VM of one of Hyper-V's events."""
         return self._by_fields[entry.event.fields[:2]]
