@@ -43,6 +43,7 @@ _MEMBER_COUNTS = {
     Kind.SWITCHES: ("{count} virtual switch", "{count} virtual switches"),
 }
 _TROUBLE = ("bad", "warning")
+_FAILED = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 _MAX_NAMED_TROUBLES = 12
 
 
@@ -90,7 +91,7 @@ class CalmStatus(QObject):
         if ref.kind in _MEMBER_COUNTS:
             return _of_group(self._view, ref)
         if ref.kind is Kind.EVENTS:
-            return calm(tr("No failure or maintenance is known to be in progress."))
+            return _of_events(self._view)
         return _of_object(self._view, ref)
 
     def _on_refresh(self, refresh: Refresh) -> None:
@@ -203,6 +204,28 @@ def _of_group(view: ClusterView, ref: Ref) -> Status:
     return calm(title, tone=tints[worst], ways=(*repairs, show), findings=findings)
 
 
+def _of_events(view: ClusterView) -> Status:
+    """An incident that is over, or that came before the lab, may have left something failed or paused."""
+    cluster = view.cluster
+    tints = {node: cell_icon(view, node)[1] for node in _members(view, Ref(Kind.NODES))}
+    for kind in (Kind.VOLUMES, Kind.STORAGE, Kind.NETWORKS):
+        tints |= {member: "bad" for member in _members(view, Ref(kind)) if cell_icon(view, member)[1] == "bad"}
+    if any(view.states[state] for state in _FAILED):
+        tints = {vm_ref(vm.id): "bad" for vm in cluster.vms.values() if vm.state in _FAILED} | tints
+    troubled = [member for tone in _TROUBLE for member in tints if tints[member] == tone]
+    if not troubled:
+        return calm(tr("No failure or maintenance is known to be in progress."))
+    named = troubled[:_MAX_NAMED_TROUBLES]
+    findings = tuple(Remark(Rating(tints[ref]), f"{ref_name(cluster, ref)}: {_state_of(view, ref)}.") for ref in named)
+    worst = troubled[0]
+    name = ref_name(cluster, worst)
+    show = StatusAction(tr("Show {name}", name=name), SHOW_OBJECT, (worst,))
+    if len(troubled) == 1:
+        return calm(f"{name}: {_state_of(view, worst)}", tone=tints[worst], ways=(show,))
+    title = tr("{count} objects need attention", count=f"{len(troubled):,}")
+    return calm(title, tone=tints[worst], ways=(show,), findings=findings)
+
+
 def _members(view: ClusterView, ref: Ref) -> list[Ref]:
     cluster = view.cluster
     match ref.kind:
@@ -224,7 +247,9 @@ def _state_of(view: ClusterView, ref: Ref) -> str:
     """Return an object's state, also where the tree shows a figure or nothing in its place."""
     cluster = view.cluster
     state = state_text(view, ref)
-    if ref.kind is Kind.VOLUME:
+    if ref.kind is Kind.VM:
+        state = vm_status(cluster, cluster.vms[ref.vm])
+    elif ref.kind is Kind.VOLUME:
         volume = cluster.volumes[VolumeId(ref.number)]
         if fullness(volume).is_trouble and is_use_known(cluster, volume):
             share = format_percent(volume.used_bytes / max(1, volume.size_bytes))

@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QFrame, QWidget
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.incident import IncidentAccount, VmOutage, WhatHappened
 from hvgui.cluster.results.incident_text import incident_title, vm_sentence
-from hvgui.gui.features.history.incidents.moments import moments_of
+from hvgui.gui.features.history.incidents.moments import is_in_lab_time, lab_time_text, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
@@ -93,7 +93,10 @@ class VmOutagesCard(QFrame):
             self._column.addWidget(self._lines[-1])
         moment = moments_of(self._view)
         for line, (account, outage) in zip(self._lines, shown, strict=False):
-            line.time.setText(moment(account.began_ns))
+            began = moment(account.began_ns)
+            if is_in_lab_time(self._view, account):
+                began = lab_time_text(account.began_ns)
+            line.time.setText(began)
             line.sentence.setText(f"{incident_title(account)}. {vm_sentence(outage)}")
             line.link.setAccessibleDescription(line.sentence.text())
         for number, line in enumerate(self._lines):

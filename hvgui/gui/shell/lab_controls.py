@@ -143,7 +143,8 @@ class LabControls(QObject):
         self._show_past()
         self._show_pace(bridge.pace)
         self.show_keeping()
-        self.time_row.set_calendar(bridge.cluster.calendar)
+        has_logs = bridge.following is None and bridge.account.has_windows_logs()
+        self.time_row.set_calendar(bridge.cluster.calendar, has_logs=has_logs)
         self.time_row.show_clock(bridge.time_ns)
         self._follow(Refresh(nodes=set(bridge.cluster.nodes), things=True))
 

@@ -35,6 +35,7 @@ class TimeRow(QWidget):
 
     speed_wanted = Signal(float)
     """Emitted with simulated seconds per second, or infinity for as fast as possible."""
+    _dated_from_ns = 0
 
     def __init__(self, registry: CommandRegistry, parent: QWidget) -> None:
         super().__init__(parent)
@@ -126,8 +127,11 @@ class TimeRow(QWidget):
         if not self._is_dragged:
             self.paused.setVisible(not self._playing and not self._clock.isHidden())
 
-    def set_calendar(self, calendar: Calendar) -> None:
-        """Use the calendar of another lab."""
+    def set_calendar(self, calendar: Calendar, *, has_logs: bool = False) -> None:
+        """Use the calendar of another lab. With Windows' logs, the hours before its reading have no date."""
+        self._dated_from_ns = 0
+        if has_logs:
+            self._dated_from_ns = calendar.read_ns
         self._dates = None if calendar.first_day is None else calendar
         dated = "Lab clock, in the cluster's time zone. Events and graphs count the days from {day}, when it was read."
         self._clock.setToolTip(tr("Lab clock") if self._dates is None else tr(dated, day=calendar.day(0)))
@@ -135,7 +139,9 @@ class TimeRow(QWidget):
     def show_clock(self, time_ns: int) -> None:
         """Show the lab's clock, with its day and date if it has them."""
         words = format_clock(time_ns).rpartition(".")[0]
-        if self._dates is not None:
+        if time_ns < self._dated_from_ns:
+            words = tr("Lab time {time}", time=words)  # With a date, what Windows logged would seem to lie ahead.
+        elif self._dates is not None:
             words = f"{self._dates.day(time_ns)}, {words.rpartition(' ')[2]}"
         if words != self._clock.text():
             self._clock.setText(words)

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
@@ -14,14 +15,17 @@ from followed_failures import FailingCluster
 from followed_window import FollowedWindow
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.time_row import TimeRow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.shipped import shipped_file
+from small_cluster import small_record, small_vm
 from stepped_source import SteppedSource
 from user_actions import label_text, select_object
 
@@ -102,13 +106,48 @@ def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application
         "TEST2 was turned off",
         "Errors that hvgui can't place",
     ]
-    # The lab's clock shows 00:00 of that day.
-    assert texts[1].line.startswith("03:12, 4 h before the reading.")
+    assert label_text(app.window, "clock") == "Lab time 00:00:00"
+    assert texts[1].line.startswith("03:12, 4 h before the lab began.")
     assert label_text(page, "incident sentence").startswith("LARK-HV3 crashed at 03:12 on Thu 22 Oct.")
     assert "before this lab began" in label_text(page, "earlier than the lab")
     assert not page.detail.go_to.isVisible()
     page.select(panes.cluster_view.what_happened().outages[5].key)
     assert "24 times" in label_text(page, "incident sentence")
+
+
+@pytest.mark.thorough
+def test_simulated_crash_has_no_date_that_competes_with_the_logs(qtbot: QtBot, app: Application) -> None:
+    select_object(app, EVENTS)
+    rows = app.window.panes.details.shown_tab.list.rows
+    app.bridge.submit(CrashNode(NodeId(0)))
+    qtbot.waitUntil(lambda: rows.texts(0).title == "LARK-HV1 failed")
+    assert rows.texts(0).line.startswith("Lab time 00:00:00.")
+    assert rows.texts(0).sentence.startswith("LARK-HV1 failed at lab time 00:00:00.")
+    assert "before the lab began" in rows.texts(1).line
+    app.window.findChild(TimeRow).show_clock(app.bridge.cluster.calendar.read_ns)
+    assert label_text(app.window, "clock").startswith("Thu 22 Oct, ")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [(VmState.RUNNING, "No failure"), (VmState.CRITICAL, "VM00: Failed"), (VmState.PAUSED_CRITICAL, "VM00: Paused")],
+)
+def test_status_line_names_what_was_already_failed(
+    furnished: Callable[[ClusterRecord], Application], state: VmState, expected: str
+) -> None:
+    vm = replace(small_vm(state=state), is_failed=state is VmState.CRITICAL)
+    app = furnished(small_record((vm,)))
+    select_object(app, EVENTS)
+    assert app.window.panes.page.status_line.sentence.startswith(expected)
+
+
+@pytest.mark.thorough
+def test_status_line_names_each_failed_vm_once(furnished: Callable[[ClusterRecord], Application]) -> None:
+    vms = tuple(replace(small_vm(number, state=VmState.CRITICAL), is_failed=True) for number in range(2))
+    app = furnished(small_record(vms))
+    select_object(app, EVENTS)
+    assert app.window.panes.page.status_line.sentence == "2 objects need attention. VM00: Failed. VM01: Failed."
 
 
 @pytest.mark.thorough

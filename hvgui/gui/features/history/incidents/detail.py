@@ -16,7 +16,7 @@ from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
 from hvgui.gui.features.history.incidents.chart import IncidentChartView
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
-from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far, reading_remark
+from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -100,7 +100,7 @@ class IncidentDetail(Panel):
         self._earlier.setVisible(self._is_before_lab(entry))
         self._forecast.look_for_change()
         self._forecast.watch(is_wanted=self._has_forecast())
-        self.chart.show_incident(self.account, self._drawn_until_ns(), clock_of(self._view))
+        self.chart.show_incident(self.account, self._drawn_until_ns(), clock_of_incident(self._view, self.account))
         self._evidence.show_entry(entry)
         self.replay.show_incident(self.account)
         self._show_go_to()
@@ -134,7 +134,8 @@ class IncidentDetail(Panel):
         self.go_to.setVisible(self.account is not None and self._earlier.isHidden())
         if self.account is None:
             return
-        self.go_to.setText(tr("Go to {time}", time=clock_of(self._view).short(self.account.visible_ns)))
+        clock = clock_of_incident(self._view, self.account)
+        self.go_to.setText(tr("Go to {time}", time=clock.short(self.account.visible_ns)))
         reason = self._why_not_shown(self.account)
         self.go_to.setEnabled(not reason)
         self.go_to.setToolTip(reason or tr("Shows the cluster as it was at that moment."))

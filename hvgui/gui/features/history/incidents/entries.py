@@ -22,7 +22,7 @@ from hvgui.cluster.results.incident_series import IncidentSeries, condensed, ser
 from hvgui.cluster.results.incident_text import MomentText
 from hvgui.cluster.values.calendar import MINUTE_NS, format_time_of_day
 from hvgui.gui.cards.panels import TONE_ICONS
-from hvgui.gui.features.history.incidents.moments import age_at_reading, moments_of
+from hvgui.gui.features.history.incidents.moments import age_at_reading, is_in_lab_time, lab_time_text, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import counted, tr
 
@@ -53,6 +53,7 @@ class HappenedEntry(NamedTuple):
     is_new: bool = False
     age: str = ""
     """What has to be said with its time."""
+    is_in_lab_time: bool = False
 
     @property
     def account(self) -> IncidentAccount | None:
@@ -87,6 +88,8 @@ class HappenedEntry(NamedTuple):
         """Word it. That goes through all of its VMs, so it's only done for the entries in sight."""
         if isinstance(self.subject, EntryTexts):
             return self.subject
+        if self.is_in_lab_time:
+            moment = lab_time_text
         series = self.subject
         tone = series.rating().value
         icon = _ICONS.get(series.latest.kind, TONE_ICONS[tone])
@@ -97,6 +100,8 @@ class HappenedEntry(NamedTuple):
             line = f"{line}, {self.age}"
         elif self.age:
             line = series.line(lambda time_ns: f"{format_time_of_day(time_ns)}, {self.age}")
+        elif self.is_in_lab_time:
+            line = line[:1].upper() + line[1:]
         return EntryTexts(series.title(), line, series.sentence(moment), tone, icon)
 
 
@@ -125,7 +130,8 @@ def entries_of(view: ClusterView) -> list[HappenedEntry]:
 def _incident_entry(view: ClusterView, series: IncidentSeries) -> HappenedEntry:
     latest = series.latest
     is_new = view.last_look.is_new(latest)
-    return HappenedEntry(series.key, series, (), latest.blind_spots, is_new, age_at_reading(view, latest))
+    age = age_at_reading(view, latest)
+    return HappenedEntry(series.key, series, (), latest.blind_spots, is_new, age, is_in_lab_time(view, latest))
 
 
 def news_line(view: ClusterView) -> str:

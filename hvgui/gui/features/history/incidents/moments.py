@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.results.incident_text import MomentText
-from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.exchange.reports.incident_clock import IncidentClock, utc_offset_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.terms import local_ns
@@ -33,18 +33,37 @@ def moments_of(view: ClusterView) -> MomentText:
     return partial(clock.seen_from, view.time_ns)
 
 
+def is_in_lab_time(view: ClusterView, account: IncidentAccount | None) -> bool:
+    """Return whether something was simulated in the hours that an imported lab's logs tell too. It has no date."""
+    if account is None or view.bridge.following is not None or not view.bridge.account.has_windows_logs():
+        return False
+    return account.began_ns < view.cluster.calendar.read_ns and account.is_simulated
+
+
+def clock_of_incident(view: ClusterView, account: IncidentAccount | None) -> IncidentClock:
+    """Return the clock for an incident's chart."""
+    if is_in_lab_time(view, account):
+        return IncidentClock(Calendar())
+    return clock_of(view)
+
+
+def lab_time_text(time_ns: int) -> str:
+    """Return `lab time 00:00:30`."""
+    return tr("lab time {time}", time=IncidentClock(Calendar()).short(time_ns))
+
+
 def age_at_reading(view: ClusterView, account: IncidentAccount) -> str:
-    """Return `4 h before the reading` for what an imported lab's logs tell. Empty for anything else.
+    """Return `4 h before the lab began` for what an imported lab's logs tell of its first day. Empty for the rest.
 
     Such a lab's clock begins at the midnight before its reading, so last night's times would seem to lie ahead.
     """
     until_ns = view.what_happened().logged_until_ns
-    if until_ns is None or account.is_simulated or account.began_ns < view.time_ns:
+    if until_ns is None or account.is_simulated or account.began_ns < 0:
         return ""
     minutes = max(1, (until_ns - account.began_ns) // MINUTE_NS)
     if minutes < 90:
-        return tr("{minutes} min before the reading", minutes=minutes)
-    return tr("{hours} h before the reading", hours=round(minutes / 60))
+        return tr("{minutes} min before the lab began", minutes=minutes)
+    return tr("{hours} h before the lab began", hours=round(minutes / 60))
 
 
 def reading_remark(view: ClusterView) -> str:
