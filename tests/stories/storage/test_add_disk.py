@@ -296,6 +296,8 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     assert dialog.verdict.property("tone") == "bad"
     assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "2  New disk")]
     assert new_space(dialog) == [pytest.approx(1000 * GIB)]
+    assert_in_view(qtbot, dialog, dialog.graphs.range_chart, 48)
+    press(qtbot, dialog, "effect on volume")
     assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, 48)
     assert dialog.graphs.effect.free_space.curves[0].forecast[1][-1] == pytest.approx(24 * GIB, rel=0.01)
 

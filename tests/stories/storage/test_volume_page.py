@@ -227,7 +227,7 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     page = user.sees(MoveFilesPage)
     assert page.next_text == "&Rehearse..."
     page["vms to move"].value = page["vms to move"].value[-1:]
-    user.reads(lambda: page.answer.text, "take about")
+    user.reads(lambda: page.answer.text, "Will take ", " to ", " min.")
     page.window().close()
 
 
