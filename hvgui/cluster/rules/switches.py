@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import lru_cache
 from itertools import islice
@@ -122,6 +123,14 @@ def lacking_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tupl
         if not has_switch(cluster, adapter, node):
             missing[switch_name(cluster, adapter)] = None
     return tuple(missing)
+
+
+def uncommon_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Iterator[str]:
+    """Yield the names of a VM's switches that a node has in the lab, and that some other node lacks."""
+    for adapter in vm.adapters:
+        switch = cluster.switches.get(switch_name(cluster, adapter))
+        if switch is not None and switch.nodes is not None and node in switch.nodes:
+            yield switch.name
 
 
 def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:

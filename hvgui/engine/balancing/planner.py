@@ -42,6 +42,7 @@ from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics.migration_time import guests_of, predicted
+from hvgui.requests.checks.move_warnings import assumed_target_problems
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.findings.join import endangering, warnings_of
 from hvgui.requests.verdicts.assessment import as_side_effect, assess, with_statements
@@ -119,6 +120,7 @@ def plan(
     made = _written(cluster, of, wish, order, timing, emptied, present or loads)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
     made = _with_findings(cluster, made)
+    made = _with_assumed_targets(cluster, made)
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
 
 
@@ -176,6 +178,17 @@ def _with_findings(cluster: Cluster, made: BalancePlan) -> BalancePlan:
     for problem, (first, *_) in warnings_of(endangering(cluster, effects)):
         warnings.append(Statement(Aspect.FINDING, Rating.WARNING, first.title, str(problem), str(problem), first.key))
     return replace(made, assessment=with_statements(made.assessment, warnings))
+
+
+def _with_assumed_targets(cluster: Cluster, made: BalancePlan) -> BalancePlan:
+    """Return the plan with a warning for each kind of assumption without which a move might be refused."""
+    warnings: dict[str, Statement] = {}
+    for move in made.moves:
+        for problem in assumed_target_problems(cluster, (cluster.vms[move.vm],), (move.target,)):
+            text = str(problem)
+            statement = Statement(Aspect.FINDING, Rating.WARNING, "A migration may fail", text, text, problem.code)
+            warnings.setdefault(problem.code, statement)
+    return replace(made, assessment=with_statements(made.assessment, warnings.values()))
 
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:

@@ -28,7 +28,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.numa import nodes_without_spanning
-from hvgui.cluster.rules.switches import NetworkOutages, macs_left
+from hvgui.cluster.rules.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
@@ -135,6 +135,9 @@ class HostRatings:
         doubted = {*self._unread, *self._findings_against(vm)}
         if nodes_without_spanning(self._cluster):
             doubted.update(node for node in self._cluster.nodes if any(numa_problems(self._cluster, vm, node)))
+        for gap in self._cluster.gaps.gaps:
+            if gap.topic is Topic.SWITCHES:
+                doubted.update(node for node in gap.nodes if any(uncommon_switches(self._cluster, vm, node)))
         return doubted
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:

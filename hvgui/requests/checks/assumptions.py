@@ -11,12 +11,13 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, gap_clause, gap_remedy, is_only_assumed, open_gaps_of
 from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.rules.switches import uncommon_switches
 from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -72,6 +73,27 @@ def is_model_unknown(cluster: Cluster, node: NodeId) -> bool:
     if is_only_assumed(cluster, Topic.PROCESSOR_MODELS, record):
         return True
     return is_only_assumed(cluster, Topic.NODE, record) and is_guess(cluster, Input.PROCESSOR_FEATURES, record)
+
+
+def is_model_unread(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether even the name of a node's processor is made up, so that an equal name proves nothing."""
+    for gap in cluster.gaps.gaps:
+        if gap.topic is Topic.PROCESSOR_MODELS and gap.cause in (GapCause.MISSING, GapCause.FAILED):
+            return is_only_assumed(cluster, Topic.PROCESSOR_MODELS, cluster.nodes[node])
+    return False
+
+
+def assumed_switch_warnings(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Warn if a node is only assumed to have a switch of the VM that other nodes lack."""
+    for gap in cluster.gaps.gaps:
+        if gap.topic is not Topic.SWITCHES or to not in gap.nodes or to == vm.owner:
+            continue
+        if switch := next(uncommon_switches(cluster, vm, to), ""):
+            name = cluster.nodes[to].name
+            text = f"It isn't known whether {name} has the virtual switch {switch}, which {vm.name} uses."
+            yield warning(
+                "switch-not-read", text, "Not every node has it. Look that up first, or read the cluster again."
+            )
 
 
 def heartbeat_warnings(vm: VirtualMachine, consequence: str) -> Iterator[Problem]:

@@ -39,7 +39,13 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
-from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, is_guess, is_model_unknown, with_assumed_memory
+from hvgui.requests.checks.assumptions import (
+    RESTS_ON_ASSUMPTION,
+    is_guess,
+    is_model_unknown,
+    is_model_unread,
+    with_assumed_memory,
+)
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
     device_problems,
@@ -164,7 +170,10 @@ def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tupl
     possible."""
     refusals = _processor_refusals(cluster, vm, to)
     source, target = cluster.nodes[vm.owner], cluster.nodes[to]
-    if not refusals and (source.processor.model == target.processor.model or vm.processor_compatibility):
+    is_same_model = source.processor.model == target.processor.model
+    if cluster.gaps.gaps and to != vm.owner and (is_model_unread(cluster, vm.owner) or is_model_unread(cluster, to)):
+        is_same_model = False
+    if not refusals and (is_same_model or vm.processor_compatibility):
         return ()
     unknown = [node.name for node in (source, target) if is_model_unknown(cluster, node.id)]
     is_vendor_read = not any(is_guess(cluster, Input.NODE_PROCESSORS, node) for node in (source, target))

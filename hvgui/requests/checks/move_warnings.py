@@ -5,10 +5,11 @@ Each takes several VMs or nodes, so that a migration, a drain and a patch night 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import drain_targets, leaving_vms
@@ -18,7 +19,9 @@ from hvgui.cluster.rules.numa import nodes_too_narrow_for
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
-from hvgui.requests.checks.migration_checks import network_problems
+from hvgui.requests.checks.assumptions import assumed_switch_warnings
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.migration_checks import network_problems, processor_problems
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names
@@ -76,6 +79,42 @@ def mass_move_problems(
         for problem in numa_problems(cluster, vm, target):
             yield warning(NUMA, problem.message, "Allow NUMA spanning there, or migrate it elsewhere first.")
     yield from later_start_problems(cluster, vms)
+    yield from assumed_target_problems(cluster, vms, targets)
+
+
+def assumed_target_problems(
+    cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    """Warn of the first move that only passes with an assumed processor, and of the first with an assumed switch."""
+    for gap in cluster.gaps.gaps:
+        if gap.topic is Topic.PROCESSOR_MODELS and gap.cause is not GapCause.NOT_ASKED:
+            yield from islice(_unknown_processor_problems(cluster, vms, targets), 1)
+        elif gap.topic is Topic.SWITCHES:
+            moves = _possible_moves(vms, [target for target in targets if target in gap.nodes])
+            yield from islice((problem for vm, to in moves for problem in assumed_switch_warnings(cluster, vm, to)), 1)
+
+
+def _unknown_processor_problems(
+    cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    # There can be thousands of VMs, and those that are alike get the same answer.
+    examples: dict[object, VirtualMachine] = {}
+    for vm in vms:
+        if vm.state.holds_memory and not restarts_to_move(vm):
+            examples.setdefault((vm.owner, vm.possible_owners, vm.processor_compatibility, vm.seen_features), vm)
+    for vm, target in _possible_moves(examples.values(), targets):
+        yield from (
+            problem for problem in processor_problems(cluster, vm, target) if problem.code == "processor-unknown"
+        )
+
+
+def _possible_moves(
+    vms: Iterable[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[tuple[VirtualMachine, NodeId]]:
+    for vm in vms:
+        for target in targets:
+            if target != vm.owner and (vm.possible_owners is None or target in vm.possible_owners):
+                yield vm, target
 
 
 def emptying_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:

@@ -7,12 +7,15 @@ from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off
 from hvgui.cluster.rules.sources import has_unread_disks
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.rules.volume_facts import is_use_known
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.requests.checks.assumptions import assumed_switch_warnings, is_guess
 from hvgui.requests.checks.move_warnings import (
     later_start_problems,
     workgroup_problems,
@@ -42,6 +45,7 @@ def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     """Yield a warning if a move of any kind may not go as in the lab."""
     if cluster.gaps.is_recorded:
         yield from later_start_problems(cluster, (vm,))
+        yield from assumed_switch_warnings(cluster, vm, to)
     yield from _state_problems(cluster, vm)
     if vm.state.holds_memory:
         yield from real_room_problems(cluster, to)
@@ -95,6 +99,26 @@ def real_copy_problems(cluster: Cluster, original: VirtualMachine) -> Iterator[P
     elif cluster.gaps.is_recorded and _has_unread_parent(original):
         text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
         yield warning("files-not-read", text, "Check that the volume also has room for the parent.")
+
+
+def real_space_problems(cluster: Cluster, volume: VolumeId | None) -> Iterator[Problem]:
+    """Yield a warning if files only fit a volume by the size that was assumed for it."""
+    if volume is not None and not is_use_known(cluster, cluster.volumes[volume]):
+        text = f"The free space of {cluster.volumes[volume].name} wasn't read, so it isn't known whether the files fit."
+        yield warning("not-read", text, "Look that up first, or select another location.")
+
+
+def real_file_size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if it isn't known how much there is to copy when a VM's files move."""
+    if not cluster.gaps.is_recorded:
+        return
+    files = [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
+    # Only the file of a checkpoint starts empty. A fixed disk is as large as its size, which may be assumed too.
+    has_empty_file = any(not disk.file_bytes and not disk.parent for disk in files)
+    has_fixed_disk = any(disk.kind is DiskKind.FIXED for disk in files)
+    if has_empty_file or (has_fixed_disk and is_guess(cluster, Input.DISK_SIZES, vm)):
+        text = f"The size of a disk file of {vm.name} wasn't read, so the move can take more space and time."
+        yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
 
 
 def _has_unread_parent(vm: VirtualMachine) -> bool:

@@ -82,7 +82,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         "The target has the VM's virtual switches",
         Handling.REFUSES,
         "Add a switch of the same name.",
-        codes=("no-switch", "switch-unknown"),
+        codes=("no-switch", "switch-not-read", "switch-unknown"),
         why_unknown=unknowns.unread(Topic.SWITCHES, Topic.VM_ADAPTERS),
         fix=fixes.add_switch,
     ),

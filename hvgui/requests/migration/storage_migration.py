@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.assumptions import unless_space_is_assumed
+from hvgui.requests.checks.assumptions import assumed_switch_warnings, unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import NewDisk, folder
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
@@ -42,6 +42,7 @@ from hvgui.requests.checks.migration_checks import (
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.start_checks import dvd_problems
 from hvgui.requests.checks.storage_checks import place_of, remedy_for_lack_of_room, slow_storage_problems
+from hvgui.requests.checks.unread_facts import real_file_size_problems, real_space_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
@@ -196,6 +197,9 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."
             refusal = Problem("no-room", text, "Free space there, or select another location.")
             yield unless_space_is_assumed(cluster, self.volume, needed_bytes, refusal)
+        else:
+            yield from real_space_problems(cluster, self.volume)
+        yield from real_file_size_problems(cluster, vm)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))
@@ -292,6 +296,7 @@ def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Itera
         yield Problem("clustered", text, "Live migrate it, and move its storage separately.")
         return
     yield from target_problems(cluster, vm, to)
+    yield from assumed_switch_warnings(cluster, vm, to)
     yield from network_problems(cluster, vm, to, None)
     parents = tuple(file for file in vm.local_files if file.use is FileUse.PARENT_DISK)
     yield from local_file_problems(cluster, replace(vm, local_files=parents), to)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Iterator
+from copy import deepcopy
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -11,20 +12,24 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Controller, DiskKind
-from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.gaps import doubts, open_gaps
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.hardware import assumed_features, is_recognized
+from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
 from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.conditions.checked import ConditionState, check_conditions
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
@@ -74,6 +79,32 @@ def processors(*models: str) -> Change:
             host["Processors"][0]["Name"] = f"Intel(R) Xeon(R) {model}"
 
     return change
+
+
+def unread_processor(inventory: Json) -> None:
+    del inventory["hosts"][YEW]["Processors"]
+    inventory["hosts"][YEW]["VMHost"]["LogicalProcessorCount"] = 64
+
+
+def unread_switches(inventory: Json) -> None:
+    del inventory["hosts"][YEW]["Switches"]
+
+
+def uncommon_switch(inventory: Json) -> None:
+    """WEB needs a switch that its own node has, that OAK lacks, and that YEW may have."""
+    unread_switches(inventory)
+    inventory["hosts"][ELM]["Switches"].append({"Name": "DMZ", "SwitchType": "External", "NetAdapterNames": ["NIC2"]})
+    vm_in(inventory, "WEB")["NetworkAdapters"][0]["SwitchName"] = "DMZ"
+
+
+def second_volume(inventory: Json) -> None:
+    volume = deepcopy(inventory["sharedVolumes"][0]) | {"Name": "Cluster Disk 2"}
+    volume["SharedVolumeInfo"][0]["FriendlyVolumeName"] = r"C:\ClusterStorage\Volume2"
+    inventory["sharedVolumes"].append(volume)
+
+
+def drain(node: NodeId) -> Probe:
+    return lambda _: DrainNode(node)
 
 
 def migrate(vm: VmId, to: NodeId) -> Probe:
@@ -149,6 +180,11 @@ DEFAULTS = (
     Default(Input.PROCESSOR_FEATURES, ONE_UNKNOWN, migrate(WEB, YEW), WARNS, "processor-unknown"),
     Default(Input.PROCESSOR_FEATURES, ONE_UNKNOWN, migrate(WEB, OAK), Effect.NOTHING),
     Default(Input.PROCESSOR_FEATURES, processors(*["E-2236"] * 3), migrate(WEB, YEW), Effect.NOTHING),
+    Default(Input.PROCESSOR_FEATURES, ONE_UNKNOWN, drain(ELM), WARNS, "processor-unknown"),
+    Default(Input.PROCESSOR_FEATURES, processors(*["E-2236"] * 3), drain(ELM), Effect.NOTHING),
+    Default(Input.PROCESSOR_FEATURES, unread_processor, migrate(WEB, YEW), WARNS, "processor-unknown"),
+    Default(Input.PROCESSOR_FEATURES, unread_processor, drain(ELM), WARNS, "processor-unknown"),
+    Default(Input.PROCESSOR_FEATURES, unread_processor, migrate(WEB, OAK), Effect.NOTHING),
     Default(Input.VOLUME_SIZE, NO_VOLUME_SIZE, add_disk(3000), WARNS, "not-read"),
     Default(Input.VOLUME_SIZE, NO_VOLUME_SIZE, add_disk(3), WARNS, "not-read"),
     Default(Input.RELEASE, NO_RELEASE, migrate(WEB, YEW), UNKNOWN, "M4"),
@@ -170,6 +206,11 @@ DEFAULTS = (
     Default("DVD drives", without("vms.DvdDrives"), add_disk(3), UNKNOWN, "D1"),
     Default("NUMA spanning", without("hosts.VMHost.NumaSpanningEnabled"), migrate(BIG, YEW), UNKNOWN, "M20"),
     Default("switches", without("hosts.Switches"), migrate(WEB, YEW), UNKNOWN, "M5"),
+    Default("switches", unread_switches, migrate(WEB, YEW), UNKNOWN, "M5"),
+    Default("switches", uncommon_switch, migrate(WEB, YEW), WARNS, "switch-not-read"),
+    Default("switches", uncommon_switch, lambda _: QuickMigrate(WEB, YEW), WARNS, "switch-not-read"),
+    Default("switches", uncommon_switch, drain(ELM), WARNS, "switch-not-read"),
+    Default("switches", uncommon_switch, migrate(BIG, YEW), Effect.NOTHING),
     Default("possible owners", without("resources.PossibleOwners"), migrate(WEB, YEW), UNKNOWN, "M12"),
 )
 ONLY_IN_FORECASTS = (
@@ -300,6 +341,40 @@ def test_guest_without_heartbeat_is_not_doubted_if_another_service_answers(sign:
 def test_drain_is_in_doubt_only_if_an_unknown_processor_has_other_ones_beside_it(tmp_path: Path) -> None:
     assert doubts(cluster_of(tmp_path, NEWER_UNKNOWN), Question.DRAIN)
     assert not doubts(cluster_of(tmp_path, processors(*["E-2236"] * 3)), Question.DRAIN)
+
+
+def test_unread_switches_leave_verdicts_open_only_if_a_vm_needs_one_that_a_node_lacks(tmp_path: Path) -> None:
+    for question in (Question.FAILOVER, Question.DRAIN):
+        (gap,) = doubts(cluster_of(tmp_path, uncommon_switch), question)
+        assert (gap.topic, gap.nodes) == (Topic.SWITCHES, (YEW,))
+        assert not doubts(cluster_of(tmp_path, unread_switches), question)
+
+
+def test_unread_processor_leaves_drains_open_and_never_counts_as_checked(tmp_path: Path) -> None:
+    (gap,) = doubts(cluster_of(tmp_path, unread_processor), Question.DRAIN)
+    assert (gap.topic, gap.nodes) == (Topic.PROCESSOR_MODELS, (YEW,))
+    none_read = cluster_of(tmp_path, without("hosts.Processors"))
+    assert Topic.PROCESSOR_MODELS in {gap.topic for gap in open_gaps(none_read)}
+
+
+@pytest.mark.parametrize(
+    ("changes", "codes"),
+    [((), set()), ((ONE_UNKNOWN,), {"processor-unknown"}), ((uncommon_switch,), {"switch-not-read"})],
+)
+def test_balancing_plan_warns_as_its_moves_do(changes: tuple[Change, ...], codes: set[str], tmp_path: Path) -> None:
+    plan = plan_balance_for_cluster(cluster_of(tmp_path, *changes), Wish(emptied=frozenset({ELM})))
+    subjects = {statement.subject for statement in plan.assessment.troubles}
+    assert subjects & {"processor-unknown", "switch-not-read"} == codes
+
+
+@pytest.mark.parametrize(
+    ("change", "codes"),
+    [(without(), []), (NO_VOLUME_SIZE, ["not-read"]), (without("vms.HardDrives.FileSize"), ["files-not-read"])],
+)
+def test_storage_migration_warns_of_sizes_that_were_not_read(change: Change, codes: list[str], tmp_path: Path) -> None:
+    problems = MoveStorage(WEB, volume=VolumeId(1)).check(cluster_of(tmp_path, second_volume, change))
+    assert [problem.code for problem in problems] == codes
+    assert not blockers(problems)
 
 
 def test_known_processors_still_refuse(tmp_path: Path) -> None:

@@ -23,6 +23,7 @@ from hvgui.cluster.rules.gap_topics import TOPICS, About
 from hvgui.cluster.rules.numa import exceeds_numa_memory, exceeds_numa_processors
 from hvgui.cluster.rules.quorum import is_pair_without_witness
 from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.rules.switches import uncommon_switches
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.exchange.findings import Findings, Uncertainty
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
@@ -95,6 +96,8 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_failed_queries()
     search.add_absent_properties()
     search.add_absent_node_details()
+    search.add_assumed_switches()
+    search.add_assumed_processors()
     search.add_unusable_values(findings.unreadable)
     search.add_missing_objects()
     search.add_vm_states()
@@ -285,6 +288,25 @@ class _GapSearch:
             }
             if lacking := [node for node in self._cluster.nodes if node not in having]:
                 self._add(topic, GapCause.NOT_ASKED, _Scope(nodes=lacking if having else ()))
+
+    def add_assumed_switches(self) -> None:
+        """Add the nodes that are assumed to have a switch that a clustered VM needs, although other nodes lack it."""
+        cluster = self._cluster
+        clustered = [vm for vm in cluster.vms.values() if vm.highly_available]
+        unread = [NodeId(node) for node, host in self._entries["hosts"].items() if not host.has("Switches")]
+        for node in unread:
+            if any(vm.owner != node and any(uncommon_switches(cluster, vm, node)) for vm in clustered):
+                self._add(Topic.SWITCHES, GapCause.MISSING, _Scope(nodes=unread))
+                return
+
+    def add_assumed_processors(self) -> None:
+        """Add the nodes that were given the processor model of another node."""
+        hosts = self._entries["hosts"]
+        unread = [node for node, host in hosts.items() if not host.raw("Processors")]
+        if unread and len(unread) < len(hosts):
+            self._add(Topic.PROCESSOR_MODELS, GapCause.MISSING, _Scope(nodes=unread))
+        elif unread:
+            self._add(Topic.PROCESSOR_MODELS, GapCause.NOT_ASKED, _Scope())
 
     def _lacking(self, path: str) -> list[int]:
         """Return the objects without an entry in a section, or whose entry lacks a property."""
