@@ -251,7 +251,9 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         ],
     )
     yield ""
-    if not plan.moves:
+    if not plan.moves and plan.left_out:
+        yield "The migrations that would help aren't possible."
+    elif not plan.moves:
         yield "No migration would improve the balance."
     else:
         yield from format_table(

@@ -28,6 +28,7 @@ from hvgui.exchange.runbook.plan_text import (
     dependency_sentences,
     interruption_cell,
     interruption_sentences,
+    remark_sentences,
 )
 from hvgui.exchange.runbook.transcript import (
     NIGHT_COLUMNS,
@@ -183,6 +184,7 @@ def _step_lines(found: Runbook) -> Iterator[str]:
         ("Step", "Action", "Duration", "Interruption", "Connections lost"), [_row(found, step) for step in found.steps]
     )
     yield ""
+    yield from remark_sentences(found)
     for step in found.steps:
         yield from interruption_sentences(found, step)
     yield from (f"By hand: {sentence}" for sentence in by_hand_sentences(found))

@@ -26,7 +26,7 @@ class PlannedMove(msgspec.Struct, frozen=True, gc=False):
 
 class LeftOut(msgspec.Struct, frozen=True):
     """A live migration that would improve the balance but isn't possible, or a VM that stays on a node that was to be
-    emptied. Then `target` is that node, too."""
+    emptied or relieved. Then `target` is that node, too."""
 
     vm: VmId
     source: NodeId

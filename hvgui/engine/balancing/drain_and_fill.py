@@ -25,6 +25,8 @@ FILLED_TO: Column = np.where(np.arange(MEASURES) == BalancedColumns.PROCESSOR_LO
 _FULLNESS = [measure for measure in BalancedColumns if measure is not BalancedColumns.VCPUS]
 MIN_NODES = 2
 """Minimum nodes that stay in service. A single node would have no node to fail over to."""
+DAMAGED_CHAIN = "the chain of its disk files is damaged, so it mustn't be moved"
+"""Why such a VM stays, as a clause."""
 
 _MIN_GAIN = 0.01
 """A move isn't worth a migration if it reduces the load of the fuller node by less than this."""
@@ -62,6 +64,7 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
         unmovable = (
             (not vm.is_running, "it isn't running, and plans use only live migration"),
             (not vm.highly_available, "it isn't clustered"),
+            (vm.protection.is_fragile, DAMAGED_CHAIN),
             (vm.task is not None, "another task is in progress for it"),
             (bool(neighbours(cluster, vm)), "it shares a LUN with other virtual machines"),
         )

@@ -36,7 +36,7 @@ from hvgui.cluster.rules.effects import Effect, moving
 from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.engine.balancing.drain_and_fill import MIN_NODES, drain, pack, why_it_stays
+from hvgui.engine.balancing.drain_and_fill import DAMAGED_CHAIN, MIN_NODES, drain, pack, why_it_stays
 from hvgui.engine.balancing.population import Mask, Population, Rows, population
 from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
@@ -121,6 +121,8 @@ def plan(
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
     made = _with_findings(cluster, made)
     made = _with_assumed_targets(cluster, made)
+    if wish.policy is Policy.SPREAD and not wish.emptied and not made.moves:
+        made = replace(made, left_out=(*made.left_out, *_damaged_on_full_nodes(cluster, made)))
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
 
 
@@ -164,6 +166,20 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
             text = f"{title}: {vm_names(cluster, running)} will still run there."
             warnings.append(Statement(Aspect.NODE_STATE, Rating.WARNING, title, text, text, name, node=node))
     return replace(made, left_out=tuple(left_out), assessment=with_statements(made.assessment, warnings))
+
+
+def _damaged_on_full_nodes(cluster: Cluster, made: BalancePlan) -> Iterator[LeftOut]:
+    """Yield the VMs with a damaged chain whose move to the emptiest node would even out the memory noticeably."""
+    shares = [row.memory_before for row in made.nodes if cluster.nodes[row.node].takes_vms]
+    least_share = min(shares, default=1.0)
+    for row in made.nodes:
+        for vm_id in sorted(cluster.vms_on(row.node)):
+            vm = cluster.vms[vm_id]
+            if not (vm.protection.is_fragile and vm.is_running and vm.highly_available):
+                continue
+            own_share = vm.memory_bytes / cluster.nodes[row.node].memory_bytes
+            if row.memory_before - own_share - least_share >= _MIN_CHANGE:
+                yield LeftOut(vm_id, row.node, row.node, DAMAGED_CHAIN)
 
 
 def _with_findings(cluster: Cluster, made: BalancePlan) -> BalancePlan:

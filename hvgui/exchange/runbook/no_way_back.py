@@ -14,13 +14,14 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.storage import Volume, VolumeState
+from hvgui.cluster.records.storage import VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_volume, reserves_memory_file
+from hvgui.cluster.rules.protection import disk_chains
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.runbook import checks
 from hvgui.exchange.runbook.vm_checks import state_is, vm_into_variable
-from hvgui.requests.core.powershell import is_2012, quoted, quoted_list, where_name_is
+from hvgui.requests.core.powershell import get_drive, is_2012, quoted, quoted_list, where_name_is
 from hvgui.requests.core.problems import lun_name
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import ForceQuorum
@@ -66,6 +67,9 @@ def known_obstacles(request: Request, cluster: Cluster) -> Iterator[str]:
         if need.size_bytes > need.volume.size_bytes - need.volume.used_bytes:
             size = format_bytes(need.size_bytes)
             yield f"The script stops unless {need.volume.name} has {size} free for {need.purpose}."
+    if _whole_chains in NO_WAY_BACK.get(type(request), ()):
+        for disk in _disks_without_parent(request, cluster):
+            yield f"The script stops unless all parents of {disk.name} can be opened."
 
 
 def _vm_of(request: Request, cluster: Cluster) -> VirtualMachine | None:
@@ -85,6 +89,20 @@ def _storage(request: Request, cluster: Cluster) -> Iterator[str]:
     if vm := _vm_of(request, cluster):
         for volume in dict.fromkeys(disk.volume for disk in vm.disks):
             yield from _is_online(cluster, volume)
+
+
+def _whole_chains(request: Request, cluster: Cluster) -> Iterator[str]:
+    """A VM isn't stopped while a parent disk is missing. Get-Chain throws at the first file that it can't open."""
+    for disk in _disks_without_parent(request, cluster):
+        yield f"$null = Get-Chain $vm ({get_drive('$vm', disk.slot)} | Confirm-One)"
+
+
+def _disks_without_parent(request: Request, cluster: Cluster) -> list[VirtualDisk]:
+    """Return the disks of a running VM whose chain the lab knows to be broken."""
+    vm = _vm_of(request, cluster)
+    if vm is None or not vm.state.holds_memory:
+        return []
+    return [disk for disk, chain in disk_chains(vm) if chain.missing_path]
 
 
 def _memory_to_boot(request: ResetVm | ResizeVm | RestartWithMemory, cluster: Cluster) -> Iterator[str]:
@@ -211,14 +229,15 @@ def _all_nodes_are_up(_request: Request, cluster: Cluster) -> Iterator[str]:
         yield f"Assert-Node {names} Up"
 
 
-_RESTART = (_state, _storage, _space, _memory_to_boot)
+_RESTART = (_state, _storage, _space, _memory_to_boot, _whole_chains)
 _ON_FILES = (_state, _storage, _space)
 
 NO_WAY_BACK: dict[type[Request], tuple[_Guard, ...]] = {
     # They interrupt a VM.
-    **dict.fromkeys((ShutDownVm, TurnOffVm, PauseVm, Generalise), (_state,)),
-    **dict.fromkeys((SaveVm, QuickMigrate), _ON_FILES),
-    MoveVm: (*_ON_FILES, _memory_on_target),
+    **dict.fromkeys((PauseVm, Generalise), (_state,)),
+    **dict.fromkeys((ShutDownVm, TurnOffVm), (_state, _whole_chains)),
+    **dict.fromkeys((SaveVm, QuickMigrate), (*_ON_FILES, _whole_chains)),
+    MoveVm: (*_ON_FILES, _memory_on_target, _whole_chains),
     **dict.fromkeys((ResetVm, ResizeVm, RestartWithMemory), _RESTART),
     **dict.fromkeys((TakeVolumeOffline, TurnOnMaintenance), (_no_other_vm_runs,)),
     # They change or delete its data. A checkpoint can be deleted, but it may fill its volume first.

@@ -55,6 +55,15 @@ def _fate(runbook: Runbook, step: RunbookStep, interruption: Interruption) -> st
     return f"{state} until step {number}"
 
 
+def remark_sentences(runbook: Runbook) -> list[str]:
+    """Return the warnings and notes of the steps, each at the first step that has it."""
+    first_steps: dict[str, int] = {}
+    for step in runbook.steps:
+        for remark in step.remarks:
+            first_steps.setdefault(remark, step.number)
+    return [f"Step {number}: {remark}" for remark, number in first_steps.items()]
+
+
 def by_hand_sentences(runbook: Runbook) -> list[str]:
     """Return what a person has to do, step by step."""
     return [f"Step {step.number}: {' '.join(step.instructions)}" for step in runbook.steps if step.instructions]

@@ -95,7 +95,7 @@ def volume_reach(cluster: Cluster, volume: Volume, rates: Mapping[NodeId, float]
             role = tr("Coordinator")
         has_lost_path = node.is_up and not reaches_lun(cluster, node.id, lun)
         nodes.append(NodeReach(node.name, route, node.id, role, has_lost_path, rates.get(node.id)))
-    reach = StorageReach(volume.name, _gathered(nodes), *_volume_sentence(volume, nodes))
+    reach = StorageReach(volume.name, _gathered(nodes), *_volume_sentence(cluster, volume, nodes))
     in_pool = cluster.pool.volume(volume.lun)
     if in_pool is None or cluster.pool_doubt:
         return reach
@@ -203,14 +203,18 @@ def _together(nodes: list[NodeReach]) -> NodeReach:
     return replace(group, bytes_per_second=sum(rates))
 
 
-def _volume_sentence(volume: Volume, nodes: list[NodeReach]) -> tuple[str, Rating]:
+def _volume_sentence(cluster: Cluster, volume: Volume, nodes: list[NodeReach]) -> tuple[str, Rating]:
     def names_with(*routes: NodeRoute) -> list[str]:
         return [node.name for node in nodes if node.route in routes]
 
     if len(names_with(NodeRoute.CUT_OFF, NodeRoute.DOWN)) == len(nodes):
         return tr("No node can access it."), Rating.BAD
     if cut_off := names_with(NodeRoute.CUT_OFF):
-        return tr("{nodes} can't access it.", nodes=list_names(cut_off, 2)), Rating.BAD
+        # What the cluster has only reported is a warning, as in Health.
+        reported = _reported_routes(cluster, volume)
+        is_only_reported = all(reported.get(name) is NodeRoute.CUT_OFF for name in cut_off)
+        rating = Rating.WARNING if is_only_reported else Rating.BAD
+        return tr("{nodes} can't access it.", nodes=list_names(cut_off, 2)), rating
     if names_with(NodeRoute.WAITING):
         return tr("Reads and writes wait for the next coordinator."), Rating.WARNING
     if names_with(NodeRoute.REDIRECTED):

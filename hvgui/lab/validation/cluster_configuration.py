@@ -107,16 +107,27 @@ def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
+def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool:
+    cluster = subject.cluster
+    volumes = (cluster.volumes[disk.volume] for disk in vm.disks if disk.volume is not None)
+    return cluster.nodes[vm.owner].is_up and all(cluster.luns[volume.lun].up for volume in volumes)
+
+
 def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.state in _LOST:
+            advice = "Restore its storage or its node, and start it."
+            detail = f"It's {label(vm.state)}."
+            if vm.is_failed and _has_node_and_volumes(subject, vm):
+                advice = f"See the events of {vm.name}, remove the cause, and start it."
+                detail = "Its role has failed."
             yield failure_finding(
                 vm.name,
                 f"{vm.name} is unavailable.",
-                "Restore its storage or its node, and start it.",
+                advice,
                 code="vm-failed",
                 of=(vm,),
-                detail=f"It's {label(vm.state)}.",
+                detail=detail,
             )
 
 

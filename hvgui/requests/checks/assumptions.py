@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, gap_clause, gap_remedy, is_only_assumed, open_gaps_of
@@ -101,3 +102,6 @@ def heartbeat_warnings(vm: VirtualMachine, consequence: str) -> Iterator[Problem
     if may_lack_components(vm):
         text = f"{vm.name} sends no heartbeat. If its guest lacks integration services, {consequence}."
         yield warning("no-heartbeat", text, "Check that in the guest first.")
+    elif vm.is_running and vm.reported.heartbeat is GuestHeartbeat.LOST:
+        text = f"The guest of {vm.name} has stopped answering. If it hangs, {consequence}."
+        yield warning("no-heartbeat", text, "Look at its console first.")

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.protection import DiskChain, VmProtection
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vm_settings import AutomaticActions, CheckpointType, MemorySettings, StopAction
@@ -18,6 +19,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.runbook.no_way_back import NO_WAY_BACK
+from hvgui.exchange.runbook.plan_text import remark_sentences
 from hvgui.exchange.runbook.script import runbook_script
 from hvgui.exchange.runbook.steps import LEAVES_NO_TRACE, ONLY_SIMULATED
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -26,7 +28,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import ForceQuorum
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from hvgui.requests.vms.lifecycle import ResetVm, SaveVm
+from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
@@ -206,3 +208,23 @@ def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: S
     run = real.run()
     assert (run.code, run.commands) == (1, [])
     assert "MB for the merge of DB01. Free some space there first." in run.said
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("stop", [ShutDownVm(RUNS), TurnOffVm(RUNS), SaveVm(RUNS), ResetVm(RUNS)])
+@pytest.mark.parametrize("is_repaired", [False, True])
+def test_vm_is_not_stopped_while_a_parent_disk_is_missing(
+    stop: Request, is_repaired: bool, real: StandInCluster
+) -> None:
+    cluster = Cluster(record_of())
+    disk, parent = _RUNNING.disks[0], "C:\\ClusterStorage\\Volume1\\gone.vhdx"
+    cluster.put(replace(_RUNNING, protection=VmProtection(chains=(DiskChain(disk.slot, missing_path=parent),))))
+    rehearsal = rehearsed(cluster.record(), stop)
+    obstacle = f"Step 1: The script stops unless all parents of {disk.name} can be opened."
+    assert obstacle in remark_sentences(rehearsal.runbook)
+    state = rehearsal.before | {"parents": {disk.path: parent}}
+    if not is_repaired:
+        state["missingFiles"] = [parent]
+    real.begin(state, rehearsal.script, rehearsal.profile, skipsPreflight=True)
+    run = real.run()
+    assert (run.code == 0, bool(run.commands)) == (is_repaired, is_repaired), run.said

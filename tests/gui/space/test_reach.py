@@ -46,3 +46,10 @@ def test_no_node_reaches_a_lun_while_it_changes_hands():
     cluster = cluster_with()
     reach = lun_reach(cluster, replace(cluster.luns[OWN], moving_to=2), {})
     assert [node.route for node in reach.nodes] == [NodeRoute.WAITING, NodeRoute.NOT_OWNER, NodeRoute.WAITING]
+
+
+def test_volume_that_was_paused_on_one_node_is_a_warning_as_in_health():
+    cluster = cluster_with()
+    fault = ReportedFault(BadState.VOLUME_PAUSED, name=cluster.nodes[1].name, part="Volume1")
+    cluster.put(replace(cluster.gaps, is_recorded=True, faults=(fault,)))
+    assert (_reach(cluster).nodes[1].route, _reach(cluster).rating) == (NodeRoute.CUT_OFF, Rating.WARNING)

@@ -5,21 +5,31 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from dormant_conditions import setting
 from endangered_requests import AILMENTS
+from fault_product import imported, spoiled
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.engine.balancing.drain_and_fill import DAMAGED_CHAIN
 from hvgui.engine.new_world import new_world
+from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.health.check import findings_of
+from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.messages.frames import Forecast
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
-from hvgui.requests.vms.lifecycle import ResetVm
+from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.snapshots import TakeSnapshot
 
 KESSEL = VmId(0)
 HV1, HV2 = NodeId(0), NodeId(1)
@@ -74,3 +84,41 @@ def test_restart_for_memory_gives_the_advice_for_a_running_vm() -> None:
     settings = replace(cluster.vms[KESSEL].memory.settings, buffer_percent=30)
     problems = RestartWithMemory(KESSEL, settings).try_on(cluster.fork())
     assert [str(problem) for problem in problems if problem.cause] == [warning_of(cluster, "chain-broken")]
+
+
+def test_checkpoint_on_a_full_volume_warns_once() -> None:
+    cluster = imported(spoiled())
+    for volume in list(cluster.volumes.values()):
+        cluster.put(replace(volume, size_bytes=4000 * GIB, used_bytes=3960 * GIB))
+    assert [problem.code for problem in TakeSnapshot(KESSEL).check(cluster)] == ["little-room"]
+
+
+def test_shutdown_of_a_guest_that_has_stopped_answering_warns() -> None:
+    inventory = spoiled()
+    setting("vms.0", Heartbeat="LostCommunication")(inventory)
+    assert [problem.code for problem in ShutDownVm(KESSEL).check(imported(inventory))] == ["no-heartbeat"]
+
+
+@pytest.mark.parametrize("emptied", [frozenset(), frozenset({HV1})])
+def test_balance_plan_says_that_damaged_chains_keep_vms_in_place(emptied: frozenset[NodeId]) -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    protection = cluster.vms[KESSEL].protection
+    for vm in list(cluster.vms.values()):
+        cluster.put(replace(vm, owner=HV1, protection=protection))
+    in_use_bytes = sum(vm.memory_bytes for vm in cluster.vms.values())
+    cluster.put(replace(cluster.nodes[HV1], memory_bytes=3 * in_use_bytes))
+    plan = plan_balance_for_cluster(cluster, Wish(emptied=emptied))
+    assert [stay.reason for stay in plan.left_out if stay.vm == KESSEL] == [DAMAGED_CHAIN]
+
+
+def test_even_cluster_with_a_damaged_chain_is_still_balanced() -> None:
+    _, cluster = AILMENTS["chain-broken"].clusters()
+    assert plan_balance_for_cluster(cluster, Wish(skips_small_gains=True)).left_out == ()
+
+
+def test_validate_and_health_give_a_failed_role_the_same_advice() -> None:
+    cluster = imported(spoiled())
+    cluster.put(replace(cluster.vms[KESSEL], state=VmState.CRITICAL, is_failed=True, assigned_bytes=0))
+    (of_health,) = (finding for finding in findings_of(HealthEvidence(cluster)) if finding.key == "vms-unavailable")
+    tests = tuple(test for test in ALL_TESTS if test.title == "Validate Resource Status")
+    assert of_health.fix.advice in repr(validate(cluster, ValidationPlan(tests)))

@@ -49,6 +49,7 @@ $Commands += @{
     }
     'Get-VHD' = {
         $path = $b.Path[0]
+        if ($Real['missingFiles'] -contains $path) { throw "$path doesn't exist." }
         $parent = if ($path -like '*.avhd*') { $path -replace '_\w+\.a(vhdx?)$', '.$1' } else { $Real.parents[$path] }
         @{ Size = $Real.sizes[$path]; ParentPath = $parent }
     }
