@@ -191,6 +191,9 @@ class Window(Protocol):
     def show_message(self, text: str, tone: str = "info") -> None:
         """Show a notice below the menu bar: `info`, `warning` or `bad`."""
 
+    def withdraw_message(self, text: str) -> None:
+        """Remove a notice that no longer holds."""
+
     def copy_text(self, text: str, said: str) -> None:
         """Copy text to the clipboard and confirm it."""
 

@@ -15,6 +15,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.verdict import (
     Failure,
     FailureVerdict,
+    ReasonCode,
     VerdictValue,
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
@@ -72,6 +73,8 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         why = tr("{name} isn't highly available, so it waits for {node}.", name=vm.name, node=node)
         return FailureText(verdict.rating.value, tr("If {node} fails: stays offline", node=node), why)
     if verdict.value is VerdictValue.UNKNOWN:
+        if verdict.reasons[0].code is ReasonCode.UNSETTLED:
+            return _unknown(node, tr("It depends on where the VMs that are down or waiting now will restart."))
         in_trial = (
             "It stays offline in a trial, but {why}." if fate.node is None else "It restarts in a trial, but {why}."
         )

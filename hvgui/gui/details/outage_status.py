@@ -485,10 +485,15 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     if back_ns is not None:
         ways = (skip_way(), *ways)
     result = Status(title, text, "warning", ALERT, ways=ways, next_ns=back_ns, result_of=outage)
+    if present := joined(no_network, repairs.still, coming):
+        # The line is cut off at its end, so the history follows what is still wrong.
+        history = joined(sentence(title), effect, doubt_text(told.account))
+        result = replace(result, summary=joined(present, history))
     if not is_good:
         return result  # It has more urgent things to say than the troubles below.
     if ref.kind is not Kind.VM and (troubles := remaining_troubles(view, cluster.nodes)):
-        return replace(result, findings=troubles)
+        summary = joined(*(trouble.text for trouble in troubles), result.words)
+        return replace(result, findings=troubles, summary=summary)
     return replace(result, text=joined(text, tr("The failure has been resolved.")), tone="good", icon="circle-check")
 
 

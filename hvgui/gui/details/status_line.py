@@ -117,7 +117,7 @@ class StatusLine(QFrame):
     def skip(self) -> None:
         """Run the simulation to the end of the wait that the line shows."""
         if self.status is not None and self.can_skip:
-            self._cluster_view.bridge.session.skip_to(self.status.next_ns)
+            self._cluster_view.bridge.skip_to(self.status.next_ns)
 
     def first_button(self) -> QAbstractButton | None:
         """Return the button at which the keyboard enters the line."""

@@ -372,10 +372,10 @@ class Job(QObject, Generic[D]):
         """Run the clock to the expected end. If that isn't known or has passed, run it to the next event."""
         end_ns = self.expected_end_ns()
         if end_ns is None or end_ns <= self.bridge.time_ns:
-            self.bridge.session.skip_to(None)
+            self.bridge.skip_to(None)
         else:
             # Its own forecast was made a moment before the request, so the end may come a little later.
-            self.bridge.session.skip_to(end_ns + NANOSECONDS)
+            self.bridge.skip_to(end_ns + NANOSECONDS)
 
 
 def _venue_for(job: Job[Any]) -> Venue:

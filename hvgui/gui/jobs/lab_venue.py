@@ -84,7 +84,7 @@ class LabVenue(Venue):
             self._job.update()
 
     def wait_until(self, time_ns: int) -> None:
-        self._bridge.session.skip_to(time_ns)
+        self._bridge.skip_to(time_ns)
 
     def cancel(self, cancellations: Sequence[Request]) -> None:
         self._bridge.submit_all(cancellations)

@@ -103,6 +103,8 @@ class Bridge(QObject):
     """Emits the timeline, which is also in `timeline`."""
     pace_changed = Signal(object)
     """Emits the speed of the simulation."""
+    request_sent = Signal()
+    """Emitted when a request is on its way, before any answer."""
     request_refused = Signal(object)
     """Emits a `Refusal`."""
     answered = Signal()
@@ -131,6 +133,8 @@ class Bridge(QObject):
         self.gate = gate
         self.pause_cause = ""
         """Why the clock was last paused, such as `by Undo`. Empty: the user has paused it."""
+        self.skip_divider: Callable[[int], bool] | None = None
+        """Set by what has to act during a skip. It's offered each target, and returns whether it skips there itself."""
         self.takes_changes = False
         """Whether the user has allowed changes to the followed cluster."""
         self.steps: tuple[CarriedStep, ...] = () if gate is None else gate.steps
@@ -206,6 +210,12 @@ class Bridge(QObject):
         self._sent.clear()
         self._silent.clear()
 
+    def skip_to(self, time_ns: int | None) -> None:
+        """Skip ahead for the user, as `Session.skip_to` does, but let a running plan begin its rounds on the way."""
+        if time_ns is not None and self.skip_divider is not None and self.skip_divider(time_ns):
+            return
+        self.session.skip_to(time_ns)
+
     def submit(self, request: Request) -> None:
         """Send a request to the session. If it is refused, `request_refused` is emitted."""
         self.submit_all((request,))
@@ -252,6 +262,7 @@ class Bridge(QObject):
         submission = Submission(request, request.title(self.cluster), request.powershell_at(self.cluster, self.time_ns))
         answer = self.session.submit(request, undo_step)
         self._sent.append((answer, submission))
+        self.request_sent.emit()
         answer.add_done_callback(self._timer.wake)
         return answer
 

@@ -164,6 +164,7 @@ class LabControls(QObject):
             return
         self._window.notice.stay_above(None)
         self._refusals.withdraw_all()
+        self._window.notice.dismiss()
         panes.keep_settings()
         close_lab_windows(self._window)
         self.time_row.end()

@@ -516,6 +516,10 @@ class WindowServices(QObject):
         """Show a notice: `info`, `warning` or `bad`."""
         self._window.show_message(text, tone)
 
+    def withdraw_message(self, text: str) -> None:
+        """Remove a notice that no longer holds."""
+        self._window.notice.withdraw(text)
+
     def copy_text(self, text: str, said: str) -> None:
         """Copy text to the clipboard and confirm it."""
         QGuiApplication.clipboard().setText(text)

@@ -5,8 +5,14 @@ from pathlib import Path
 
 from hvgui import Lab
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Unwatched
 from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.lab.what_if.trial import run_trial
+from hvgui.requests.nodes.failures import CrashNode
+from small_cluster import small_record, small_vm
 
 SOUND = Path(__file__).parents[2] / "data" / "inventories" / "sound.json"
 
@@ -25,3 +31,15 @@ def test_second_fault_does_not_promise_the_restart_of_a_vm_with_an_iso_on_its_no
     assert card.tone == "bad"
     assert card.verdict.startswith("If HV2 fails: its restart is unknown")
     assert card.why.startswith("It restarts in a trial, but a file of DC1 is on a share inside the cluster.")
+
+
+def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
+    world = new_world(small_record((small_vm(0, 0), small_vm(1, 1)), 5), 3)
+    run.apply(world, CrashNode(world.cluster.vms[0].owner), Unwatched())
+    run.advance_to(world, NANOSECONDS, Unwatched())
+    vm = world.cluster.vms[1]
+
+    card = failure_forecast_of(world.cluster, vm, run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vm.owner,))))
+
+    assert card.verdict == "If NODE2 fails: unknown"
+    assert card.why == "It depends on where the VMs that are down or waiting now will restart."

@@ -17,10 +17,12 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.balancing.optimize.plan_labels import MOVE_TABLE
 from hvgui.gui.features.balancing.optimize.plan_run import PlanRun, PlanStatus, run_of
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette
@@ -28,6 +30,7 @@ from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from lockstep import PATIENCE_SECONDS
 from small_cluster import small_record, small_vm
 from user_actions import reveal, trigger
@@ -254,6 +257,53 @@ def test_changes_are_reported_before_a_round_and_the_user_can_continue(
     assert "or continue anyway" in story.said("plan standing")
     story.click("run all")
     story.until_paused(PlanStatus.DONE)
+
+
+@pytest.mark.thorough
+def test_rounds_go_on_during_a_skip_past_the_plan(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
+    run = story.run
+    story.click("run all")
+    story.click("close plan")
+    story.bridge.skip_to(600 * NANOSECONDS)
+    story.until(lambda: story.bridge.time_ns == 600 * NANOSECONDS)
+    assert run.standing is PlanStatus.DONE
+    assert run.moves[-1].last.ended_ns < 2 * run.plan.seconds * NANOSECONDS
+
+
+@pytest.mark.thorough
+def test_running_plan_shows_its_time_left_and_skips_to_its_end(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
+    assert story.window.skip.isHidden()
+    story.click("run all")
+    story.until(lambda: story.run.moves[0].last is not None)
+    assert f"About {format_time_left(story.run.plan.seconds)} left." in story.said("plan standing")
+    story.click("skip plan")
+    story.until_paused(PlanStatus.DONE)
+    assert story.bridge.time_ns < 2 * story.run.plan.seconds * NANOSECONDS
+    assert story.window.skip.isHidden()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("closes_lab", [False, True])
+def test_notice_says_how_far_a_stopped_plan_got_until_the_user_goes_on(
+    story_of: Callable[[ClusterRecord], Story], closes_lab: bool
+) -> None:
+    story = story_of(uneven())
+    run, notice = story.run, story.app.window.notice
+    story.click("run all")
+    story.until(lambda: run.moves[0].last is not None)
+    story.click("close plan")
+    story.bridge.submit(PauseNode(NodeId(0)))
+    story.play()
+    story.until(lambda: not run.is_under_way)
+    assert notice.text.startswith("Balance stopped at ")
+    assert f"after {len(run.of_round(1))} of {len(run.moves)} moves. The cluster has changed. NODE1 is" in notice.text
+    if closes_lab:
+        story.app.window.drop_lab()
+    else:
+        story.bridge.submit(ResumeNode(NodeId(0)))
+    story.until(lambda: not notice.text)
 
 
 @pytest.mark.thorough

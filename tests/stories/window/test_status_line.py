@@ -153,6 +153,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
         f"NODE1 failed at 00:00:00. Its 6 VMs were down for {span(story.now_ns)}, and all run again. "
         "60 connections were lost. NODE1 is still down."
     )
+    assert story.line.sentence.startswith("NODE1 is still down. NODE1 failed at 00:00:00. Its 6 VMs")
     assert story.line.text == story.on(node_ref(0)) == result
     assert "10 connections were lost." in story.on(vm_ref(0))
 
@@ -167,6 +168,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.says(result)
     story.press("status node.power-on")
     story.says("NODE1 rejoins the cluster in 3 min.")
+    assert story.line.sentence.startswith("NODE1 rejoins the cluster in 3 min.")
     story.press("close status")
     assert story.line.text == ""
     assert story.on(vm_ref(0)) == ""

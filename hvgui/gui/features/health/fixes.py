@@ -113,7 +113,7 @@ class LabFixes(QObject):
     def skip_ahead(self) -> None:
         """Run the clock to the end of the fixes in progress, or to the next event if that isn't known."""
         ends_ns = [fix.ends_ns for fix in self.running if fix.ends_ns is not None]
-        self._bridge.session.skip_to(max(ends_ns, default=None))
+        self._bridge.skip_to(max(ends_ns, default=None))
 
     def stop(self) -> None:
         """Cancel the trial that only the selected finding waits for."""

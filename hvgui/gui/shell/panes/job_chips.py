@@ -139,7 +139,7 @@ class JobChips(QWidget):
     def skip(self) -> None:
         """Run the simulation until the next job has ended. If no end is known, run it to the next event."""
         ends_ns = [job.end_ns for job in self.jobs if job.end_ns is not None]
-        self._view.bridge.session.skip_to(min(ends_ns, default=None))
+        self._view.bridge.skip_to(min(ends_ns, default=None))
 
     def refresh(self) -> None:
         """Show the jobs as they are now."""

@@ -104,7 +104,9 @@ def test_an_engine_that_stops_ends_the_plan(office_bridge: Bridge, stand_in: Sta
     stand_in.say(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
     office_bridge.tick()
     assert (run.standing, run.reason) == (PlanStatus.FAILED, "The engine has stopped.")
-    assert ear.heard == [("Cluster plan: The engine has stopped.", "warning")]
+    ((notice, tone),) = ear.heard
+    assert notice.endswith("after 0 of 2 moves. The engine has stopped. Open Balance for a new plan.")
+    assert tone == "warning"
     assert not run.can_go_on
 
 

@@ -16,8 +16,10 @@ from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.balancing.optimize.plan_run import MoveRun, PlanRun, PlanStatus, told
+from hvgui.gui.features.balancing.optimize.plan_skip import plan_seconds_left
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name, task_step
@@ -275,13 +277,11 @@ def _ready(run: PlanRun, changed: tuple[str, ...]) -> tuple[str, str]:
 
 
 def _running(run: PlanRun, bridge: Bridge) -> str:
-    runs = run.of_round(run.round)
     return tr(
-        "Round {round} of {rounds}: {ended} of {count} migrations have ended, {made} of {all} in total.",
+        "Round {round} of {rounds}, {made} of {all} moved. About {span} left.",
         round=run.round,
         rounds=run.plan.rounds,
-        ended=sum(one.is_over for one in runs),
-        count=len(runs),
+        span=format_time_left(max(1.0, plan_seconds_left(run, bridge))),
         made=run.made,
         all=len(run.moves),
     ) + _time(bridge)

@@ -18,12 +18,14 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_clock
+from hvgui.gui.features.balancing.optimize.plan_skip import PlanSkip
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels import vms
 from hvgui.gui.model.labels.nodes import node_state
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.request_tracking import RequestTracker, TrackedRequest
+from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.balancing import LoadBasis, Wish, request_for_move
 from hvgui.lab.messages.frames import Opening
@@ -72,6 +74,8 @@ class PlanRun(QObject):
     """Emitted when a move or the plan has changed."""
     rested = Signal(str, str)
     """Emitted with the result and its tone (`info`, `warning`) if no window shows the plan."""
+    outdated = Signal(str)
+    """Emitted with that result when the user has gone on to something else."""
 
     def __init__(self, bridge: Bridge, plan: BalancePlan, expected: ExpectedCluster) -> None:
         super().__init__(bridge)
@@ -97,6 +101,14 @@ class PlanRun(QObject):
         bridge.frame_arrived.connect(self._note_present)
         bridge.world_replaced.connect(self._take_world)
         bridge.events_arrived.connect(self._take_events)
+        self._notice = ""
+        bridge.request_sent.connect(self._withdraw_notice)
+        self.skip = PlanSkip(self, bridge)
+
+    @property
+    def runs_all(self) -> bool:
+        """Whether the next round begins by itself."""
+        return self._goes_on
 
     @property
     def is_under_way(self) -> bool:
@@ -147,6 +159,9 @@ class PlanRun(QObject):
 
     def leave(self) -> None:
         """Discard the plan. Requested moves continue."""
+        self.skip.leave()
+        self._withdraw_notice()
+        self._bridge.request_sent.disconnect(self._withdraw_notice)
         for following in self._rounds:
             following.leave()
         self._bridge.frame_arrived.disconnect(self._note_present)
@@ -257,7 +272,30 @@ class PlanRun(QObject):
         self.standing, self.reason = standing, reason
         self.changed.emit()
         if not self.is_watched:
-            self.rested.emit(tr("Cluster plan: {what}", what=reason), tone)
+            self.show_notice(self._notice_text(), tone)
+
+    def show_notice(self, text: str, tone: str = "info") -> None:
+        """Have the main window show a notice about the plan, in place of the last one."""
+        self._withdraw_notice()
+        self._notice = text
+        self.rested.emit(text, tone)
+
+    def _notice_text(self) -> str:
+        if self.standing not in (PlanStatus.CHANGED, PlanStatus.FAILED):
+            return tr("Balance: {what}", what=self.reason)
+        return counted(
+            len(self.moves),
+            "Balance stopped at {moment} after {made} of {count} move. {why} Open Balance for a new plan.",
+            "Balance stopped at {moment} after {made} of {count} moves. {why} Open Balance for a new plan.",
+            moment=clock_seconds(self._bridge.time_ns),
+            made=self.made,
+            why=self.reason,
+        )
+
+    def _withdraw_notice(self) -> None:
+        notice, self._notice = self._notice, ""
+        if notice:
+            self.outdated.emit(notice)
 
     # Other moments
 
@@ -276,6 +314,7 @@ class PlanRun(QObject):
 
     def _take_world(self, opening: Opening) -> None:
         """Handle a jump to another moment. Viewing the past changes nothing; a different present ends the plan."""
+        self._withdraw_notice()
         if self._is_past or not self.has_begun or self.standing in (PlanStatus.FAILED, PlanStatus.DONE):
             return
         is_same = opening.time_ns >= self._present_ns and self._branch in (None, self._present_branch)

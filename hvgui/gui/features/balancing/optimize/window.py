@@ -115,7 +115,9 @@ class PlanWindow(SecondaryWindow):
         self.stop, self.close_button = QPushButton(tr("&Stop"), self), QPushButton(tr("Close"), self)
         self.settings = QPushButton(tr("&Automatic balancing..."), self)
         self.play = QPushButton(tr("&Play"), self)
+        self.skip = QPushButton(tr("S&kip ahead"), self)
         for button, name in (
+            (self.skip, "skip plan"),
             (self.again, "plan again"),
             (self.settings, "automatic settings"),
             (self.run_all, "run all"),
@@ -132,7 +134,8 @@ class PlanWindow(SecondaryWindow):
             self.title, (self.moment, 1, Qt.AlignmentFlag.AlignBottom), self.spinner, self.automatic, self.settings
         )
         wish = hbox((self.form, 1), (self.again, 0, Qt.AlignmentFlag.AlignTop))
-        foot = hbox((self.standing, 1), self.play, self.stop, self.run_next, self.run_all, self.close_button)
+        buttons = (self.play, self.skip, self.stop, self.run_next, self.run_all, self.close_button)
+        foot = hbox((self.standing, 1), *buttons)
         self.setLayout(vbox(head, wish, (self.answer, 1), self.bar, foot, margins=(16, 12, 16, 12), spacing=8))
 
     def _connect(self) -> None:
@@ -148,6 +151,7 @@ class PlanWindow(SecondaryWindow):
         self.run_all.clicked.connect(self._run_all)
         self.run_next.clicked.connect(self._run_next)
         self.stop.clicked.connect(self._stop)
+        self.skip.clicked.connect(self._skip)
         self.play.clicked.connect(self._play)
         self.close_button.clicked.connect(self.reject)
         self.asker.began.connect(self._show_all)
@@ -192,6 +196,7 @@ class PlanWindow(SecondaryWindow):
         self._drop_run()
         run = PlanRun(self._bridge, answer.plan, answer.expected)
         run.rested.connect(self._context.window.show_message)
+        run.outdated.connect(self._context.window.withdraw_message)
         self._take_run(run)
         self.moment.setText(tr("as of {moment}", moment=clock_text(answer.time_ns)))
 
@@ -246,6 +251,10 @@ class PlanWindow(SecondaryWindow):
         else:
             self.run.stop()
 
+    def _skip(self) -> None:
+        if self.run is not None:
+            self.run.skip.begin()
+
     def _play(self) -> None:
         self._bridge.session.play()
 
@@ -284,6 +293,9 @@ class PlanWindow(SecondaryWindow):
         stopping = self.run is not None and self.run.standing is PlanStatus.STOPPING
         stands = not self._bridge.pace.playing and not reason_of(self._bridge.timeline)
         self.play.setVisible(self.run is not None and self.run.is_under_way and stands)
+        if self.skip.hasFocus() and not_stop:
+            self.setFocus()  # Qt would pass the focus on to another button, which Space would then press.
+        self.skip.setVisible(not not_stop)
         self.stop.setText(tr("&Cancel migrations") if stopping else tr("&Stop"))
         stop_hint = (
             tr("Keeps the virtual machines on their current nodes. Migrations in their last step are completed.")
@@ -295,6 +307,7 @@ class PlanWindow(SecondaryWindow):
             (self.run_next, not_run, tr("Runs one round.")),
             (self.again, not_plan, tr("Creates a new plan for the current state of the cluster.")),
             (self.stop, not_stop, stop_hint),
+            (self.skip, reason_of(self._bridge.timeline), tr("Runs the simulation until the migrations have ended.")),
         ):
             button.setEnabled(not reason)
             button.setToolTip(reason or hint)
@@ -316,6 +329,7 @@ class PlanWindow(SecondaryWindow):
         """Update the progress."""
         if self.run is not None and self.run.is_under_way:
             self.sheet.moves.notify_all()
+            self.standing.setText(plan_status_text(self.run, self._bridge, self._changed)[0])
 
     def _look_later(self, _changes: object) -> None:
         if not self._look_soon.isActive():
@@ -341,7 +355,7 @@ class PlanWindow(SecondaryWindow):
         """Close the window. The plan continues, and the main window reports it."""
         if self.run is not None and self.run.is_under_way:
             self.run.is_watched = False
-            self._context.window.show_message(
+            self.run.show_notice(
                 tr(
                     "The plan continues with round {round} of {rounds}. To see its progress, open Balance again.",
                     round=self.run.round,
