@@ -111,7 +111,7 @@ def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_pat
     assert report.answer.sentence.startswith(f"The volume Volume1 will be full by {as_it_is.cells[1]}.")
     assert (as_it_is.cells[2], as_it_is.rating) == (f"Volume1 (all storage: {report.runway.text})", Rating.BAD)
     (finding,) = validate(cluster, ValidationPlan((BY_ID["storage.csv-space"],))).results[0].findings
-    assert finding.sentence.endswith("full in about 7 days.")
+    assert finding.sentence.endswith("pause in about 7 days.")
 
 
 def test_rise_is_a_finding_long_before_the_volume_is_full(tmp_path: Path) -> None:

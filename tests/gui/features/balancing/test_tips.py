@@ -37,6 +37,7 @@ from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.balancing.tips_tab import TipsTab
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.balancing import (
     automatic_text,
     hour_text,
@@ -200,7 +201,9 @@ def test_tip_outcome_is_shown(cluster_view: ClusterView, session: WatchedSession
     assert nobody.why_not_dismiss == ""
 
 
-def test_tip_in_progress_shows_migration_progress(cluster_view: ClusterView, session: WatchedSession) -> None:
+def test_tip_in_progress_shows_migration_progress(
+    cluster_view: ClusterView, session: WatchedSession, monkeypatch
+) -> None:
     task = Task(
         TaskId(7), TaskKind.LIVE_MIGRATION, VmId(0), NodeId(0), NodeId(1), TaskState.RUNNING, Phase.COPYING, 0, 0
     )
@@ -208,8 +211,10 @@ def test_tip_in_progress_shows_migration_progress(cluster_view: ClusterView, ses
     session.put(task, Tips((tip,)))
     cluster_view.bridge.tick()
     cluster_view.progress[task.id] = MigrationProgress(task.id, 0, Phase.COPYING, 1, 25, 75, 25, 1e6, 1e8, 3.0, 5.0)
+    # The time left is that of the one forecast which all places show.
+    monkeypatch.setattr(job_clock_of(cluster_view.bridge), "end_ns", lambda _: cluster_view.time_ns + 4_000_000_000)
     contents = card_contents(cluster_view, tip, None, "")
-    assert contents.state == "In progress: pass 1, 25 %, 3.0 s – 5.0 s remaining"
+    assert contents.state == "In progress: pass 1, 25 %, 4 s remaining"
     assert contents.per_mille == 250
     assert "show-migration" in [what for what, _ in contents.shown]
     assert contents.why_not_dismiss == "The migration is already in progress."

@@ -73,7 +73,7 @@ def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKi
 
 
 def test_anti_affinity_is_warned_about_once() -> None:
-    together = Statement(Aspect.RULES, Rating.WARNING, "", "", "A and B will run together.", subject="class dc")
+    together = Statement(Aspect.RULES, Rating.WARNING, "", "", "A and B will run together.", code="class-broken")
     rule = Statement(Aspect.RULES, Rating.WARNING, "", "", "A rule will be broken.", subject="rule r")
     problem, worse = (
         warning("anti-affinity", "A belongs apart from B.", "Select another node."),
