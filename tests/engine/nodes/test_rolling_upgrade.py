@@ -93,7 +93,7 @@ def test_validation_accepts_a_mixed_cluster_and_says_what_must_wait() -> None:
     subject = ValidatedCluster(Cluster(replace(record, nodes=(record.nodes[0], newer, record.nodes[2]))))
     (finding,) = next(one for one in TESTS if one.id == "system.versions").check(subject)
     assert finding.verdict is Verdict.WARNING
-    assert finding.sentence.startswith("NODE2 already runs the next release.")
+    assert finding.sentence.endswith("NODE2 already runs the next release.")
     assert "must not be created or resized" in finding.sentence
     create = CreateLun(SanId(0), "LUN9", 10 * GIB)
     assert [one.code for one in create.check(subject.cluster)] == ["mixed-mode"]
@@ -171,7 +171,7 @@ def test_validation_names_vms_that_upgraded_nodes_cannot_run() -> None:
     vms = (replace(record.vms[0], version=5.0), *record.vms[1:])
     subject = ValidatedCluster(Cluster(replace(record, nodes=(record.nodes[0], newer, record.nodes[2]), vms=vms)))
     _, finding = next(one for one in TESTS if one.id == "system.versions").check(subject)
-    assert finding.sentence == "NODE2 can't run VM00 because the configuration version is too old."
+    assert finding.title == "NODE2 can't run VM00 because the configuration version is too old"
 
 
 def test_2008_r2_cannot_be_upgraded_node_by_node() -> None:
