@@ -126,7 +126,14 @@ $Answerer = {
         Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock {
             $filter = '*[System[(EventID=20415 or EventID=20417) and TimeCreated[timediff(@SystemTime) <= 300000]]]'
             $failures = @()
-            $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction SilentlyContinue -ErrorVariable failures
+            $records = @()
+            try {
+                $records = Get-WinEvent -LogName 'Microsoft-Windows-Hyper-V-VMMS-Admin' -FilterXPath $filter -MaxEvents 500 -ErrorAction SilentlyContinue -ErrorVariable failures
+            }
+            catch {
+                # An error that ends the cmdlet is judged like the others.
+                $failures = @($_)
+            }
             # An empty result is an error too, and so is an event whose text Windows can't build, although it is returned.
             if (-not $records -and $failures -and $failures[0].FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
                 throw $failures[0]

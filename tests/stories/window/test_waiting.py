@@ -7,7 +7,6 @@ from PySide6.QtWidgets import QLabel, QVBoxLayout, QWidget
 from pytestqt.exceptions import TimeoutError as WaitedInVainError
 
 import patience
-from small_cluster import small_record, small_vm
 
 
 @pytest.fixture(autouse=True)
@@ -32,12 +31,12 @@ def test_wait_says_what_it_saw_when_nothing_is_at_work(qtbot, monkeypatch):
     assert "['Still waiting']" in str(failure.value)
 
 
-@pytest.mark.thorough
-def test_wait_ends_although_the_clock_plays(qtbot, furnished, monkeypatch):
-    app = furnished(small_record(vms=(small_vm(),)))
-    app.bridge.session.play()
-    qtbot.waitUntil(lambda: app.bridge.pace.playing)
-    with monkeypatch.context() as patch, pytest.raises(WaitedInVainError, match="the clock took"):
-        patch.setattr(patience, "QUIET_SECONDS", 0.0)
-        patch.setattr(patience, "MAX_STEPS", 0)
-        qtbot.waitUntil(lambda: False)
+def test_steps_of_a_playing_clock_count_as_work_only_up_to_a_limit(monkeypatch):
+    monkeypatch.setattr(patience, "QUIET_SECONDS", 0.0)
+    monkeypatch.setattr(patience, "MAX_STEPS", 3)
+    wait = patience.Patience()
+    reasons = []
+    for _ in range(4):
+        wait.note_step()
+        reasons.append(wait.reason_to_give_up())
+    assert reasons == [None, None, None, "the clock took 4 steps"]
