@@ -21,7 +21,7 @@ from shiboken6 import isValid
 from window_speed import Opened
 
 from hvgui.gui.cards.canvas import CardsCanvas
-from hvgui.gui.features.overview.top_line import TileColoring
+from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.model.objects import node_ref
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings

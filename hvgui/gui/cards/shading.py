@@ -2,14 +2,33 @@
 
 from __future__ import annotations
 
+import enum
+from collections import Counter
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
-from hvgui.gui.cards.card_style import NO_SHADE, RAMP_SHADES
+from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.gui.cards.card_style import CATEGORIES, FIRST_CATEGORY, NO_SHADE, RAMP_SHADES
+from hvgui.gui.style.translate import tr
 from hvgui.requests.verdicts.storage_statements import fullness
+
+Shades = NDArray[np.uint8]
+"""The shade of each VM, by its ID."""
+Key = tuple[tuple[int, str], ...]
+"""Shades with their meanings. Empty for the scale from 0 to 100 %."""
+
+_PRIORITIES = {
+    Priority.HIGH: (4, "High"),
+    Priority.MEDIUM: (2, "Medium"),
+    Priority.LOW: (0, "Low"),
+    Priority.NO_AUTO_START: (NO_SHADE, "No auto start"),
+}
 
 
 def ramp_shades(shares: NDArray[np.floating[Any]]) -> NDArray[np.uint8]:
@@ -22,3 +41,53 @@ def fullness_tone(volume: Volume) -> str:
     """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty string."""
     rating = fullness(volume)
     return rating.value if rating.is_trouble else ""
+
+
+class TileColoring(enum.Enum):
+    """What the color of a tile stands for. The value is its title."""
+
+    CPU = "CPU usage"
+    PRESSURE = "Memory pressure"
+    VOLUME = "Volume"
+    PRIORITY = "Priority"
+    TAG = "Tag"
+
+    @property
+    def is_measured(self) -> bool:
+        """Whether the shades change with every sample."""
+        return self in (TileColoring.CPU, TileColoring.PRESSURE)
+
+
+def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample | None) -> tuple[Shades, Key]:
+    """Return the shades of all VMs, and what they mean."""
+    shades = np.full(cluster.last_vm_id + 1, NO_SHADE, dtype=np.uint8)
+    if colouring.is_measured:
+        if sample is not None:
+            shares = sample.vm_cpu_share
+            if colouring is TileColoring.PRESSURE:
+                shares = sample.vm_memory_demand_bytes / np.maximum(sample.vm_memory_bytes, 1.0)
+            known = min(len(shares), len(shades))
+            shades[:known] = ramp_shades(shares[:known])
+        return shades, ()
+    if colouring is TileColoring.PRIORITY:
+        shades[list(cluster.vms)] = [_PRIORITIES[vm.priority][0] for vm in cluster.vms.values()]
+        return shades, tuple((shade, tr(title)) for shade, title in _PRIORITIES.values())
+    if colouring is TileColoring.TAG:
+        return shades, _by_category(shades, cluster, lambda vm: vm.tags)
+    volumes = cluster.volumes
+    return shades, _by_category(
+        shades, cluster, lambda vm: [volumes[disk.volume].name for disk in vm.disks[:1] if disk.volume is not None]
+    )
+
+
+def _by_category(shades: Shades, cluster: Cluster, names_of: Callable[[VirtualMachine], Sequence[str]]) -> Key:
+    """Give the most common names a shade each, and each VM the shade of the first of them that it has."""
+    names = [names_of(vm) for vm in cluster.vms.values()]
+    counts = Counter(name for own in names for name in own)
+    common = sorted(name for name, _ in counts.most_common(CATEGORIES))
+    shade_of = {name: FIRST_CATEGORY + number for number, name in enumerate(common)}
+    found = [next((shade_of[name] for name in own if name in shade_of), NO_SHADE) for own in names]
+    shades[list(cluster.vms)] = found
+    used = set(found)
+    rest = ((NO_SHADE, tr("Other") if len(counts) > CATEGORIES else tr("None")),) if NO_SHADE in used else ()
+    return (*((shade, name) for name, shade in shade_of.items() if shade in used), *rest)

@@ -9,9 +9,9 @@ from PySide6.QtWidgets import QLabel
 from disk_cases import Grove
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.features.migration.migrate.vm_list import VmList
-from hvgui.gui.features.overview.lab_picture import PictureMaker
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.tree_text import cell_text

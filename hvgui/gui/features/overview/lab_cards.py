@@ -20,10 +20,10 @@ from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes, format_seconds
+from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture, DropOffer
 from hvgui.gui.cards.view import CardsView
-from hvgui.gui.features.overview.lab_picture import PictureMaker
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref
 from hvgui.gui.model.standing_question import StandingQuestion

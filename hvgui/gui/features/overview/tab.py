@@ -7,10 +7,11 @@ from PySide6.QtGui import QContextMenuEvent, QHideEvent, QPainter, QPaintEvent, 
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.gui.cards.layout import CardsLayout
+from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
-from hvgui.gui.features.overview.top_line import ColorChooser, TileColoring
+from hvgui.gui.features.overview.top_line import ColorChooser
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref

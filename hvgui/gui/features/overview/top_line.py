@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-import enum
-from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
 
 import msgspec
-import numpy as np
 from msgspec.structs import replace
-from numpy.typing import NDArray
 from PySide6.QtCore import QRectF, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import (
     QAccessible,
@@ -25,23 +21,19 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import OF_RULE_ALONE, ReasonCode
 from hvgui.gui.cards.card_style import (
-    CATEGORIES,
-    FIRST_CATEGORY,
     LEFT,
-    NO_SHADE,
     RAMP_SHADES,
     CardStyle,
     box,
     text_width,
     write,
 )
-from hvgui.gui.cards.shading import ramp_shades
+from hvgui.gui.cards.shading import Key, TileColoring
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.nodes import as_shown, short_node_state
 from hvgui.gui.model.labels.vms import ref_name
@@ -79,18 +71,6 @@ _OF_THE_MOMENT = {
     Aspect.POOL: "",
 }
 """Aspects that are shown from the assessment even if they are trouble, each with the kind of its findings."""
-
-Shades = NDArray[np.uint8]
-"""The shade of each VM, by its ID."""
-Key = tuple[tuple[int, str], ...]
-"""Shades with their meanings. Empty for the scale from 0 to 100 %."""
-
-_PRIORITIES = {
-    Priority.HIGH: (4, "High"),
-    Priority.MEDIUM: (2, "Medium"),
-    Priority.LOW: (0, "Low"),
-    Priority.NO_AUTO_START: (NO_SHADE, "No auto start"),
-}
 
 
 class VerdictLine(QWidget):
@@ -493,53 +473,3 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
     is_open = bool(reasons) and ReasonCode(reasons[0].code) in OF_RULE_ALONE
     tab = _TABS.get(one.aspect, "")
     return ClusterVerdict(one.rating.value, text, why, ref, tab, aspect=one.aspect, needs_simulation=is_open)
-
-
-class TileColoring(enum.Enum):
-    """What the color of a tile stands for. The value is its title."""
-
-    CPU = "CPU usage"
-    PRESSURE = "Memory pressure"
-    VOLUME = "Volume"
-    PRIORITY = "Priority"
-    TAG = "Tag"
-
-    @property
-    def is_measured(self) -> bool:
-        """Whether the shades change with every sample."""
-        return self in (TileColoring.CPU, TileColoring.PRESSURE)
-
-
-def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample | None) -> tuple[Shades, Key]:
-    """Return the shades of all VMs, and what they mean."""
-    shades = np.full(cluster.last_vm_id + 1, NO_SHADE, dtype=np.uint8)
-    if colouring.is_measured:
-        if sample is not None:
-            shares = sample.vm_cpu_share
-            if colouring is TileColoring.PRESSURE:
-                shares = sample.vm_memory_demand_bytes / np.maximum(sample.vm_memory_bytes, 1.0)
-            known = min(len(shares), len(shades))
-            shades[:known] = ramp_shades(shares[:known])
-        return shades, ()
-    if colouring is TileColoring.PRIORITY:
-        shades[list(cluster.vms)] = [_PRIORITIES[vm.priority][0] for vm in cluster.vms.values()]
-        return shades, tuple((shade, tr(title)) for shade, title in _PRIORITIES.values())
-    if colouring is TileColoring.TAG:
-        return shades, _by_category(shades, cluster, lambda vm: vm.tags)
-    volumes = cluster.volumes
-    return shades, _by_category(
-        shades, cluster, lambda vm: [volumes[disk.volume].name for disk in vm.disks[:1] if disk.volume is not None]
-    )
-
-
-def _by_category(shades: Shades, cluster: Cluster, names_of: Callable[[VirtualMachine], Sequence[str]]) -> Key:
-    """Give the most common names a shade each, and each VM the shade of the first of them that it has."""
-    names = [names_of(vm) for vm in cluster.vms.values()]
-    counts = Counter(name for own in names for name in own)
-    common = sorted(name for name, _ in counts.most_common(CATEGORIES))
-    shade_of = {name: FIRST_CATEGORY + number for number, name in enumerate(common)}
-    found = [next((shade_of[name] for name in own if name in shade_of), NO_SHADE) for own in names]
-    shades[list(cluster.vms)] = found
-    used = set(found)
-    rest = ((NO_SHADE, tr("Other") if len(counts) > CATEGORIES else tr("None")),) if NO_SHADE in used else ()
-    return (*((shade, name) for name, shade in shade_of.items() if shade in used), *rest)

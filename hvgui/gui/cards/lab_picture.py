@@ -20,8 +20,7 @@ from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, DropOffer, MigrationLine, NodeCard, VmTile, VolumeCard
-from hvgui.gui.cards.shading import fullness_tone
-from hvgui.gui.features.overview.top_line import Key, Shades, TileColoring, shades_of
+from hvgui.gui.cards.shading import Key, Shades, TileColoring, fullness_tone, shades_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.following import is_unanswered, silence_text
@@ -77,7 +76,7 @@ class PictureMaker:
         if refresh.things or refresh.vms:
             self._shades = None
 
-    def picture(self) -> ClusterPicture:
+    def picture(self, *, with_volumes: bool = True) -> ClusterPicture:
         """Return the picture of the moment that is shown."""
         cluster = self._view.cluster
         if self.marked_volume not in cluster.volumes:
@@ -88,11 +87,14 @@ class PictureMaker:
             CardGroup(title, tuple(self._card(node, shades, outlines.get(node.id, [])) for node in members), place)
             for title, place, members in grouped_nodes(nodes)
         )
-        states = self._view.of_hardware(volumes_text)
-        by_name = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
-        volumes = tuple(self._volume(one, *states.get(one.id, ("", ""))) for one in by_name)
+        volumes = self._volume_cards() if with_volumes else ()
         lines = tuple(self._line(task) for task in _arriving(cluster) if _is_under_way(task))
         return ClusterPicture(groups, volumes, lines, self._view.bridge.pace.playing and not is_unanswered(cluster))
+
+    def _volume_cards(self) -> tuple[VolumeCard, ...]:
+        states = self._view.of_hardware(volumes_text)
+        by_name = sorted(self._view.cluster.volumes.values(), key=lambda volume: name_key(volume.name))
+        return tuple(self._volume(volume, *states.get(volume.id, ("", ""))) for volume in by_name)
 
     def _current_shades(self) -> Shades:
         cluster, sample = self._view.cluster, self._view.sample

@@ -1,0 +1,156 @@
+"""The picture of a job that concerns whole nodes: the cluster as it is now, with what the job will change."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+from PySide6.QtCore import QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QColor, QKeyEvent, QMouseEvent
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.lab_picture import PictureMaker
+from hvgui.gui.cards.picture import ClusterPicture, NodeCard, VmTile
+from hvgui.gui.cards.view import CardsView
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import with_name
+from hvgui.gui.widgets.graph_dialog import PictureArea
+
+_MIN_LINES = 9
+"""The height of one row of cards, in lines of text."""
+_CHOOSING_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
+
+
+@dataclass(frozen=True)
+class NodeMark:
+    """What a job says of a node, in place of its present state."""
+
+    state: str
+    tone: str
+    """`accent`, `warning` or `bad`: the color of the state and of the card's border."""
+    icon: str = "server-2"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Outlook:
+    """What a job will change."""
+
+    arrivals: Mapping[VmId, NodeId] = field(default_factory=dict)
+    """Each VM is dashed on its next node, until it's there."""
+    nodes: Mapping[NodeId, NodeMark] = field(default_factory=dict)
+    troubles: Mapping[VmId, tuple[str, str]] = field(default_factory=dict)
+    """The state and tone of VMs that will suffer. The tone is `warning` or `bad`."""
+
+
+class JobPicture(PictureArea):
+    """Its owner calls `show_outlook` whenever it draws. The cards scroll if there are too many."""
+
+    node_clicked = Signal(object)
+    """Emitted with the ID of a node whose card was clicked, or chosen with Space or Enter."""
+    vm_opened = Signal(object)
+    """Emitted with the ID of a VM that was double-clicked, or whose migration was clicked."""
+
+    def __init__(self, cluster_view: ClusterView, name: str) -> None:
+        super().__init__()
+        self._view = cluster_view
+        self.outlook = Outlook()
+        self._maker = PictureMaker(cluster_view)
+        self.cards = _JobCards(self._maker, self)
+        with_name(self.cards, name, tr("Nodes and their virtual machines"))
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.show_picture(self.cards)
+        self.cards.node_clicked.connect(self.node_clicked)
+        self.cards.opened.connect(self._on_opened)
+        self.cards.cursor_moved.connect(self._scroll_to)
+        cluster_view.refreshed.connect(self._on_refresh)
+
+    def show_outlook(self, outlook: Outlook) -> None:
+        """Draw the cluster as it is now, with what is still to come."""
+        newly_marked = outlook.nodes.keys() - self.outlook.nodes.keys()
+        self.outlook = outlook
+        self._maker.landings = outlook.arrivals
+        self.cards.show_picture(self._with_marks(self._maker.picture(with_volumes=False)))
+        if newly_marked:
+            self._scroll_to(self.cards.placed.rect_of(node_ref(min(newly_marked))))
+
+    def select_vm(self, vm: VmId) -> None:
+        """Frame a VM's tile, and scroll to it."""
+        self.cards.select((vm_ref(vm),))
+        self._scroll_to(self.cards.placed.rect_of(vm_ref(vm)))
+
+    def minimumSizeHint(self) -> QSize:
+        """Leave room for one row of cards."""
+        return QSize(0, _MIN_LINES * self.cards.inks.line)
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        self._maker.follow(refresh)
+
+    def _with_marks(self, picture: ClusterPicture) -> ClusterPicture:
+        vms = self._view.cluster.vms
+        troubled_nodes = {vms[vm].owner for vm in self.outlook.troubles if vm in vms}
+        groups = []
+        for group in picture.groups:
+            cards = tuple(self._marked_card(card, has_troubles=card.node in troubled_nodes) for card in group.cards)
+            groups.append(replace(group, cards=cards))
+        return replace(picture, groups=tuple(groups))
+
+    def _marked_card(self, card: NodeCard, *, has_troubles: bool) -> NodeCard:
+        if has_troubles:
+            card = replace(card, tiles=tuple(map(self._marked_tile, card.tiles)))
+        mark = self.outlook.nodes.get(NodeId(card.node))
+        if mark is None:
+            return card
+        return replace(card, icon=(mark.icon, mark.tone), state=mark.state, tone=mark.tone)
+
+    def _marked_tile(self, tile: VmTile) -> VmTile:
+        trouble = self.outlook.troubles.get(VmId(tile.vm))
+        if trouble is None or tile.is_outline:
+            return tile
+        state, tone = trouble
+        return replace(tile, state=state, tone=tone)
+
+    def _on_opened(self, ref: Ref) -> None:
+        tasks = self._view.cluster.tasks
+        if ref.kind is Kind.VM:
+            self.vm_opened.emit(ref.vm)
+        elif ref.kind is Kind.TASK and ref.task in tasks:
+            self.vm_opened.emit(tasks[ref.task].vm)
+
+    def _scroll_to(self, rect: QRectF | None) -> None:
+        if rect is not None:
+            center = rect.center().toPoint()
+            self.ensureVisible(center.x(), center.y(), 0, round(rect.height() / 2))
+
+
+class _JobCards(CardsView):
+    node_clicked = Signal(object)
+
+    def __init__(self, maker: PictureMaker, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._maker = maker
+
+    def ground(self) -> QColor:
+        return QColor(self.inks.scheme.base)
+
+    def describe(self, ref: Ref) -> tuple[str, ...]:
+        return self._maker.describe(ref)
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        """A click anywhere on a card chooses its node, because tiles leave little of a full one."""
+        super().mousePressEvent(event)
+        placed = self.placed.card_at(event.position())
+        if placed is not None and event.button() is Qt.MouseButton.LeftButton:
+            self.node_clicked.emit(NodeId(placed.card.node))
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Space and Enter choose the focused node. Esc closes the dialog, even if something is selected."""
+        if event.key() == Qt.Key.Key_Escape:
+            event.ignore()
+        elif event.key() in _CHOOSING_KEYS and self.current is not None and self.current.kind is Kind.NODE:
+            self.node_clicked.emit(self.current.node)
+        else:
+            super().keyPressEvent(event)

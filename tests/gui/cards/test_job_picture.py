@@ -1,0 +1,46 @@
+"""The cluster's picture in a job: dashed arrivals, marked nodes and VMs, and choosing a node."""
+
+from __future__ import annotations
+
+import pytest
+from PySide6.QtCore import Qt
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import node_ref
+
+FIRST, SECOND = NodeId(0), NodeId(1)
+
+
+@pytest.fixture
+def picture(qtbot: QtBot, office_facts: ClusterView) -> JobPicture:
+    picture = JobPicture(office_facts, "picture")
+    qtbot.addWidget(picture)
+    picture.resize(700, 300)
+    picture.show()
+    picture.show_outlook(Outlook())
+    return picture
+
+
+def test_an_outlook_is_drawn_over_the_present(picture: JobPicture, office_facts: ClusterView) -> None:
+    cluster = office_facts.cluster
+    vm = next(vm for vm in cluster.vms_on(FIRST) if cluster.vms[vm].is_running)
+    mark = NodeMark("Fails", "bad")
+    picture.show_outlook(Outlook(arrivals={vm: SECOND}, nodes={FIRST: mark}, troubles={vm: ("Down", "warning")}))
+    source, target, _ = picture.cards.placed.picture.cards
+    assert (source.state, source.tone) == ("Fails", "bad")
+    assert [tile.vm for tile in source.tiles if tile.tone == "warning"] == [vm]
+    assert [tile.vm for tile in target.tiles if tile.is_outline] == [vm]
+    assert target.footer.endswith("will be free")
+
+
+def test_a_node_is_chosen_by_mouse_and_by_keyboard(qtbot: QtBot, picture: JobPicture) -> None:
+    chosen: list[NodeId] = []
+    picture.node_clicked.connect(chosen.append)
+    cards = picture.cards
+    qtbot.mouseClick(cards, Qt.MouseButton.LeftButton, pos=cards.placed.cards[SECOND].rect.center().toPoint())
+    cards.go_to(node_ref(FIRST))
+    qtbot.keyClick(cards, Qt.Key.Key_Space)
+    assert chosen == [SECOND, FIRST]
