@@ -10,7 +10,7 @@ from PySide6.QtCore import QPoint
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.objects import Kind, Ref
@@ -164,8 +164,8 @@ class Window(Protocol):
     def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
         """Show live and quick migration side by side. One that was `recorded` stands for its type."""
 
-    def open_job(self, task: Task) -> bool:
-        """Open a task in the dialog of its job. Return False if it has none."""
+    def open_job(self, task: Task | Operation) -> bool:
+        """Open a task or an operation in the dialog of its job. Return False if it has none."""
 
     def open_latest_job(self, vm: VmId) -> None:
         """Open the running job of a VM, or else its last one."""

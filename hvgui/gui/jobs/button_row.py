@@ -45,6 +45,8 @@ class JobButtons(BottomRow):
 
     def show_offers(self, offers: Offers) -> None:
         """Show, name and enable the buttons."""
+        # Each time, because Qt restores the default whenever another button loses the focus.
+        self._choose_default(offers)
         if offers == self._offers:
             return
         self._offers = offers
@@ -54,9 +56,22 @@ class JobButtons(BottomRow):
         show_offer(self.real_step, offers.real_step)
         show_offer(self.stop, offers.cancel)
         show_offer(self.skip, offers.skip)
-        self.main.setDefault(offers.real_step is None)
-        self.real_step.setDefault(offers.real_step is not None)
         self.hint(offers.hint)
+
+    @property
+    def is_harmful(self) -> bool:
+        """Whether Enter must not press the main button."""
+        return self._offers is not None and self._offers.is_harmful
+
+    def _choose_default(self, offers: Offers) -> None:
+        if offers == self._offers and not offers.is_harmful:
+            return
+        default = self.main
+        if offers.real_step is not None:
+            default = self.real_step
+        for button in (self.main, self.real_step):
+            button.setAutoDefault(not offers.is_harmful)
+            button.setDefault(button is default and not offers.is_harmful)
 
 
 def show_offer(button: QPushButton, offer: Offer | None) -> None:

@@ -7,17 +7,18 @@ from typing import Any, Generic, TypeVar, cast
 
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtGui import QShowEvent
+from PySide6.QtGui import QKeyEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 from shiboken6 import isValid
 
 from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.button_row import JobButtons
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
-from hvgui.gui.jobs.offers import TRY_AGAIN, offers_of
+from hvgui.gui.jobs.offers import TRY_AGAIN, anyway, offers_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
@@ -43,12 +44,16 @@ class JobDialog(GraphDialog, Generic[J]):
         self._vm_names = [vm_name(job.cluster, vm) for vm in job.vms[:1]]
         self._shown_draft: Draft | None = None
         self._what_was_checked = Detail("", ())
+        self._rating = Rating.UNKNOWN
+        self._rated: tuple[object, ...] = ()
+        """The draft and the forecast that `_rating` belongs to."""
         self._fixes: dict[str, Fix | None] = {}
         """The remedies for the shown draft, by the code of their problem."""
         self.guess = GuessLine(context, self.answer)
         self.answer.add_below_outcome(self.guess)
         self.buttons = JobButtons(self)
         self.buttons.reserve_width(tr(text) for text in (job.send_text, job.again_text, TRY_AGAIN))
+        self.buttons.reserve_width([anyway(job.verb)])
         self.buttons.main.clicked.connect(self.accept)
         self.buttons.real_step.clicked.connect(job.venue.ask_for_real_step)
         self.buttons.stop.clicked.connect(self._cancel_job)
@@ -99,6 +104,11 @@ class JobDialog(GraphDialog, Generic[J]):
         else:
             self.job.start_over()
 
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Don't let Enter do harm."""
+        if not self.buttons.is_harmful or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            super().keyPressEvent(event)
+
     def _cancel_job(self) -> None:
         self.job.cancel(self.job.parts)
 
@@ -129,12 +139,24 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def show_buttons(self) -> None:
         """Update the bottom row."""
-        self.buttons.show_offers(offers_of(self.job))
         is_drafting = self.job.phase is JobPhase.DRAFTING
+        if is_drafting:
+            self._rate_draft()
+        self.buttons.show_offers(offers_of(self.job, self._rating))
         if is_drafting and self.job.draft is not self._shown_draft:
             self._describe_draft(self.job.draft)
         has_sent_commands = self.job.phase.is_over and self.job.draft is self._shown_draft
         self.buttons.powershell.setVisible(is_drafting or has_sent_commands)
+
+    def _rate_draft(self) -> None:
+        """An answer takes too long to word it for each frame."""
+        basis = (self.job.draft, self.job.forecast.preview)
+        if not self._rated or any(new is not old for new, old in zip(basis, self._rated, strict=True)):
+            self._rated = basis
+            self._rating = self._current_brief().rating
+
+    def _current_brief(self) -> Brief:
+        return self.job.status() or self.job.venue.with_cautions(self.brief())
 
     def _describe_draft(self, draft: Draft) -> None:
         self._shown_draft = draft
@@ -144,7 +166,10 @@ class JobDialog(GraphDialog, Generic[J]):
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 
     def _show_answer(self) -> None:
-        brief = self.job.status() or self.job.venue.with_cautions(self.brief())
+        brief = self._current_brief()
+        if brief.rating is not self._rating:
+            self._rating = brief.rating
+            self.show_buttons()
         fix = None
         if self.job.phase is JobPhase.DRAFTING and not self.job.why_frozen():
             fix = self.remedy_for(brief)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, cast
 
 from hvgui.cluster.records.events import Event
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import VmId
 
 if TYPE_CHECKING:
@@ -33,8 +33,8 @@ def jobs_in(bridge: Bridge) -> list[Job[Any]]:
     return [cast("Job[Any]", child) for child in bridge.children() if child.objectName() == JOB_OBJECT_NAME]
 
 
-def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
-    """Return the job that a task belongs to, if it's still kept."""
+def job_with_task(bridge: Bridge, task: Task | Operation) -> Job[Any] | None:
+    """Return the job that a task or an operation belongs to, if it's still kept."""
     for job in jobs_in(bridge)[::-1]:
         if job.has_task(task):
             return job

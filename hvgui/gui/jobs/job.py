@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
@@ -45,6 +45,8 @@ class Job(QObject, Generic[D]):
     """The draft until a form has given one. A job that was made from a task keeps it."""
     task_kinds: ClassVar[tuple[TaskKind, ...]] = ()
     """The tasks that such a job can be made from."""
+    operation_requests: ClassVar[tuple[str, ...]] = ()
+    """The same for operations, by the name of their request, such as `drain-node`."""
     send_text: ClassVar[str]
     cancel_text: ClassVar[str]
     again_text: ClassVar[str]
@@ -85,6 +87,15 @@ class Job(QObject, Generic[D]):
         job.adopt(task)
         return job
 
+    @classmethod
+    def of_operation(cls, bridge: Bridge, operation: Operation) -> Self:
+        """Return a job for a running or finished operation, whoever has started it."""
+        job = cls(bridge)
+        if operation.vm is not None:
+            job.vms = (operation.vm,)
+        job.adopt_operation(operation)
+        return job
+
     # What each kind of job adds
 
     def question(self) -> PreviewQuestion | None:
@@ -108,8 +119,13 @@ class Job(QObject, Generic[D]):
         """Whether its answer describes the readings of a real cluster, which say more than the state of the step."""
         return False
 
-    def has_task(self, task: Task) -> bool:
-        """Return whether a task is a part of its work."""
+    @property
+    def chip_title(self) -> str:
+        """Its name beside Tasks, for a job that is more than its tasks. Empty: it's named after them."""
+        return ""
+
+    def has_task(self, task: Task | Operation) -> bool:
+        """Return whether a task or an operation is a part of its work."""
         return any(part.has_task(task) for part in self.parts)
 
     def focus_on(self, vm: VmId) -> None:
@@ -169,9 +185,18 @@ class Job(QObject, Generic[D]):
         """Follow a task that was started elsewhere, such as by a drag, a drain or another administrator."""
         part = JobPart(None, task.vm, "")
         part.take_task(task, self.bridge.task_log.vm_name_of(task))
+        self._follow_part(part, task.asked_ns)
+
+    def adopt_operation(self, operation: Operation) -> None:
+        """Follow an operation that was started elsewhere."""
+        part = JobPart(None, operation.vm, operation.subject)
+        part.take_operation(operation)
+        self._follow_part(part, operation.asked_ns)
+
+    def _follow_part(self, part: JobPart, began_ns: int) -> None:
         self.draft = self.empty_draft
         self.parts = (part,)
-        self.began_ns = task.asked_ns
+        self.began_ns = began_ns
         self.forecast.ask(None)
         self.update()
 
@@ -180,7 +205,7 @@ class Job(QObject, Generic[D]):
         if reason := self.why_frozen():
             return reason
         reason = tr("Nothing is in progress that can be canceled.")
-        for cancellation in self._cancellations(parts):
+        for cancellation in self.cancellations(parts):
             reason = self.venue.objection_to(cancellation)
             if not reason:
                 break
@@ -188,11 +213,12 @@ class Job(QObject, Generic[D]):
 
     def cancel(self, parts: Iterable[JobPart]) -> None:
         """Cancel those of the parts that can still be canceled."""
-        possible = [request for request in self._cancellations(parts) if not self.venue.objection_to(request)]
+        possible = [request for request in self.cancellations(parts) if not self.venue.objection_to(request)]
         if possible and not self.why_frozen():
             self.venue.cancel(possible)
 
-    def _cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+    def cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+        """Return the requests that cancel these parts. A job with an operation adds its own, such as a resume."""
         for part in parts:
             if part.task is None or part.task.id not in self.cluster.tasks:
                 continue
@@ -356,7 +382,9 @@ class Job(QObject, Generic[D]):
 
     def expected_end_ns(self) -> int | None:
         """Return when the running job should end, as the whole window shows it."""
-        end_ns = job_clock_of(self.bridge).end_ns(task.id for task in self.running_tasks())
+        running = [task.id for task in self.running_tasks()]
+        running += [part.operation.id for part in self.parts if part.operation is not None and part.phase.is_active]
+        end_ns = job_clock_of(self.bridge).end_ns(running)
         return end_ns or self.forecast_end_ns()
 
     def forecast_end_ns(self) -> int | None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import TaskId
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -74,7 +74,7 @@ class LabVenue(Venue):
             return
         receipt = answer.result()
         self._receipts[part] = receipt
-        if receipt.task is None:
+        if receipt.task is None and receipt.operation is None:
             part.phase = JobPhase.DONE
 
     def _report_answers(self) -> None:
@@ -100,11 +100,23 @@ class LabVenue(Venue):
         if self._bridge.is_in_past:
             return  # Looking at the past changes nothing.
         for part in self._job.parts:
-            if part.task is None and part not in self._receipts:
+            if part.work is None and part not in self._receipts:
+                continue
+            operation = self._current_operation(part)
+            if operation is not None:
+                part.take_operation(operation)
                 continue
             task = self._current_task(part)
             if task is not None and task is not part.task:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))
+
+    def _current_operation(self, part: JobPart) -> Operation | None:
+        receipt = self._receipts.get(part)
+        if part.operation is not None:
+            return self._bridge.cluster.operations.found(part.operation.id)
+        if receipt is not None and receipt.operation is not None:
+            return self._bridge.cluster.operations.found(TaskId(receipt.operation))
+        return None
 
     def _current_task(self, part: JobPart) -> Task | None:
         receipt = self._receipts.get(part)
@@ -127,7 +139,7 @@ class LabVenue(Venue):
         for answer in tuple(self._unanswered):
             if answer.done():
                 self._take_answer(answer)
-        accepted = [part for part in self._job.parts if part in self._receipts or part.task is not None]
+        accepted = [part for part in self._job.parts if part in self._receipts or part.work is not None]
         undone_commands = self._undone_commands()
         undone = [part for part in accepted if self._was_undone(part, undone_commands)]
         if undone and len(undone) == len(accepted):
@@ -146,13 +158,14 @@ class LabVenue(Venue):
     def _was_undone(self, part: JobPart, undone_commands: set[int]) -> bool:
         if part in self._receipts and self._receipts[part].command in undone_commands:
             return True
-        if part.task is None:
+        work = part.work
+        if work is None:
             return False
-        task_now = self._bridge.task_log.find(part.task.id)
+        task_now = self._bridge.cluster.operations.found(work.id) or self._bridge.task_log.find(work.id)
         if task_now is not None:
             return not part.has_task(task_now)
         # The log of another moment only has the latest tasks, so one that ended long before is merely forgotten.
-        return part.task.ended_ns is None or part.task.ended_ns >= self._bridge.time_ns
+        return work.ended_ns is None or work.ended_ns >= self._bridge.time_ns
 
     # Showing
 

@@ -1,10 +1,21 @@
-"""Which buttons a job has in each phase, and why one is disabled."""
+"""Which buttons a job has in each phase, and why one is disabled.
+
+=====================  =====  ===================================================
+The answer is          Color  The main button
+=====================  =====  ===================================================
+good                   green  is blue
+allowed, with a price  amber  is blue; the remedy is beside the sentence
+allowed, but harmful   red    is plain and says "anyway"; Enter doesn't press it
+refused                red    is off; the draft's `obstacle` says why
+=====================  =====  ===================================================
+"""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.venue import Offer
@@ -23,24 +34,40 @@ class Offers:
     cancel: Offer | None = None
     skip: Offer | None = None
     hint: str = ""
+    is_harmful: bool = False
+    """Whether no button is the default, because the one that would be does harm."""
 
 
-def offers_of(job: Job[Any]) -> Offers:
-    """Return the buttons for the job's phase."""
+def offers_of(job: Job[Any], rating: Rating = Rating.UNKNOWN) -> Offers:
+    """Return the buttons for the job's phase. `rating` is that of the draft's answer."""
     if job.phase is JobPhase.DRAFTING:
-        return _while_drafting(job)
+        return _while_drafting(job, rating)
     if job.phase.is_active:
         return _while_active(job)
     return _after_the_end(job)
 
 
-def _while_drafting(job: Job[Any]) -> Offers:
-    return Offers(
+def anyway(verb: str) -> str:
+    """Return the text of a button that does harm."""
+    if verb.endswith("..."):
+        return tr("{verb} anyway...", verb=verb.removesuffix("..."))
+    return tr("{verb} anyway", verb=verb)
+
+
+def _while_drafting(job: Job[Any], rating: Rating) -> Offers:
+    offers = Offers(
         main=job.venue.lab_offer(),
         close=Offer(tr("Close")),
         real_step=job.venue.real_offer(),
         hint=job.why_not_send() or job.venue.hint(),
     )
+    if rating is not Rating.BAD or job.why_not_send():
+        return offers
+    if job.venue.is_simulated:
+        return replace(offers, main=replace(offers.main, text=anyway(offers.main.text)), is_harmful=True)
+    if offers.real_step is None or offers.real_step.why_not:
+        return offers  # A rehearsal harms nothing.
+    return replace(offers, real_step=replace(offers.real_step, text=anyway(offers.real_step.text)), is_harmful=True)
 
 
 def _while_active(job: Job[Any]) -> Offers:

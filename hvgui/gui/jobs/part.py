@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
@@ -26,10 +26,17 @@ class JobPart:
     phase: JobPhase = JobPhase.SENT
     task: Task | None = None
     """Running, or ended with its result. A request that takes no time has none."""
+    operation: Operation | None = None
+    """What a request on a node, a volume or the cluster has in place of a task."""
     progress: MigrationProgress | None = None
     """The last that was seen of the task."""
     refusal: str = ""
     """Why it has ended without being carried out."""
+
+    @property
+    def work(self) -> Task | Operation | None:
+        """Its operation or its task, whichever it has."""
+        return self.operation or self.task
 
     @property
     def done_share(self) -> float:
@@ -48,18 +55,24 @@ class JobPart:
         self.vm = task.vm
         self.vm_name = vm_name or self.vm_name
 
-    def has_task(self, task: Task) -> bool:
-        """Return whether this is its task. After an undo, another task can get the same ID."""
-        if self.task is None:
-            return False
-        return _identity(self.task) == _identity(task)
+    def take_operation(self, operation: Operation) -> None:
+        """Follow the state of its operation."""
+        self.operation = operation
+        self.phase = phase_of_task(operation)
+
+    def has_task(self, task: Task | Operation) -> bool:
+        """Return whether this is its task or its operation. After an undo, another one can get the same ID."""
+        return any(own is not None and _identity(own) == _identity(task) for own in (self.task, self.operation))
 
     def give_up(self, phase: JobPhase, why: str) -> None:
         """End it without a result."""
         self.phase = phase
         self.refusal = why
         self.task = None
+        self.operation = None
 
 
-def _identity(task: Task) -> tuple[object, ...]:
+def _identity(task: Task | Operation) -> tuple[object, ...]:
+    if isinstance(task, Operation):
+        return task.id, task.request, task.node, task.asked_ns
     return task.id, task.kind, task.vm, task.asked_ns

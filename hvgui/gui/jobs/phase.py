@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterable
 
-from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.tasks import Operation, Task, TaskState
 
 
 class JobPhase(enum.Enum):
@@ -44,7 +44,7 @@ _PHASES_OF_TASKS = {
 }
 
 
-def phase_of_task(task: Task) -> JobPhase:
+def phase_of_task(task: Task | Operation) -> JobPhase:
     """Return the phase that a task's state stands for."""
     return _PHASES_OF_TASKS[task.state]
 

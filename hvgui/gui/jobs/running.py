@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
@@ -15,6 +15,9 @@ from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
 from hvgui.gui.model.migration import share_done
 from hvgui.gui.style.translate import counted
+
+if TYPE_CHECKING:
+    from hvgui.gui.jobs.job import Job
 
 _MAX_ALIKE = 3
 """More tasks of one kind than this are one job, such as the start of a folder of VMs."""
@@ -31,15 +34,25 @@ class RunningJob(NamedTuple):
     seconds_left: float | None
     end_ns: int | None
     """Only set if a forecast of the lab has it."""
+    job: Job[Any] | None = None
+    """The job that opens, if it has a `chip_title`."""
 
 
 def running_jobs(view: ClusterView) -> list[RunningJob]:
     """Return the jobs, the oldest first."""
     cluster = view.cluster
-    if not cluster.tasks and not cluster.operations.running:
+    titled = [job for job in jobs_in(view.bridge) if job.phase.is_active and job.chip_title]
+    if view.bridge.is_in_past:
+        titled = []
+    if not titled and not cluster.tasks and not cluster.operations.running:
         return []
-    jobs = [_of_operation(view, operation) for operation in _own_operations(view)]
-    tasks = {task.id: task for task in _own_tasks(view)}
+
+    def has_no_title(task: Task | Operation) -> bool:
+        return not any(job.has_task(task) for job in titled)
+
+    jobs = [_of_titled_job(view, job) for job in titled]
+    jobs += [_of_operation(view, operation) for operation in filter(has_no_title, _own_operations(view))]
+    tasks = {task.id: task for task in filter(has_no_title, _own_tasks(view))}
     for job in jobs_in(view.bridge):
         own = [tasks.pop(task.id) for task in job.running_tasks() if task.id in tasks]
         if own:
@@ -78,6 +91,15 @@ def _own_tasks(view: ClusterView) -> Iterator[Task]:
         is_part = task.kind.is_migration and (task.source in sources or task.target in targets)
         if not is_part and not task.state.has_ended:
             yield task
+
+
+def _of_titled_job(view: ClusterView, job: Job[Any]) -> RunningJob:
+    began_ns = job.began_ns or 0
+    end_ns = job.expected_end_ns()
+    if end_ns is None or end_ns <= view.time_ns:
+        return RunningJob(job.chip_title, None, began_ns, 0.0, None, None, job)
+    left = in_seconds(end_ns - view.time_ns)
+    return RunningJob(job.chip_title, None, began_ns, share_of_time(view, began_ns, left), left, end_ns, job)
 
 
 def _of_operation(view: ClusterView, operation: Operation) -> RunningJob:

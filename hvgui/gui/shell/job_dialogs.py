@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from hvgui.cluster.records.events import Event
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
@@ -35,17 +35,18 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
 """For each kind of job, the function that builds a dialog around one."""
 
 
-def open_job(context: CommandContext, task: Task) -> bool:
-    """Open the job of a task, or bring its dialog to the front. Return False if there is no job to show."""
+def open_job(context: CommandContext, work: Task | Operation | Job[Any]) -> bool:
+    """Open a job, or that of a task or an operation. Return False if there is no job to show."""
     if context.bridge is None:
         return False
     finish_assemblies()
-    job = job_with_task(context.bridge, task) or _job_from_task(
-        context.bridge, context.bridge.task_log.first_of_job(task)
-    )
+    if isinstance(work, Job):
+        _open(work, None, context)
+        return True
+    job = job_with_task(context.bridge, work) or _job_from_task(context.bridge, work)
     if job is None or job.has_lost_its_vms:
         return False
-    _open(job, task.vm, context)
+    _open(job, work.vm, context)
     return True
 
 
@@ -63,17 +64,22 @@ def open_latest_job(context: CommandContext, vm: VmId) -> None:
         _open(work, vm, context)
 
 
-def _open(job: Job[Any], shown_vm: VmId, context: CommandContext) -> None:
-    job.focus_on(shown_vm)
+def _open(job: Job[Any], shown_vm: VmId | None, context: CommandContext) -> None:
+    if shown_vm is not None:
+        job.focus_on(shown_vm)
     dialog = _open_dialog_of(job, context) or DIALOGS[type(job)](job, context)
     vms = [vm for vm in job.vms if vm in context.cluster.vms]
     open_in_steps(context, dialog, OpenMode.BESIDE, vms)
 
 
-def _job_from_task(bridge: Bridge, task: Task) -> Job[Any] | None:
+def _job_from_task(bridge: Bridge, task: Task | Operation) -> Job[Any] | None:
+    if isinstance(task, Task):
+        task = bridge.task_log.first_of_job(task)
     for job_kind in DIALOGS:
-        if task.kind in job_kind.task_kinds:
+        if isinstance(task, Task) and task.kind in job_kind.task_kinds:
             return job_kind.of_task(bridge, task)
+        if isinstance(task, Operation) and task.request in job_kind.operation_requests:
+            return job_kind.of_operation(bridge, task)
     return None
 
 

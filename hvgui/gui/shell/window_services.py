@@ -10,7 +10,7 @@ from PySide6.QtCore import QObject, QPoint, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
 
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
@@ -480,8 +480,8 @@ class WindowServices(QObject):
         if (bridge := self._window.context.bridge) is not None:
             compare_window(self._window, bridge).compare("migration", vm, None, target, recorded)
 
-    def open_job(self, task: Task) -> bool:
-        """Open a task in the dialog of its job. Return False if it has none."""
+    def open_job(self, task: Task | Operation) -> bool:
+        """Open a task or an operation in the dialog of its job. Return False if it has none."""
         from hvgui.gui.shell.job_dialogs import open_job  # noqa: PLC0415  not before it is wanted
 
         return open_job(self._window.context, task)

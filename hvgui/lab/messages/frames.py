@@ -311,6 +311,8 @@ class Receipt(msgspec.Struct, frozen=True):
     """Number of the command in the journal."""
     needs_time: bool = False
     """Whether what was requested only happens as time passes."""
+    operation: int | None = None
+    """TaskId of the operation that it began on a node, a volume or the cluster, if it began one."""
 
 
 class Milestones(msgspec.Struct, frozen=True):

@@ -241,7 +241,8 @@ class EngineLoop:
         self.past.asked(number, self.world.now_ns, request, title, joins=joins)
         self._settle_until(deadline)
         goes_on = outcome.task in self.world.cluster.tasks or outcome.operation is not None
-        return Receipt(True, outcome.problems, outcome.task, number, goes_on or request.acts_over_time)
+        needs_time = goes_on or request.acts_over_time
+        return Receipt(True, outcome.problems, outcome.task, number, needs_time, outcome.operation)
 
     def play(self) -> None:
         """Let time pass."""

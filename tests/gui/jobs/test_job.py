@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes
-from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.finding import job_with_task
@@ -160,6 +160,31 @@ def test_job_is_made_from_a_task_that_was_started_elsewhere(lab):
     assert (job.phase, job.parts[0].vm_name) == (JobPhase.RUNNING, lab.bridge.cluster.vms[TASK.vm].name)
     lab.end_task(TaskState.SUCCEEDED)
     assert job.phase is JobPhase.DONE
+
+
+def test_job_follows_an_operation_until_it_ends_or_is_undone(lab):
+    drain = Operation(TASK.id, "drain-node", "NODE1", 0, node=TASK.source)
+    job = lab.sent_job()
+    lab.answer(Receipt(True, command=1, operation=drain.id))
+    lab.show(changes=Changes((Operations(running=(drain,)),)))
+    assert job.phase is JobPhase.RUNNING
+    assert job_with_task(lab.bridge, drain) is job
+    assert PlainJob.of_operation(lab.bridge, drain).phase is JobPhase.RUNNING
+    lab.show(changes=Changes((Operations(ended=(replace(drain, state=TaskState.FAILED, ended_ns=0),)),)))
+    assert job.phase is JobPhase.FAILED
+    lab.go_to_start()
+    assert job.phase is JobPhase.DRAFTING
+
+
+@pytest.mark.parametrize("rating", Rating)
+def test_only_a_red_answer_that_is_allowed_makes_the_button_say_anyway(lab, rating):
+    job = PlainJob(lab.bridge, (TASK.vm,))
+    job.set_draft(Draft(requests=(MIGRATE,)))
+    offers = offers_of(job, rating)
+    assert offers.is_harmful == (rating is Rating.BAD)
+    assert offers.main.text.endswith("anyway") == offers.is_harmful
+    job.set_draft(Draft(obstacle="It's off."))
+    assert (offers_of(job, rating).main.text, offers_of(job, rating).main.why_not) == ("Migrate", "It's off.")
 
 
 def test_job_of_several_parts_runs_while_any_does_and_ends_as_the_worst():

@@ -1,4 +1,4 @@
-"""One story for all four main dialogs, on an imported cluster: every phase of a job, and every way back to it."""
+"""One story for all jobs, on an imported cluster: every phase of a job, and every way back to it."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QMenu, QPushButton
 
 from collected_inventories import cluster_of
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.jobs.dialog import JobDialog
@@ -28,12 +29,26 @@ from realistic_inventory import realistic_inventory
 from user_actions import run_command, select_object, visible_widget
 
 
+def _crash_target(user, work):
+    user.app.bridge.submit(CrashNode(work.target))
+
+
 @dataclass(frozen=True)
 class JobCase:
+    """A row of the table. Each kind of job needs one."""
+
     command: str
     fill: Callable[[JobDialog], None] = lambda _dialog: None
     """Makes the form ask for something that takes at least five seconds."""
     vm: str = "WEB"
+    subject: Callable[[JobUser], Ref] = lambda user: vm_ref(user.vm)
+    """What is selected when the command is run."""
+    prepare: Callable[[JobUser], None] = lambda _user: None
+    can_cancel: bool = True
+    fail: Callable[[JobUser, Task | Operation], None] | None = _crash_target
+    """Makes the running job fail. None: it can't."""
+    ratings: tuple[Rating, ...] = (Rating.GOOD, Rating.WARNING)
+    """What its result may be."""
 
 
 def _fixed_disk(dialog):
@@ -50,6 +65,7 @@ CASES = {
     "migrate": JobCase("vm.live-migrate-ask"),
     "add disk": JobCase("vm.add-disk", _fixed_disk),
 }
+JOBS_OF_A_VM = ["memory", "import", "migrate", "add disk"]
 
 
 class JobUser:
@@ -73,7 +89,8 @@ class JobUser:
         return self.dialog.answer.brief.rating
 
     def opens_form(self):
-        select_object(self.app, vm_ref(self.vm))
+        self.case.prepare(self)
+        select_object(self.app, self.case.subject(self))
         run_command(self.app, self.case.command)
         self.dialog.resize(SIZE)
         self.case.fill(self.dialog)
@@ -83,7 +100,7 @@ class JobUser:
         self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.forecast.is_current)
 
     def sends(self):
-        """Return the job's first task, a second after its start and with the clock paused."""
+        """Return the job's first task or operation, a second after its start and with the clock paused."""
         job = self.dialog.job
         self.waits_for_forecast()
         self.app.session.set_speed(2.0)
@@ -92,7 +109,7 @@ class JobUser:
         self.qtbot.waitUntil(lambda: self.app.bridge.time_ns >= job.began_ns + NANOSECONDS)
         self.pauses()
         assert job.phase is JobPhase.RUNNING
-        return job.parts[0].task
+        return job.parts[0].work
 
     def pauses(self):
         self.app.session.pause()
@@ -110,6 +127,11 @@ class JobUser:
 
     def opens_task(self, task):
         self.app.window.panes.tasks.opened.emit(Ref(Kind.TASK, task.id))
+
+    def clicks_chip(self):
+        chips = self.app.window.panes.activity.chips
+        chips.refresh()
+        chips.chips[0].click()
 
     def reopens_lab(self):
         path = self.app.session.path
@@ -151,32 +173,41 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert user.places() == places, "nothing moves when details are opened"
 
     # Canceled.
-    user.sends()
-    assert user.dialog.buttons.cancel.text() == "Run in &background"
-    user.dialog.buttons.stop.click()
-    assert user.waits_for_end(job) is JobPhase.CANCELED
-    assert user.rating is Rating.WARNING
-    user.dialog.buttons.main.click()
-    assert job.phase is JobPhase.DRAFTING
+    if user.case.can_cancel:
+        user.sends()
+        user.dialog.buttons.stop.click()
+        assert user.waits_for_end(job) is JobPhase.CANCELED
+        assert user.rating is Rating.WARNING
+        user.dialog.buttons.main.click()
+        assert job.phase is JobPhase.DRAFTING
 
-    # In the background, and back from its task and from its band.
+    # In the background, and back from its chip, its task and its VM's status line.
     task = user.sends()
+    assert user.dialog.buttons.cancel.text() == "Run in &background"
     user.presses(Qt.Key.Key_Escape)
     assert not user.has_dialog
-    user.opens_task(task)
+    user.clicks_chip()
     assert user.dialog.job is job
-    user.presses(Qt.Key.Key_Escape)
-    select_object(app, vm_ref(task.vm))
-    next(button for button in app.window.panes.page.status_line.buttons if button.text() == "Show graph").click()
+    if task is not None:
+        user.presses(Qt.Key.Key_Escape)
+        user.opens_task(task)
+    if isinstance(task, Task):
+        user.presses(Qt.Key.Key_Escape)
+        select_object(app, vm_ref(task.vm))
+        next(button for button in app.window.panes.page.status_line.buttons if button.text() == "Show graph").click()
     assert (user.dialog.job, job.phase) == (job, JobPhase.RUNNING)
 
-    # Done while no dialog was open, and back from the VM's menu.
-    user.presses(Qt.Key.Key_Escape)
+    # Done while no dialog was open, and back from the VM's menu or from Tasks.
+    if task is not None:
+        user.presses(Qt.Key.Key_Escape)
     assert user.waits_for_end(job) is JobPhase.DONE
-    select_object(app, vm_ref(task.vm))
-    run_command(app, "vm.show-job")
+    if isinstance(task, Task):
+        select_object(app, vm_ref(task.vm))
+        run_command(app, "vm.show-job")
+    elif task is not None:
+        user.opens_task(task)
     assert user.dialog.job is job
-    assert user.rating in (Rating.GOOD, Rating.WARNING)
+    assert user.rating in user.case.ratings
 
     # Esc leaves the past before it closes anything.
     app.window.context.past.look_at(job.began_ns + NANOSECONDS)
@@ -192,14 +223,15 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert not app.bridge.cluster.tasks
 
     # Failed.
-    user.case.fill(user.dialog)
-    task = user.sends()
-    app.bridge.submit(CrashNode(task.target))
-    assert user.waits_for_end(job) is JobPhase.FAILED
-    assert user.rating is Rating.BAD
+    if user.case.fail is not None:
+        user.case.fill(user.dialog)
+        user.case.fail(user, user.sends())
+        assert user.waits_for_end(job) is JobPhase.FAILED
+        assert user.rating is Rating.BAD
 
 
 @pytest.mark.quick_cases("memory")
+@pytest.mark.parametrize("user", JOBS_OF_A_VM, indirect=True)
 def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
     changes_the_vm = user.vm in user.opens_form().vms
     user.waits_for_forecast()
@@ -213,7 +245,7 @@ def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", JOBS_OF_A_VM)
 def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
     app = furnished(record)
     user = JobUser(qtbot, app, CASES[name])

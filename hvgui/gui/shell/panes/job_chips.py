@@ -106,6 +106,8 @@ class JobChips(QWidget):
 
     opened = Signal(object)
     """Emitted with the Ref of a task."""
+    job_opened = Signal(object)
+    """Emitted with a `Job` that has a title of its own."""
     list_wanted = Signal()
     """Emitted for jobs that only the list of tasks can show."""
 
@@ -161,7 +163,9 @@ class JobChips(QWidget):
 
     def _open(self, place: int) -> None:
         job = self._chips[place].job
-        if job is None or job.task is None:
+        if job is not None and job.job is not None:
+            self.job_opened.emit(job.job)
+        elif job is None or job.task is None:
             self.list_wanted.emit()
         else:
             self.opened.emit(Ref(Kind.TASK, job.task))

@@ -214,6 +214,7 @@ class LabPanes(QObject):
         self.tasks.chosen.connect(self._chosen_in_tasks)
         self.tasks.opened.connect(self._open_task)
         self.activity.chips.opened.connect(self._open_task)
+        self.activity.chips.job_opened.connect(self._open_job)
         self.tasks.cancel_wanted.connect(self.cancel_wanted)
         self.events.opened.connect(self.reveal)
         self._connect_events(self.event_area)
@@ -306,8 +307,8 @@ class LabPanes(QObject):
         from hvgui.gui.features.history.task_details import open_task_details  # noqa: PLC0415  not before it is wanted
 
         row = self.task_model.record(ref)
-        task = self.cluster_view.bridge.task_log.find(ref.task)
-        if task is None and row is not None and isinstance(row.task, Task):
+        task = self.cluster_view.cluster.operations.found(ref.task) or self.cluster_view.bridge.task_log.find(ref.task)
+        if task is None and row is not None:
             task = row.task
         if task is not None and self._context.window.open_job(task):
             return
@@ -316,6 +317,9 @@ class LabPanes(QObject):
             self._open_drain(drains[0])
         elif row is not None:
             open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
+
+    def _open_job(self, job: object) -> None:
+        import_named("shell.job_dialogs:open_job")(self._context, job)
 
     def _take_way(self, way: StatusAction) -> None:
         if way.command == SHOW_DRAIN:

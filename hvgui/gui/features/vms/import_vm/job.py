@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Self
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import ImportOrigin, Task, TaskKind
+from hvgui.cluster.records.tasks import ImportOrigin, Operation, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
 from hvgui.cluster.results.rating import Rating
@@ -247,7 +247,7 @@ class ImportJob(Job[ImportDraft]):
         """The imports that the readings of a followed cluster show, whoever has started them."""
         return [job for job in self.bridge.session.measured_work.jobs if job.task.kind is TaskKind.IMPORT]
 
-    def has_task(self, task: Task) -> bool:
+    def has_task(self, task: Task | Operation) -> bool:
         return super().has_task(task) or any(new.start == task for new in self._new_vms.values())
 
     def running_tasks(self) -> list[Task]:
