@@ -27,7 +27,7 @@ from measuring import say, sized
 from workloads import JOB_COMMANDS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
-PAGE = TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md"
+PAGE = TOP / "resources" / "guide" / "7-about-hvgui" / "3-figures.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
 FORECAST_BASELINE, PLAN_BASELINE = "157cda7a", "26ffb06e"
 """The commits that the aims refer to."""

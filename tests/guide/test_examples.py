@@ -30,6 +30,7 @@ TOP = GUIDE.parents[1]
 PAGES = {path.stem.lstrip("0123456789-"): path for path in (TOP / "README.md", *sorted(GUIDE.glob("*/*.md")))}
 CANT_RUN = {
     "python3 packaging/bootstrap.py ": "installs hvgui and runs this test",
+    "python3 packaging/build.py ": "builds a package, which CI does",
     "hvgui collect OFFICE ": "needs a real cluster",
     "hvgui follow OFFICE ": "needs a real cluster",
     "hvgui runbook --compare ": "needs the transcript of a real night",
@@ -40,7 +41,7 @@ CANT_RUN = {
 """How such an example begins, and why. Its syntax and hvgui's options in it are still checked."""
 PRINTS = {
     "import-your-cluster": ("VM RDS8 was added",),
-    "python": (r"succeeded 1 0\.3", "Done at", r"HV01 +done", "critical Drive 6", "repairing"),
+    "python": (r"succeeded 1 0\.3", "Done at", r"HV01 +done", "critical Drive 6"),
 }
 """Patterns in the output of a page, where the text relies on more than success."""
 QUICKER = {

@@ -6,7 +6,8 @@ import re
 
 from write_reference import GUIDE, MARKED
 
-MAX_WORDS, MAX_WORDS_PER_PAGE = 34_000, 1_450
+MAX_WORDS = 22_000
+MAX_WORDS_PER_PAGE = 1_450
 
 
 def _word_count(page: str) -> int:

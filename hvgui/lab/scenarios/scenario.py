@@ -1,6 +1,6 @@
 """Reads scenarios for `hvgui rehearse`: TOML files with a cluster and timed requests.
 
-The guide describes the format, in `resources/guide/8-scenarios`. This module reads the top-level keys. `cluster` reads
+The guide describes the format, under "Write a scenario". This module reads the top-level keys. `cluster` reads
 the tables that describe the cluster and its platform, and `requests` the requests.
 """
 

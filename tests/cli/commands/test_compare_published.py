@@ -30,7 +30,7 @@ def test_shipped_rows_give_the_figures_of_the_guide_and_the_readme(capsys) -> No
     assert f"{summary['within']} of {summary['counted']} published times" in readme
     assert f"fitted to {summary['counted'] - summary['not_fitted']} of them" in readme
 
-    guide = (TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md").read_text(encoding="utf-8")
+    guide = (TOP / "resources" / "guide" / "7-about-hvgui" / "3-figures.md").read_text(encoding="utf-8")
     listed = {}
     for cells in (line.strip("| ").split(" | ") for line in guide.splitlines()):
         names = cells[0].split(", ")

@@ -38,7 +38,7 @@ PAGES = guide_pages()
 README = Path(__file__).resolve().parents[3] / "README.md"
 INDEX = shipped_file("guide/README.md").resolve()
 SEARCHED = {
-    "report": "Validate a cluster",
+    "validate": "Check the health of a cluster",
     "N-1": "What if a node fails?",
     "quorum": "Quorum",
     "drain": "Nodes and maintenance",

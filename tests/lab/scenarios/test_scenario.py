@@ -209,7 +209,7 @@ def test_profile_is_given_by_name_or_by_table(tmp_path: Path) -> None:
 
 
 def test_every_profile_key_and_request_is_documented() -> None:
-    pages = (page.read_text(encoding="utf-8") for page in shipped_file("guide/8-scenarios").glob("*.md"))
+    pages = (page.read_text(encoding="utf-8") for page in shipped_file("guide/8-reference").glob("*.md"))
     explained = set(re.findall(r"`([a-z_-]+)`", " ".join(pages)))
     assert set(profile_keys()) <= explained
     assert set(REQUEST_TYPES) <= explained

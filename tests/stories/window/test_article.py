@@ -125,7 +125,7 @@ def test_every_topic_finds_the_same_lab_and_is_shown_without_a_remedy(
     tour, as_opened = _tour(user), _essentials(user)
     assert not tour.back.isEnabled()
     assert user.app.window.things_to_try.isHidden()
-    page = shipped_file("guide/6-releases/3-the-article.md").read_text(encoding="utf-8")
+    page = shipped_file("guide/7-about-hvgui/1-the-article.md").read_text(encoding="utf-8")
     topics = list(enumerate(zip(_shows(tmp_path), TOPICS, strict=True), start=1))
     if seed is not None:
         Random(seed).shuffle(topics)
