@@ -10,9 +10,11 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB, Profile, capabilities
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 
@@ -186,6 +188,11 @@ class Command(msgspec.Struct, frozen=True):
         return tr(offered.title) if offered.naming is None else offered.naming(context)
 
 
+def does_damage(problem: Problem) -> bool:
+    """Return whether a warning says that the request would harm something."""
+    return problem.cause in CHECK_OF_KIND or problem.code == WRITES_TO_PARENT
+
+
 class CommandPlan(msgspec.Struct, frozen=True):
     """What a command will do: the possible requests with their warnings, and the impossible ones with their reasons."""
 
@@ -283,18 +290,28 @@ class Planning:
 
     def steps(self, request: RequestOf, cluster: Cluster, refs: tuple[Ref, ...]) -> Iterator[None]:
         """Plan one object per step. Deleted objects are skipped."""
-        for ref in refs:
-            one = request(cluster, ref) if ref.kind is Kind.TASK or exists(cluster, ref) else None
-            if one is not None:
-                self._add(one, one.check(cluster))
+        for wanted in requests_for(request, cluster, refs):
+            self.add(wanted, cluster)
             yield
 
-    def _add(self, request: Request, problems: tuple[Problem, ...]) -> None:
+    def add(self, request: Request, cluster: Cluster) -> None:
+        """Check one more request."""
+        problems = request.check(cluster)
         blocking = blockers(problems)
         if blocking:
             self._staying.append((request, blocking[0]))
         else:
             self._going.append((request, problems))
+
+
+def requests_for(request_of: RequestOf, cluster: Cluster, refs: tuple[Ref, ...]) -> Iterator[Request]:
+    """Yield the requests of a command for the objects that still exist and have one."""
+    for ref in refs:
+        if ref.kind is not Kind.TASK and not exists(cluster, ref):
+            continue
+        request = request_of(cluster, ref)
+        if request is not None:
+            yield request
 
 
 def nothing_selected(command: Command) -> str:

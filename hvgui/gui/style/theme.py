@@ -90,6 +90,7 @@ QAbstractSpinBox[role="plain"]::up-button, QAbstractSpinBox[role="plain"]::down-
     subcontrol-position: top right; width: 0; height: 0; }
 QAbstractSpinBox[role="plain"]::up-arrow, QAbstractSpinBox[role="plain"]::down-arrow { image: none; }
 QLineEdit:focus, QComboBox:focus, QAbstractSpinBox:focus { border-color: $accent; }
+QLineEdit[tone="bad"], QComboBox[tone="bad"], QAbstractSpinBox[tone="bad"] { border-color: $bad; }
 QLineEdit:disabled, QComboBox:disabled, QAbstractSpinBox:disabled { background: $window; border-color: $border;
     color: $muted; }
 QPlainTextEdit[role="field"] { background: $base; border: 1px solid $field_edge; border-radius: 5px; padding: 2px 4px; }

@@ -46,7 +46,7 @@ from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import fit_scrolled, scrolled
 from hvgui.gui.widgets.forms.paged_form import RowList
-from hvgui.gui.widgets.forms.request_page import VmWatch
+from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt, Signal
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
 
@@ -107,6 +107,9 @@ def _as_list(detail: Detail) -> str:
 class AnswerView(QWidget):
     """Shows a `Brief`. `name` is the object name of its sentence."""
 
+    changed = Signal()
+    """Emitted when another answer is shown."""
+
     def __init__(
         self, parent: QWidget | None, name: str, picture: QWidget | None = None, *, max_lines: int = _MAX_LINES
     ) -> None:
@@ -176,6 +179,7 @@ class AnswerView(QWidget):
         self._findings_area.setVisible(bool(brief.remarks))
         self.findings.show_lines(lines_of(brief.remarks), is_new=True)
         self.details.show_details(brief.details)
+        self.changed.emit()
 
     def show_sentence(self, sentence: str, rating: Rating = Rating.UNKNOWN) -> None:
         """Show only a sentence, such as the one that says that there is no answer yet."""

@@ -1,40 +1,22 @@
-"""The base classes of dialogs and their pages, the row of buttons, and the confirmation dialog."""
+"""The base classes of dialogs and their pages, and the row of buttons."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable
 
 import shiboken6
-from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QSize, Qt, Signal
-from PySide6.QtGui import QPalette
-from PySide6.QtWidgets import QCheckBox, QDialog, QFrame, QPushButton, QWidget
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtWidgets import QDialog, QFrame, QPushButton, QWidget
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Brief, Remark, brief_of
-from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_lookup import namesakes_in
-from hvgui.gui.commands.command import Command, CommandPlan, Planning, RequestOf, chosen
-from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.labels.quorum import rated_consequences
-from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.theme import set_tone
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import Part, WrappedLabel, hbox, push_button, vbox, with_name
-from hvgui.requests.core.request import Request
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Part, WrappedLabel, hbox, push_button, vbox
 
 _WIDTH, _HEIGHT = 80, 32
 
 _NARROWEST, _NARROWEST_WITH_ASIDE = 480, 760
-
-_CONFIRM_WIDTH = 520
-_BESIDE_MAIN_BUTTON = 160
-"""Pixels for Cancel and the margins."""
-MAX_NAMED = 8
-"""Further sentences are summarized."""
 
 BAND_PROPERTY = "band for dialogs"
 """While the main window shows a followed cluster, it has a function here that gives a dialog the same band."""
@@ -114,6 +96,16 @@ class BottomRow(QFrame):
         self.reason.setText(reason)
         # Not red: an incomplete form isn't an error. Invalid values are marked at their fields.
         set_tone(self.reason, "muted" if is_waiting else "")
+
+    def offer(self, verb: str, *, is_enabled: bool = True, why_not: str = "", is_harmful: bool = False) -> None:
+        """Set the main button of a dialog whose answer gives the reasons. Enter doesn't press a harmful one."""
+        is_harmful = is_harmful and is_enabled
+        if is_harmful:
+            verb = tr("{verb} anyway", verb=verb)
+        self.main.setText(verb)
+        self.main.setEnabled(is_enabled)
+        self.main.setToolTip(why_not)
+        self.main.setDefault(not is_harmful)
 
     def hint(self, sentence: str) -> None:
         """Show a hint instead of the reason while the main button is enabled."""
@@ -230,118 +222,3 @@ class PageDialog(SecondaryWindow):
         if shiboken6.isValid(self.page):
             self.page.rest()
         super().done(result)
-
-
-class ConfirmDialog(SecondaryWindow):
-    """Modal but not blocking. It sends the requests itself when confirmed."""
-
-    def __init__(self, command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget) -> None:
-        super().__init__(parent, "confirm")
-        self.setProperty("command", command.id)
-        self.setWindowTitle(_button_text(command))
-        self.requests = tuple(request for request, _ in plan.going)
-        self.context = context
-        heading = WrappedLabel(self._question(command, plan), self, role="title")
-        self.answer = self.make_answer(_remarks(context.cluster, plan))
-        self.buttons = self._buttons(command, plan)
-        self.buttons.setProperty("role", "bottom row")
-        top = QFrame(self)
-        top.setAutoFillBackground(True)
-        top.setBackgroundRole(QPalette.ColorRole.Base)
-        options = () if command.option is None else (self._option_box(command),)
-        top.setLayout(vbox(heading, self.answer, *options, margins=(24, 18, 24, 14), spacing=12))
-        self.setLayout(vbox((top, 1), self.buttons, margins=0, spacing=0))
-        self.setMinimumWidth(max(_CONFIRM_WIDTH, self.buttons.main.sizeHint().width() + _BESIDE_MAIN_BUTTON))
-        self.accepted.connect(self._send)
-        # See OwnWindow.setVisible: with a label before the buttons, Qt would focus Cancel later.
-        self.setFocus()
-
-    def make_answer(self, known: Sequence[Remark]) -> AnswerView:
-        """Return what stands below the question: the worst consequence as the sentence, and then the others."""
-        answer = AnswerView(self, "consequences")
-        _show_remarks(answer, known)
-        return answer
-
-    def _option_box(self, command: Command) -> QCheckBox:
-        self._command, self._refs = command, chosen(command, self.context)
-        self._planning = Slices("plan with an option", self)
-        box = with_name(QCheckBox(tr(command.option[0] if command.option else ""), self), "confirm option")
-        box.toggled.connect(self._take_option)
-        return box
-
-    def _take_option(self, is_selected: bool) -> None:
-        option = self._command.option
-        if request := option[1] if option is not None and is_selected else self._command.request:
-            self.buttons.main.setEnabled(False)
-            self._planning.begin(self._plan_again(request))
-
-    def _plan_again(self, request: RequestOf) -> Iterator[None]:
-        planning = Planning()
-        yield from planning.steps(request, self.context.cluster, self._refs)
-        self.requests = tuple(request for request, _ in planning.plan.going)
-        _show_remarks(self.answer, _remarks(self.context.cluster, planning.plan))
-        self.buttons.main.setEnabled(bool(self.requests))
-
-    def event(self, event: QEvent) -> bool:
-        """Keep the height that the text needs. Wrapped labels only know theirs once they have a width."""
-        is_handled = super().event(event)
-        if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
-            self.resize(self.width(), self.heightForWidth(self.width()))
-        return is_handled
-
-    def _question(self, command: Command, plan: CommandPlan) -> str:
-        if len(plan.going) == 1 and not plan.staying:
-            return tr("{title}?", title=_unmistakable_title(self.context.cluster, plan.going[0][0]))
-        objects = counted(len(plan.going), "{count} of the selected objects", "{count} of the selected objects")
-        if not plan.staying:
-            objects = counted(len(plan.going), "{count} object", "{count} objects")
-        return tr("{title}: {objects}?", title=_button_text(command), objects=objects)
-
-    def _buttons(self, command: Command, plan: CommandPlan) -> BottomRow:
-        row = BottomRow(self)
-        row.main.setObjectName("confirm go")
-        row.main.setText(_button_text(command))
-        row.main.setEnabled(bool(plan.going))
-        row.main.clicked.connect(self.accept)
-        return row
-
-    def _send(self) -> None:
-        self.context.submit(self.requests, starts_clock=True)
-
-
-def _unmistakable_title(cluster: Cluster, request: Request) -> str:
-    """Return the title of a request, with its VM named as in the tree."""
-    labels = namesakes_in(cluster)
-    vm = getattr(request, "vm", None)
-    if vm is None or vm not in labels:
-        return request.title(cluster)
-    labeled = cluster.fork()
-    labeled.put(replace(cluster.vms[vm], name=labels[vm]))
-    return request.title(labeled)
-
-
-def _show_remarks(answer: AnswerView, known: Sequence[Remark]) -> None:
-    answer.show_brief(brief_of(known[0].text, known[0].rating, known[1:]) if known else Brief(""))
-    answer.setVisible(bool(known))
-
-
-def _remarks(cluster: Cluster, plan: CommandPlan) -> list[Remark]:
-    """Return what is lost, the objects that are left out, and the warnings."""
-    return [
-        *rated_consequences(cluster, [request for request, _ in plan.going]),
-        *_summed_up(str(problem) for _, problem in plan.staying),
-        *_summed_up(str(problem) for problem in plan.warnings),
-    ]
-
-
-def _summed_up(sentences: Iterable[str]) -> list[Remark]:
-    lines = list(dict.fromkeys(sentences))
-    if len(lines) > MAX_NAMED:
-        more = len(lines) - MAX_NAMED
-        lines[MAX_NAMED:] = [counted(more, "There is {count} more like these.", "There are {count} more like these.")]
-    return [Remark(Rating.WARNING, line) for line in lines]
-
-
-def _button_text(command: Command) -> str:
-    """Return the main button's text: the command's label without its trailing ellipsis."""
-    return tr(command.title).removesuffix("...")

@@ -35,7 +35,7 @@ from hvgui.gui.shell.menus.command_palette import (
     entries,
     score,
 )
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.shipped import shipped_file
@@ -169,8 +169,8 @@ def test_command_on_several_vms_names_those_it_skips_first(
     assert [request.vm for request, _ in made.going] == [running.vm]  # type: ignore[attr-defined]
     assert [request.vm for request, _ in made.staying] == [off.vm]  # type: ignore[attr-defined]
     window.registry.give(BY_ID["vm.shut-down"])
-    dialog = window.findChild(ConfirmDialog)
-    assert isinstance(dialog, ConfirmDialog)
+    dialog = window.findChild(Question)
+    assert isinstance(dialog, Question)
     assert stand_in.submitted == []
     dialog.accept()
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
@@ -182,8 +182,8 @@ def test_destructive_command_asks_and_can_be_canceled(
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
     window.registry.give(BY_ID["vm.turn-off"])
-    dialog = window.findChild(ConfirmDialog)
-    assert isinstance(dialog, ConfirmDialog)
+    dialog = window.findChild(Question)
+    assert isinstance(dialog, Question)
     dialog.reject()
     assert stand_in.submitted == []
 
@@ -286,7 +286,7 @@ def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge,
 def test_confirmation_button_promises_no_further_dialog(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
-    dialog = window.findChild(ConfirmDialog)
+    dialog = window.findChild(Question)
     assert dialog is not None
     button = dialog.findChild(QPushButton, "confirm go")
     assert button is not None
@@ -299,10 +299,10 @@ def test_delete_takes_the_files_only_while_its_option_is_selected(
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
-    dialog = window.findChild(ConfirmDialog)
+    dialog = window.findChild(Question)
     for is_selected in (True, False, True):
         dialog.findChild(QCheckBox).setChecked(is_selected)
-        assert [one.delete_files for one in dialog.requests] == [is_selected]
+        assert [one.delete_files for one in dialog.review.ready] == [is_selected]
         assert ("permanently deleted" in dialog.answer.text) is is_selected
     dialog.accept()
     assert [one.delete_files for one in stand_in.submitted] == [True]

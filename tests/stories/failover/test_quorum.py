@@ -29,8 +29,9 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.widgets.dialogs import ConfirmDialog, SecondaryWindow
+from hvgui.gui.widgets.dialogs import SecondaryWindow
 from hvgui.gui.widgets.forecast_panel import ForecastPanel
+from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from lockstep import finish_deferred_work
 from small_cluster import MIGRATION, small_record, small_vm
@@ -82,7 +83,7 @@ def _quorum_tab(app: Application) -> QuorumTab:
 def _crash(qtbot: QtBot, app: Application, node: int) -> None:
     select_object(app, node_ref(node))
     run_command(app, "node.crash")
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     qtbot.waitUntil(lambda: cluster_of(app).nodes[NodeId(node)].state is NodeState.DOWN)
 
 
@@ -97,7 +98,7 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     assert tab.diagram.ballots[tab.diagram.current].name == "NODE3"
     assert app.window.context.refs == (node_ref(2),)
     run_command(app, "node.crash")
-    asked = visible_widget(app, ConfirmDialog)
+    asked = visible_widget(app, Question)
     assert "2 of 3 votes, and the cluster stops if one more is lost" in asked.answer.text
     press(qtbot, asked, "confirm go")
     qtbot.waitUntil(lambda: "if one more is lost" in tab.sentence.text())
@@ -128,7 +129,7 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     page.window().close()
     select_object(app, node_ref(0))
     run_command(app, "node.force-quorum")
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     qtbot.waitUntil(lambda: cluster.vms[VmId(0)].state is VmState.RUNNING)
     tab = _quorum_tab(app)
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"))
@@ -325,12 +326,12 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     cluster, node = cluster_of(app), NodeId(2)
     select_object(app, node_ref(2))
     run_command(app, "node.stop-service")
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     _play(app)
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.STOPPED)
     select_object(app, node_ref(2))
     run_command(app, "node.evict")
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     qtbot.waitUntil(lambda: not cluster.nodes[node].is_member)
     select_object(app, Ref(Kind.CLUSTER))
     trigger(app.window.registry.actions["cluster.add-node"])
@@ -340,7 +341,7 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.
     select_object(app, node_ref(2))
     run_command(app, "node.hang")
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.HUNG)
     panes = app.window.panes
     assert panes is not None

@@ -24,7 +24,7 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.failover.resiliency import SetVmResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from small_cluster import small_record, small_vm
@@ -127,7 +127,7 @@ def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, f
     assert view is not None
     select_object(app, node_ref(2))
     run_command(app, "node.crash-service")
-    dialog = visible_widget(app, ConfirmDialog)
+    dialog = visible_widget(app, Question)
     qtbot.waitUntil(lambda: "NODE3 will be back in the cluster after 1 min 15 s." in dialog.answer.text)
     press(qtbot, dialog, "confirm go")
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].service is ServiceState.CRASHED)

@@ -17,12 +17,11 @@ from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.maintenance_status import maintenance_result
-from hvgui.gui.features.nodes.failure_confirmation import FailureConfirmation
 from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
@@ -160,9 +159,9 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     progress = _begin(qtbot, app, restarts=False)
     assert cluster.maintenance.step is PlanStep.DRAINING
     qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
-    visible_widget(app, ConfirmDialog).reject()
+    visible_widget(app, Question).reject()
     qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
-    question = visible_widget(app, ConfirmDialog)
+    question = visible_widget(app, Question)
     assert any("is draining. It's resumed without its updates" in one.text() for one in question.findChildren(QLabel))
     assert cluster.maintenance.state is PlanState.RUNNING
     question.accept()
@@ -178,7 +177,7 @@ def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furni
     assert app.window.panes is not None
     reveal(app.window.panes, node_ref(1))
     trigger(app.window.registry.actions["node.crash"])
-    dialog = app.window.findChild(ConfirmDialog)
+    dialog = app.window.findChild(Question)
     assert dialog is not None
     line = dialog.answer
     qtbot.waitUntil(lambda: "1 VM will run again after" in line.text)
@@ -191,12 +190,12 @@ def test_crash_is_forecast_although_a_selected_node_is_down(qtbot: QtBot, furnis
     app, cluster = _open_lab(furnished)
     select_object(app, node_ref(0))
     trigger(app.window.registry.actions["node.crash"])
-    visible_widget(app, ConfirmDialog).accept()
+    visible_widget(app, Question).accept()
     qtbot.waitUntil(lambda: not cluster.nodes[NodeId(0)].has_power)
     app.window.context.refs = (node_ref(0), node_ref(1))
     app.window.registry.refresh()
     trigger(app.window.registry.actions["node.crash"])
-    dialog = visible_widget(app, FailureConfirmation)
-    assert dialog.requests == (CrashNode(NodeId(1)),)
+    dialog = visible_widget(app, Question)
+    assert dialog.review.ready == (CrashNode(NodeId(1)),)
     qtbot.waitUntil(lambda: "offline" in dialog.answer.text)
     dialog.reject()

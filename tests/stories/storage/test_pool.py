@@ -30,7 +30,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_dialog, topic_of_page
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.panes.lab_panes import LabPanes
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.storage.pool import FailDrive, ReplaceDrive
 from pool_labs import pool_record
@@ -84,7 +84,7 @@ def _confirm(qtbot: QtBot, app: Application) -> None:
     """Confirm the open question, and pause the clock that this starts."""
     assert app.bridge is not None
     bridge = app.bridge
-    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
+    press(qtbot, visible_widget(app, Question), "confirm go")
     qtbot.waitUntil(lambda: bridge.timeline is not None and bool(bridge.timeline.commands))
     bridge.session.pause()
 
@@ -220,7 +220,7 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     assert {"Resiliency: Three-way mirror", "Health: Degraded because NODE1 has its drives suspended"} <= said
     select_object(app, node_ref(1))
     run_command(app, "node.shut-down")
-    dialog = visible_widget(app, ConfirmDialog)
+    dialog = visible_widget(app, Question)
     assert any("Volume1 and Volume2 will go offline" in one.text() for one in dialog.findChildren(QLabel))
     forecast = dialog.answer
     qtbot.waitUntil(lambda: "Calculating" not in forecast.text)

@@ -19,7 +19,7 @@ from hvgui.gui.shell.help.context_help import topic_of_dialog
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.opening import recent_labs
 from hvgui.gui.style.theme import Theme
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from hvgui.shipped import shipped_file
 from newcomer import Newcomer
 from user_actions import run_command, select_object, trigger
@@ -68,7 +68,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     host1 = user.node("HOST1").id
     hosted = set(user.cluster.vms_on(host1))
     user.clicks("try failure")
-    assert topic_of_dialog(user.sees(ConfirmDialog)) == "simulate-failures"
+    assert topic_of_dialog(user.sees(Question)) == "simulate-failures"
     user.clicks("confirm go")
     user.skips_until(lambda: not user.node("HOST1").is_up)
     assert cards.isVisible()

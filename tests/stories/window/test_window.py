@@ -33,7 +33,7 @@ from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT
 from hvgui.gui.tables.tree_model import vms_as_mime
-from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.gui.widgets.question import Question
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
 from user_actions import main_button, reveal, trigger, visible_widget
 
@@ -187,8 +187,8 @@ def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     vm = _running(app)
     reveal(app.window.panes, vm_ref(vm))
     _run_command(app, "vm.turn-off")
-    dialog = app.window.findChild(ConfirmDialog)
-    assert isinstance(dialog, ConfirmDialog)
+    dialog = app.window.findChild(Question)
+    assert isinstance(dialog, Question)
     go = dialog.findChild(QPushButton, "confirm go")
     assert go is not None
     qtbot.mouseClick(go, Qt.MouseButton.LeftButton)
@@ -215,8 +215,8 @@ def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -
     assert panes is not None
     reveal(panes, node_ref(0))
     _run_command(app, "node.crash")
-    dialog = app.window.findChild(ConfirmDialog)
-    assert isinstance(dialog, ConfirmDialog)
+    dialog = app.window.findChild(Question)
+    assert isinstance(dialog, Question)
     dialog.accept()
     state = lambda: str(panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data())  # noqa: E731
     qtbot.waitUntil(lambda: state() == "Down")

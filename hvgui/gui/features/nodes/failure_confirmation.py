@@ -10,7 +10,6 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.cards.layout import large_cards_width
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard, VmTile
@@ -19,10 +18,10 @@ from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, short_node_state
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.answer_view import AnswerView, FittedArea
+from hvgui.gui.widgets.answer_view import FittedArea
 from hvgui.gui.widgets.controls import with_name
-from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.gui.widgets.forecast_panel import ForecastPanel
+from hvgui.gui.widgets.question import RequestQuestion, confirmation
 from hvgui.lab.messages.frames import Aftermath, Forecast
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.failover.fault_domains import FailPlace
@@ -40,35 +39,27 @@ _STAYS = 1
 """The shade of the VMs that aren't affected."""
 
 
-class FailureConfirmation(ConfirmDialog):
-    """Confirms one request, or several crashes. The nodes are shown at once; the forecast adds where the VMs go."""
+def failure_confirmation(
+    command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget
+) -> RequestQuestion:
+    """Confirm one request, or several crashes. The nodes are shown at once; the forecast adds where the VMs go."""
+    requests = tuple(request for request, _ in plan.going)
+    cards = _FailureCards(parent)
+    forecast = ForecastPanel(context, parent, FittedArea(cards, parent, _MAX_LINES))
+    cards.show_picture(failure_picture(context.cluster, requests, None))
 
-    def __init__(self, command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget) -> None:
-        super().__init__(command, plan, context, parent)
-        nodes = sum(node.is_member for node in context.cluster.nodes.values())
-        in_a_row = nodes if nodes <= _MAX_IN_A_ROW else min(_MAX_IN_A_ROW, (nodes + 1) // 2)
-        width = max(_MIN_WIDTH, large_cards_width(in_a_row, self.cards.inks.line) + in_a_row * _FOR_STATE + _MARGINS)
-        self.setMinimumWidth(min(width, self.screen().availableSize().width() - _MARGINS))
+    def draw(answer: Forecast) -> None:
+        cards.show_picture(failure_picture(context.cluster, requests, answer.aftermath))
 
-    def make_answer(self, known: Sequence[Remark]) -> AnswerView:
-        """Return the forecast with its picture. Until it arrives, what is known without it is listed."""
-        request = self.requests[0]
-        self.cards = _FailureCards(self)
-        self.forecast = ForecastPanel(self.context, self, FittedArea(self.cards, self, _MAX_LINES))
-        self.cards.show_picture(failure_picture(self.context.cluster, self.requests, None))
-        self.forecast.answered.connect(self._draw)
-        # The forecast of a failure says all of it better. The warnings of a shutdown also say what to do.
-        advice = [remark.text for remark in known] if isinstance(request, _ORDERLY) else ()
-        self.forecast.ask(request if len(self.requests) == 1 else tuple(self.requests), known, advice)
-        return self.forecast
-
-    def _draw(self, forecast: Forecast) -> None:
-        self.cards.show_picture(failure_picture(self.context.cluster, self.requests, forecast.aftermath))
-
-    def done(self, result: int) -> None:
-        """Stop waiting for the forecast."""
-        self.forecast.drop()
-        super().done(result)
+    forecast.answered.connect(draw)
+    question = confirmation(command, plan, context, parent, forecast)
+    question.review.forecast = forecast
+    question.show_plan(plan)
+    nodes = sum(node.is_member for node in context.cluster.nodes.values())
+    in_a_row = nodes if nodes <= _MAX_IN_A_ROW else min(_MAX_IN_A_ROW, (nodes + 1) // 2)
+    width = max(_MIN_WIDTH, large_cards_width(in_a_row, cards.inks.line) + in_a_row * _FOR_STATE + _MARGINS)
+    question.setMinimumWidth(min(width, question.screen().availableSize().width() - _MARGINS))
+    return question
 
 
 class _FailureCards(CardsView):

@@ -38,11 +38,12 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, ConfirmDialog, SecondaryWindow
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.question import confirmation
 from hvgui.lab.maintenance.choices import node_nights
 from hvgui.requests.core.problems import blockers, warning
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
@@ -85,7 +86,6 @@ _LEFT_IN = {
     PlanStep.REPAIRING: "{node} has restarted. Its storage repair continues, and no more VMs move back to it.",
     PlanStep.RETURNING: "{node} has restarted. Some of its VMs may stay on other nodes.",
 }
-_QUESTION_MARGIN = 60
 _REPAIR_COLUMN, _FORECAST_COLUMN = 2 + list(NightStep).index(NightStep.REPAIR), 3 + len(NightStep)
 _MOVE_BACK_COLUMN = 2 + list(NightStep).index(NightStep.MOVE_BACK)
 
@@ -284,12 +284,10 @@ def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
     context.bridge.pause(tr("until you answer"))
     warnings = tuple(warning("half-done", sentence) for sentence in left_by_cancel(context.cluster))
     command = Command("cluster.maintenance-cancel", "Cancel maintenance", CLUSTER_MENU)
-    dialog = ConfirmDialog(command, CommandPlan(((CancelMaintenance(), warnings),)), context, parent or context.parent)
+    dialog = confirmation(command, CommandPlan(((CancelMaintenance(), warnings),)), context, parent or context.parent)
     dialog.buttons.cancel.setText(tr("Continue maintenance"))
-    dialog.setMinimumWidth(dialog.buttons.sizeHint().width() + _QUESTION_MARGIN)
     if was_playing:
         dialog.finished.connect(lambda _result: session.play())
-    context.bridge.destroyed.connect(dialog.close)
     dialog.open()
 
 

@@ -8,9 +8,8 @@ from PySide6.QtCore import QObject, Qt
 from PySide6.QtGui import QAction, QKeySequence
 from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
 from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen
+from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen, does_damage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, import_named, is_assembling, open_in_steps
 from hvgui.gui.model.labels.quorum import stops_nodes
@@ -21,7 +20,6 @@ from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
 from hvgui.requests.nodes.membership import StopClusterService
@@ -255,17 +253,15 @@ class CommandRegistry(QObject):
 
     def _carry_out(self, command: Command, made: CommandPlan) -> None:
         requests = tuple(request for request, _ in made.going)
-        does_damage = any(
-            problem.cause in CHECK_OF_KIND or problem.code == WRITES_TO_PARENT for problem in made.warnings
-        )
-        if command.asks or made.staying or does_damage or stops_nodes(self.context.cluster, requests):
+        is_harmful = any(map(does_damage, made.warnings))
+        if command.asks or made.staying or is_harmful or stops_nodes(self.context.cluster, requests):
             # The forecast brings numpy along, which the first paint does without.
             kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 and not made.staying else CrashNode
             has_forecast = requests and all(isinstance(request, kinds) for request in requests)
             kind = (
-                import_named("features.nodes.failure_confirmation:FailureConfirmation")
+                import_named("features.nodes.failure_confirmation:failure_confirmation")
                 if has_forecast
-                else import_named("widgets.dialogs:ConfirmDialog")
+                else import_named("widgets.question:confirmation")
             )
             dialog = kind(command, made, self.context, self.context.parent)
             open_in_steps(self.context, dialog, OpenMode.OVER, ())

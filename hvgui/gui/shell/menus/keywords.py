@@ -56,6 +56,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "node.evict": ("remove node", "remove host"),
     "view.theme": ("dark mode", "colors"),
     "help.guide": ("help", "manual", "documentation"),
+    "help.tour": ("Tour of the article",),
     "task.cancel": (
         *("Cancel migration", "Cancel storage migration", "Cancel snapshot or merge", "Cancel new disks"),
         *("Cancel disk expansion", "Cancel import or copy"),

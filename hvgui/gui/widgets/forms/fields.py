@@ -23,6 +23,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import set_tone
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, ChoiceButtons, choices_of
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE, Measure, QuantityField
@@ -142,6 +143,13 @@ class Field(QWidget, Generic[T]):
         """Show an error for the value, or clear it."""
         self._wrong.setText(sentence)
         self._wrong.setVisible(bool(sentence))
+
+    def mark(self, *, is_wrong: bool) -> None:
+        """Give the control a red border, or its usual one."""
+        if is_wrong:
+            set_tone(self.control, "bad")
+        elif self.control.property("tone"):
+            set_tone(self.control, "")
 
     def offer(self, choices: Mapping[T, str] | Iterable[Choice[T]]) -> None:
         """Replace the values to choose from, without a signal, and keep the selection if possible."""

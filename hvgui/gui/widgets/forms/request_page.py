@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from PySide6.QtCore import QObject, Qt
+from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QDialog, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
@@ -23,7 +22,7 @@ from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
-from hvgui.lab.messages.frames import Opening
+from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 
@@ -198,42 +197,6 @@ class RequestPage(FormPage):
             self.forecast.drop()
 
 
-class VmWatch(QObject):
-    """Belongs to a dialog. It checks whenever the cluster has changed, so that the dialog's VMs always exist when a
-    button is pressed."""
-
-    def __init__(self, dialog: QDialog, context: CommandContext, vms: tuple[VmId, ...]) -> None:
-        super().__init__(dialog)
-        self._dialog, self._context = dialog, context
-        self._records = tuple(map(context.cluster.vms.__getitem__, vms))
-        self._is_over = False
-        if context.bridge is not None:
-            context.bridge.cluster_changed.connect(self._take_changes)
-            context.bridge.world_replaced.connect(self._take_world)
-
-    def _take_changes(self, changed: Changes) -> None:
-        if changed.removed_vms:
-            self._look()
-
-    def _take_world(self, _opening: Opening) -> None:
-        self._look()
-
-    def _look(self) -> None:
-        gone = [vm.name for vm in self._records if vm.id not in self._context.cluster.vms]
-        if not gone or self._is_over:
-            return
-        self._is_over = True
-        self._context.window.show_message(
-            tr(
-                "'{dialog}' was closed because {vm} is no longer in the cluster.",
-                vm=gone[0],
-                dialog=_title(self._dialog),
-            )
-        )
-        # Not `reject`, because all work for a deleted VM is canceled.
-        self._dialog.done(QDialog.DialogCode.Rejected)
-
-
 def why_fixed(context: CommandContext, vm: VmId) -> str:
     """Return why a VM's hardware can't be changed now, or an empty string if it can."""
     record = context.cluster.vms[vm]
@@ -242,7 +205,3 @@ def why_fixed(context: CommandContext, vm: VmId) -> str:
     return tr(
         "This can't be changed while {vm} is {state}. Shut it down first.", vm=record.name, state=label(record.state)
     )
-
-
-def _title(dialog: QDialog) -> str:
-    return dialog.windowTitle().rstrip("?.")

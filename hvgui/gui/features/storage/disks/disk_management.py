@@ -24,13 +24,15 @@ from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, ConfirmDialog, SecondaryWindow, white_side
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow, white_side
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, text
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage, VmWatch
+from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.question import confirmation
+from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.guest_disks import (
@@ -196,7 +198,7 @@ class DiskManagement(SecondaryWindow):
     def _confirm(self, title: str, request: Request) -> None:
         command = Command("guest.confirm", title, "", asks=True)
         plan = CommandPlan(going=((request, request.check(self._context.cluster)),))
-        ConfirmDialog(command, plan, self._context, self).open()
+        confirmation(command, plan, self._context, self).open()
 
     def _show_menu(self, place: QPoint, chosen: DiskSelection | None) -> None:
         self.menu_for(chosen).popup(place)

@@ -33,8 +33,8 @@ from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.forms.fields import check_box
 from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.forms.request_page import VmWatch
 from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.gui.widgets.worker_thread import FileJob, error_sentence
 from hvgui.requests.vms.import_and_clone import RecordExport
 

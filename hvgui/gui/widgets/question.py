@@ -1,0 +1,203 @@
+"""The Question: a sentence, at most one field, and two buttons."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from msgspec.structs import replace
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QPalette
+from PySide6.QtWidgets import QFrame, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.command import Command, CommandPlan, chosen, requests_for
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.controls import WrappedLabel, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.fields import Field, check_box
+from hvgui.gui.widgets.forms.form_page import form_of
+from hvgui.gui.widgets.request_review import RequestReview, Requests
+from hvgui.gui.widgets.vm_watch import VmWatch
+from hvgui.requests.core.request import Request
+
+_WIDTH = 520
+
+
+class Question(SecondaryWindow):
+    """Modal but not blocking. `accepted` is emitted for the main button."""
+
+    def __init__(
+        self,
+        parent: QWidget | None,
+        sentence: str,
+        *,
+        name: str,
+        verb: str,
+        title: str = "",
+        note: str = "",
+        field: Field[Any] | None = None,
+        answer: AnswerView | None = None,
+    ) -> None:
+        """`verb`: the main button, and the title if there is none. `note`: a gray line below the sentence.
+        `answer`: one that has a forecast or a picture."""
+        super().__init__(parent, name)
+        self.setWindowTitle(title or without_mnemonic(verb))
+        self.field = field
+        self.sentence = WrappedLabel(sentence, self, role="title", name="question")
+        self.note = WrappedLabel(note, self, role="muted", name="question note")
+        self.note.setVisible(bool(note))
+        self.answer = answer or AnswerView(self, "consequences")
+        self.answer.changed.connect(self._hide_empty_answer)
+        self.buttons = BottomRow(self)
+        self.buttons.setProperty("role", "bottom row")
+        self.buttons.offer(verb)
+        self.buttons.main.clicked.connect(self.accept)
+        self._lay_out()
+        self._hide_empty_answer()
+        if field is None:
+            # See SecondaryWindow.setVisible: with a label before the buttons, Qt would focus Cancel later.
+            self.setFocus()
+        else:
+            field.take_keyboard()
+
+    def _lay_out(self) -> None:
+        column = vbox(self.sentence, self.note, margins=(24, 18, 24, 14), spacing=12)
+        if self.field is not None:
+            column.addWidget(form_of((self.field,)))
+            self.field.refresh()
+        column.addWidget(self.answer)
+        column.setAlignment(Qt.AlignmentFlag.AlignTop)
+        top = QFrame(self)
+        top.setAutoFillBackground(True)
+        top.setBackgroundRole(QPalette.ColorRole.Base)
+        top.setLayout(column)
+        self.setLayout(vbox((top, 1), self.buttons, margins=0, spacing=0))
+        self.setMinimumWidth(round(_WIDTH * text_scale(self)))
+        if self.field is not None:
+            self.setTabOrder(self.field.control, self.buttons.cancel)
+
+    def _hide_empty_answer(self) -> None:
+        self.answer.setVisible(bool(self.answer.text))
+
+    def event(self, event: QEvent) -> bool:
+        """Keep the size that the buttons and the text need. Wrapped labels only know theirs once they have a width."""
+        is_handled = super().event(event)
+        if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
+            width = max(self.width(), self.buttons.sizeHint().width())
+            self.resize(width, self.heightForWidth(width))
+        return is_handled
+
+
+class RequestQuestion(Question):
+    """Checks its requests after every change of its field, and sends them itself."""
+
+    def __init__(
+        self,
+        context: CommandContext,
+        sentence: str,
+        requests: Requests,
+        *,
+        name: str,
+        verb: str,
+        vms: tuple[VmId, ...] = (),
+        parent: QWidget | None = None,
+        **parts: Any,
+    ) -> None:
+        """`vms`: it closes if one of them is deleted. `parts`: see `Question`.
+
+        Set up `review` before the question is opened, for example to forecast the requests.
+        """
+        super().__init__(parent or context.parent, sentence, name=name, verb=verb, **parts)
+        self.context = context
+        self.requests = requests
+        self.review = RequestReview(context, self.answer, self.buttons, requests, verb)
+        self._is_checked = False
+        if self.field is not None:
+            self.review.fields = (self.field,)
+            self.field.changed.connect(self.review.recheck)
+        if context.bridge is not None:
+            context.bridge.destroyed.connect(self.reject)
+        if vms:
+            VmWatch(self, context, vms)
+
+    def show_plan(self, plan: CommandPlan) -> None:
+        """Begin with requests that have just been checked. The question then stays as it was asked."""
+        self._is_checked = True
+        self.review.show_plan(plan)
+
+    def setVisible(self, visible: bool) -> None:
+        """Check the requests, unless that was done."""
+        if visible and not self._is_checked:
+            self._is_checked = True
+            self.review.follow_cluster()
+            self.review.recheck()
+        super().setVisible(visible)
+
+    def accept(self) -> None:
+        """Send the requests."""
+        if self.review.send():
+            super().accept()
+
+    def done(self, result: int) -> None:
+        """Stop checking."""
+        self.review.stop()
+        super().done(result)
+
+
+def confirmation(
+    command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget, answer: AnswerView | None = None
+) -> RequestQuestion:
+    """Return the question before a command is carried out on the selected objects that allow it."""
+    refs = chosen(command, context)
+    option = None
+    if command.option is not None:
+        option = check_box("confirm option", tr(command.option[0]), False)
+
+    def requests() -> Iterator[Request]:
+        request_of = command.request
+        if option is not None and command.option is not None and option.value:
+            request_of = command.option[1]
+        if request_of is not None:
+            yield from requests_for(request_of, context.cluster, refs)
+
+    verb = tr(command.title).removesuffix("...")
+    sentence = _sentence(verb, plan, context.cluster)
+    question = RequestQuestion(
+        context, sentence, requests, name="confirm", verb=verb, parent=parent, field=option, answer=answer
+    )
+    question.setProperty("command", command.id)
+    question.buttons.main.setObjectName("confirm go")
+    question.review.skips_refused = True
+    question.show_plan(plan)
+    # Space may be meant for the clock, so it must not select the option.
+    question.setFocus()
+    return question
+
+
+def _sentence(verb: str, plan: CommandPlan, cluster: Cluster) -> str:
+    count = len(plan.going)
+    if plan.staying:
+        objects = counted(count, "{count} of the selected objects", "{count} of the selected objects")
+    elif count == 1:
+        return tr("{title}?", title=_unmistakable_title(cluster, plan.going[0][0]))
+    else:
+        objects = counted(count, "{count} object", "{count} objects")
+    return tr("{title}: {objects}?", title=verb, objects=objects)
+
+
+def _unmistakable_title(cluster: Cluster, request: Request) -> str:
+    """Return the title of a request, with its VM named as in the tree."""
+    labels = namesakes_in(cluster)
+    vm = getattr(request, "vm", None)
+    if vm is None or vm not in labels:
+        return request.title(cluster)
+    labeled = cluster.fork()
+    labeled.put(replace(cluster.vms[vm], name=labels[vm]))
+    return request.title(labeled)

@@ -1,0 +1,269 @@
+"""Checks the requests of a dialog after every change, and shows the result in its answer and its buttons."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any
+
+from PySide6.QtCore import QObject, Signal
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Brief, Remark, brief_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.gui.commands.command import CommandPlan, Planning, does_damage
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.quorum import rated_consequences
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.dialogs import BottomRow
+from hvgui.gui.widgets.forms.fields import Field, sentence
+from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+if TYPE_CHECKING:
+    from hvgui.gui.widgets.forecast_panel import ForecastPanel
+
+Requests = Callable[[], Iterable[Request]]
+"""Returns the requests for the values in a form. Raises ValueError with a sentence if they are incomplete."""
+
+_MAX_REMARKS = 8
+"""Further sentences of one kind are only counted."""
+
+
+class RequestReview(QObject):
+    """The Question, Settings and the forms that create something all answer through this.
+
+    On a followed cluster, the main button rehearses the requests in a lab.
+    """
+
+    checked = Signal()
+    """Emitted when `plan` and `ready` fit the form again."""
+
+    def __init__(
+        self, context: CommandContext, answer: AnswerView, buttons: BottomRow, requests: Requests, verb: str
+    ) -> None:
+        super().__init__(buttons)
+        self._context = context
+        self._answer = answer
+        self._buttons = buttons
+        self._requests = requests
+        self._verb = verb
+        self.fields: Sequence[Field[Any]] = ()
+        """The fields that must be readable, and that are marked if a refusal is about them."""
+        self.skips_refused = False
+        """Whether the other requests are sent if some are refused."""
+        self.summary: Callable[[], str] = str
+        """Returns the sentence of an answer that has nothing to warn about."""
+        self.remarks: Callable[[], Iterable[Remark]] = tuple
+        """Returns what the dialog knows about its requests besides their checks."""
+        self.forecast: ForecastPanel | None = None
+        """The answer, if it should forecast the requests."""
+        self.plan = CommandPlan()
+        self.ready: tuple[Request, ...] = ()
+        """The requests of the last check, or none if they can't be sent."""
+        self.refusal = ""
+        self.powershell = CopyPowerShellButton(buttons)
+        buttons.put_left(self.powershell)
+        self._checking = Slices("check a draft", self)
+        self._is_outdated = False
+        answer.changed.connect(self._update_buttons)
+
+    def follow_cluster(self) -> None:
+        """Check again whenever the cluster changes."""
+        if self._context.cluster_view is not None:
+            self._context.cluster_view.refreshed.connect(self._on_refresh)
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        if not (refresh.vms or refresh.nodes or refresh.things or refresh.replaced):
+            return
+        # In a cluster that keeps changing, a check that started over each time would never end.
+        self._is_outdated = True
+        if not self._checking.is_busy:
+            self._checking.begin(self._check_until_current())
+
+    def recheck(self, debounce_ms: int = 0) -> None:
+        """Check the requests, because the user has changed the form. A slow check can wait for the end of typing."""
+        self._is_outdated = True
+        self._checking.rest_for(debounce_ms)
+        self._checking.begin(self._check_until_current(), at_once=not debounce_ms)
+        if self._checking.is_busy:
+            self.ready = ()
+            self._update_buttons()
+
+    def _check_until_current(self) -> Iterator[None]:
+        while self._is_outdated and self._context.has_lab:
+            self._is_outdated = False
+            yield from self._check()
+
+    def _check(self) -> Iterator[None]:
+        unreadable = [field for field in self.fields if field.why_unread()]
+        if unreadable:
+            self._refuse_unreadable(unreadable)
+            return
+        planning = Planning()
+        try:
+            for request in self._requests():
+                planning.add(request, self._context.cluster)
+                yield
+        except ValueError as error:
+            self._refuse_incomplete(sentence(error))
+            return
+        self.show_plan(planning.plan)
+
+    def _refuse_unreadable(self, unreadable: Sequence[Field[Any]]) -> None:
+        self._mark_fields({field: field.why_unread() for field in unreadable})
+        reason = unreadable[0].why_unread()
+        if len(self.fields) > 1:
+            names = ", ".join(without_mnemonic(field.caption) or field.control.accessibleName() for field in unreadable)
+            reason = tr("Correct these fields first: {fields}.", fields=names)
+        self._refuse(CommandPlan(), Brief(reason, Rating.BAD))
+
+    def _refuse_incomplete(self, reason: str) -> None:
+        self._mark_fields({})
+        # Not red: a form that hasn't been filled in yet isn't an error.
+        rating = Rating.IN_PROGRESS
+        if any(field.is_edited for field in self.fields):
+            rating = Rating.BAD
+        self._refuse(CommandPlan(), Brief(reason, rating))
+
+    def _refuse(self, plan: CommandPlan, brief: Brief) -> None:
+        self.plan = plan
+        self.ready = ()
+        self.refusal = brief.sentence
+        self._show(brief)
+
+    def show_plan(self, plan: CommandPlan) -> None:
+        """Show the result of a check."""
+        refusals = list(dict.fromkeys(problem for _, problem in plan.staying))
+        self._mark_fields({field: _sentences_about(field, refusals) for field in self.fields})
+        if refusals and not (self.skips_refused and plan.going):
+            others = _summed_up(Remark(Rating.BAD, str(problem)) for problem in refusals[1:])
+            self._refuse(plan, brief_of(str(refusals[0]), Rating.BAD, others))
+            return
+        if plan.going and self._context.past_reason:
+            self._refuse(plan, Brief(self._context.past_reason, Rating.BAD))
+            return
+        self.plan = plan
+        self.ready = tuple(request for request, _ in plan.going)
+        self.refusal = ""
+        remarks = self._remarks_on(plan)
+        if self.forecast is not None and self.ready:
+            self._ask_for_forecast(self.forecast, remarks)
+        else:
+            self._show(self._brief_of(remarks))
+
+    def _remarks_on(self, plan: CommandPlan) -> list[Remark]:
+        """Return what is lost, the objects that are left out, and the warnings."""
+        if not plan.going:
+            return []
+        return [
+            *rated_consequences(self._context.cluster, self.ready),
+            *_summed_up(Remark(Rating.WARNING, str(problem)) for _, problem in plan.staying),
+            *_summed_up(map(_remark_of, plan.warnings)),
+            *self.remarks(),
+        ]
+
+    def _brief_of(self, remarks: Sequence[Remark]) -> Brief:
+        if remarks:
+            return brief_of(remarks[0].text, remarks[0].rating, remarks[1:])
+        # The checks only know what was read of a followed cluster, which isn't enough for green.
+        if self.ready and not self._context.is_following:
+            return Brief(self.summary(), Rating.GOOD)
+        return Brief(self.summary(), Rating.IN_PROGRESS)
+
+    def _ask_for_forecast(self, forecast: ForecastPanel, remarks: Sequence[Remark]) -> None:
+        advice = [remark.text for remark in remarks]
+        if len(self.ready) == 1:
+            forecast.ask(self.ready[0], remarks, advice)
+        else:
+            forecast.ask(self.ready, remarks, advice)
+        self._update_buttons()
+        self.checked.emit()
+
+    def _show(self, brief: Brief) -> None:
+        if self.forecast is not None:
+            self.forecast.drop()
+        self._answer.show_brief(brief)
+        self.checked.emit()
+
+    def _mark_fields(self, reasons: dict[Field[Any], str]) -> None:
+        for field in self.fields:
+            reason = reasons.get(field, "")
+            field.mark(is_wrong=bool(reason))
+            # With a single field, the answer right below it says the same.
+            if len(self.fields) > 1:
+                field.show_message(reason)
+
+    def _update_buttons(self) -> None:
+        bridge = self._context.bridge
+        if bridge is None:
+            return
+        commands = _PowerShellOf(self.ready, bridge.cluster)
+        if self._context.is_following:
+            from hvgui.exchange.runbook.pasting import PastedCommands  # noqa: PLC0415  a lab doesn't need it
+
+            self.powershell.show_commands(commands, PastedCommands(bridge.cluster).of)
+            self._buttons.offer(tr("Rehearse in a lab"), is_enabled=bool(self.ready), why_not=self.refusal)
+            self._buttons.hint(tr("Nothing is sent to {cluster}.", cluster=bridge.name))
+            return
+        self.powershell.show_commands(commands)
+        is_harmful = self._answer.brief.rating is Rating.BAD
+        self._buttons.offer(self._verb, is_enabled=bool(self.ready), why_not=self.refusal, is_harmful=is_harmful)
+
+    def send(self) -> bool:
+        """Send the requests as one undo step, or rehearse them. Return False if there are none to send."""
+        if not self.ready:
+            return False
+        if self._context.is_following:
+            self._context.rehearse(self.ready)
+        else:
+            self._context.submit(self.ready, starts_clock=True)
+        return True
+
+    def stop(self) -> None:
+        """Stop all background work, because the dialog closes."""
+        self._checking.stop()
+        self._requests = tuple
+        if self.forecast is not None:
+            self.forecast.drop()
+
+
+class _PowerShellOf:
+    """The commands of requests. There can be thousands, so they are only written when they are copied."""
+
+    def __init__(self, requests: Sequence[Request], cluster: Cluster) -> None:
+        self._requests = requests
+        self._cluster = cluster
+
+    def __len__(self) -> int:
+        return len(self._requests)
+
+    def __iter__(self) -> Iterator[str]:
+        return (request.powershell(self._cluster) for request in self._requests)
+
+    def __contains__(self, command: object) -> bool:
+        return command in list(self)
+
+
+def _sentences_about(field: Field[Any], refusals: Iterable[Problem]) -> str:
+    codes = field.details.get("codes", ())
+    return next((str(problem) for problem in refusals if problem.code in codes), "")
+
+
+def _remark_of(warning: Problem) -> Remark:
+    if does_damage(warning):
+        return Remark(Rating.BAD, str(warning))
+    return Remark(Rating.WARNING, str(warning))
+
+
+def _summed_up(remarks: Iterable[Remark]) -> list[Remark]:
+    worst_first = sorted(dict.fromkeys(remarks), key=lambda remark: -remark.rating.rank)
+    more = len(worst_first) - _MAX_REMARKS
+    if more <= 0:
+        return worst_first
+    text = counted(more, "There is {count} more like these.", "There are {count} more like these.")
+    return [*worst_first[:_MAX_REMARKS], Remark(worst_first[_MAX_REMARKS].rating, text)]

@@ -1,0 +1,65 @@
+"""The Question answers in the colors of all dialogs, and its main button follows the answer."""
+
+from __future__ import annotations
+
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QGuiApplication
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.requests.vms.settings import RenameVm
+from stand_in import StandInSession
+
+
+def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
+    vm = next(iter(window.context.cluster.vms))
+    name = text("new name", "&Name", "ARCHIVE")
+
+    def requests() -> list[RenameVm]:
+        if not name.value:
+            raise ValueError("enter a name")
+        return [RenameVm(vm, name.value)]
+
+    question = RequestQuestion(window.context, "Rename it?", requests, name="rename", verb="Rename", field=name)
+    question.review.remarks = lambda: remarks
+    question.open()
+    return question
+
+
+@pytest.mark.parametrize(
+    ("rating", "button", "is_sent_by_enter"),
+    [(Rating.GOOD, "Rename", True), (Rating.WARNING, "Rename", True), (Rating.BAD, "Rename anyway", False)],
+)
+def test_enter_presses_the_main_button_unless_the_answer_is_harmful(
+    qtbot: QtBot, window: MainWindow, stand_in: StandInSession, rating: Rating, button: str, is_sent_by_enter: bool
+) -> None:
+    question = _rename(window, Remark(rating, "Something follows from it."))
+    assert question.answer.brief.rating is rating
+    assert question.buttons.main.text() == button
+    assert question.buttons.main.isEnabled()
+    qtbot.keyClick(question.field.control, Qt.Key.Key_Return)
+    assert bool(stand_in.submitted) is is_sent_by_enter
+    if not is_sent_by_enter:
+        question.buttons.main.click()
+    assert [request.name for request in stand_in.submitted] == ["ARCHIVE"]
+
+
+def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWindow, stand_in: StandInSession) -> None:
+    question = _rename(window)
+    assert not question.answer.isVisible()
+    question.review.powershell.click()
+    assert "'ARCHIVE'" in QGuiApplication.clipboard().text()
+    question.field.value = ""
+    assert (question.answer.text, question.answer.brief.rating) == ("Enter a name.", Rating.BAD)
+    assert question.buttons.main.text() == "Rename"
+    assert not question.buttons.main.isEnabled()
+    assert not question.review.powershell.isEnabled()
+    question.accept()
+    assert question.isVisible()
+    assert stand_in.submitted == []
+    question.reject()
