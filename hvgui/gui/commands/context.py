@@ -80,7 +80,7 @@ class Window(Protocol):
     def open_menu(self) -> None:
         """Open the context menu of the focused object."""
 
-    def open_menu_of(self, ref: Ref, place: QPoint) -> None:
+    def open_menu_of(self, place: QPoint, ref: Ref) -> None:
         """Select an object that a dialog shows, and open its context menu at a place on the screen."""
 
     def open_menu_in_tree(self) -> None:

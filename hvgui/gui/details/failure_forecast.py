@@ -24,8 +24,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.failover_rules.reason_text import reason_clause
@@ -144,8 +144,8 @@ class FailureForecast(QObject):
         """The outcome, why there is none, or None while it is awaited."""
         self.said = FailureText("muted", "", "")
         """What was last asked for."""
-        self._question = StandingQuestion(
-            "ask about a failure", cluster_view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._states
+        self._question = LiveQuery(
+            "ask about a failure", cluster_view.bridge, self, self._ask, debounce_ms=_REST_MS, depends_on=self._states
         )
         self._question.outdated.connect(self._forget)
         self._question.answered.connect(self._keep_result)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, Qt, Signal
+from PySide6.QtCore import QEvent, QMetaMethod, QPointF, QRectF, Qt, Signal
 from PySide6.QtGui import (
     QAccessible,
     QColor,
     QContextMenuEvent,
+    QFocusEvent,
     QFont,
     QFontMetrics,
     QHelpEvent,
@@ -21,7 +22,10 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QScrollArea, QToolTip, QWidget
 
+from hvgui.gui.cards.card_style import CardStyle, box, current_style
+from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import colors
 
 _FAR = 1_000_000
 _KEYS = {
@@ -35,20 +39,32 @@ _KEYS = {
     Qt.Key.Key_PageDown: (0, _FAR),
 }
 _LEFT, _RIGHT = Qt.AlignmentFlag.AlignLeft, Qt.AlignmentFlag.AlignRight
+_MOVED_BY_USER = (Qt.FocusReason.MouseFocusReason, Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
+
+
+class PictureSpot(NamedTuple):
+    """An area of a picture, and the object that it stands for."""
+
+    rect: QRectF
+    tooltip: str
+    ref: Ref | None = None
 
 
 class PaintedChart(QWidget):
-    """Subclasses define the items, their rectangles and texts, and paint them.
+    """A subclass paints itself and lists its `spots`. One that has too many to list defines its `items` instead, with
+    their rectangles and texts.
 
-    An item can be a number, an ID or a cell. One item can be selected.
+    An item can be a number, an ID or a cell. One item can be selected. With mouse tracking, items are links.
     """
 
     chosen = Signal(object)
     """Emitted with a tuple of what the selected item represents (see `told`), like the selection of a table."""
     opened = Signal(object)
     """Emitted with what an item represents when it is double-clicked or opened with Enter."""
-    menu_wanted = Signal(object)
-    """Emitted with the position for the context menu."""
+    menu_wanted = Signal(object, object)
+    """Emitted with the position for the context menu, and what its item represents."""
+    item_left = Signal()
+    """Emitted when the user moves the focus away from an item."""
 
     columns = 1
     """Number of items in a row."""
@@ -61,20 +77,31 @@ class PaintedChart(QWidget):
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.current: Any = None
         """The selected item."""
+        self._inks = CardStyle(colors(), self.font())
+
+    @property
+    def inks(self) -> CardStyle:
+        """The current colors and fonts."""
+        self._inks = current_style(self._inks, self.font())
+        return self._inks
 
     # For subclasses
 
+    def spots(self) -> list[PictureSpot]:
+        """Return the spots in the order of the arrow keys. Their numbers are the items."""
+        return []
+
     def items(self) -> Sequence[Any]:
         """Return the items in keyboard order."""
-        raise NotImplementedError
+        return range(len(self.spots()))
 
     def place_of(self, item: Any) -> QRectF:
         """Return the rectangle of an item."""
-        raise NotImplementedError
+        return self._numbered_spot(item).rect
 
     def text_of(self, item: Any) -> str:
         """Return the text for an item."""
-        raise NotImplementedError
+        return self._numbered_spot(item).tooltip
 
     def tooltip_of(self, item: Any) -> str:
         """Return the tooltip of an item."""
@@ -82,7 +109,7 @@ class PaintedChart(QWidget):
 
     def summary(self) -> str:
         """Return the text for the whole chart."""
-        raise NotImplementedError
+        return " ".join(spot.tooltip for spot in self.spots())
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
         """Paint the visible part."""
@@ -90,7 +117,14 @@ class PaintedChart(QWidget):
 
     def told(self, item: Any) -> Any:
         """Return the object that an item represents, or None."""
-        return item
+        return self._numbered_spot(item).ref if self.spots() else item
+
+    def _numbered_spot(self, number: int) -> PictureSpot:
+        """The selected spot may have gone since."""
+        spots = self.spots()
+        if number >= len(spots):
+            return PictureSpot(QRectF(), "")
+        return spots[number]
 
     def item_at(self, place: QPointF) -> Any:
         """Return the item at a position, or None."""
@@ -109,9 +143,8 @@ class PaintedChart(QWidget):
     def choose(self, item: Any) -> None:
         """Select an item and emit a signal."""
         self.show_chosen(item)
-        told = None if item is None else self.told(item)
-        if told is not None:
-            self.chosen.emit((told,))
+        if (subject := self._object_of(item)) is not None:
+            self.chosen.emit((subject,))
 
     def show_chosen(self, item: Any) -> None:
         """Select an item and scroll to it, without a signal."""
@@ -121,6 +154,11 @@ class PaintedChart(QWidget):
         self.describe()
         if item is not None:
             self.reveal(self.place_of(item))
+
+    def show_change(self) -> None:
+        """Repaint, and tell screen readers what the picture shows now."""
+        self.describe()
+        self.update()
 
     def update_item(self, _item: Any) -> None:
         """Repaint an item."""
@@ -159,8 +197,27 @@ class PaintedChart(QWidget):
             self.choose(item)
 
     def mouseReleaseEvent(self, event: QMouseEvent) -> None:
-        """Handle the click, so that it doesn't reach widgets behind."""
+        """Follow a link. In any case, the click doesn't reach widgets behind."""
         event.accept()
+        if self.hasMouseTracking() and event.button() is Qt.MouseButton.LeftButton:
+            self._open(self.item_at(event.position()))
+
+    def mouseMoveEvent(self, event: QMouseEvent) -> None:
+        """Show which items are links."""
+        if self.hasMouseTracking() and self._object_of(self.item_at(event.position())) is not None:
+            self.setCursor(Qt.CursorShape.PointingHandCursor)
+        else:
+            self.unsetCursor()
+
+    def focusInEvent(self, event: QFocusEvent) -> None:
+        super().focusInEvent(event)
+        if self.current is None and self.spots():
+            self.current = 0
+
+    def focusOutEvent(self, event: QFocusEvent) -> None:
+        super().focusOutEvent(event)
+        if event.reason() in _MOVED_BY_USER:
+            self.item_left.emit()
 
     def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
         """Open the item."""
@@ -170,18 +227,19 @@ class PaintedChart(QWidget):
         """Open the context menu by mouse or keyboard."""
         is_by_key = event.reason() is QContextMenuEvent.Reason.Keyboard
         item = self.current if is_by_key else self.item_at(QPointF(event.pos()))
-        if item is not None and self.told(item) is not None:
+        if (subject := self._object_of(item)) is not None:
+            self.show_chosen(item)
+            self.setFocus()
             middle = self.mapToGlobal(self.place_of(item).center().toPoint())
-            self.menu_wanted.emit(middle if is_by_key else event.globalPos())
+            self.menu_wanted.emit(middle if is_by_key else event.globalPos(), subject)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Move with the arrow keys, Home, End and the Page keys. Enter opens the item."""
         step = _KEYS.get(Qt.Key(event.key()))
+        can_open = self.current is not None and self.isSignalConnected(QMetaMethod.fromSignal(self.opened))
         if step is not None:
-            item = self.next_item(*step)
-            if item is not None:
-                self.choose(item)
-        elif event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and self.current is not None:
+            self._move_to(self.next_item(*step))
+        elif event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and can_open:
             self._open(self.current)
         else:
             super().keyPressEvent(event)
@@ -190,12 +248,25 @@ class PaintedChart(QWidget):
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self.paint(painter, event.region())
+        if self.hasFocus() and self.current is not None and self.spots():
+            box(painter, self.place_of(self.current), 4, None, self.inks.text, 2)
         painter.end()
 
+    def _move_to(self, item: Any) -> None:
+        if item is None:
+            return
+        self.item_left.emit()
+        self.choose(item)
+        if self.spots():
+            below = self.mapToGlobal(self.place_of(item).bottomLeft().toPoint())
+            QToolTip.showText(below, self.tooltip_of(item), self)
+
+    def _object_of(self, item: Any) -> Any:
+        return None if item is None else self.told(item)
+
     def _open(self, item: Any) -> None:
-        told = None if item is None else self.told(item)
-        if told is not None:
-            self.opened.emit(told)
+        if (subject := self._object_of(item)) is not None:
+            self.opened.emit(subject)
 
 
 def fitting(painter: QPainter, room: float, words: str, in_short: str) -> str:

@@ -39,9 +39,9 @@ from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.last_look import LastLook
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
-from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.model.terms import use_terms_for
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
@@ -468,8 +468,13 @@ class Incidents(QObject):
         self._resting.setObjectName("outage is counted again")
         self._resting.setSingleShot(True)
         self._resting.timeout.connect(self.changed)
-        self._question = StandingQuestion(
-            "ask for milestones", bridge, self, self._ask_for_milestones, rest_ms=0, depends_on=self._waiting_periods
+        self._question = LiveQuery(
+            "ask for milestones",
+            bridge,
+            self,
+            self._ask_for_milestones,
+            debounce_ms=0,
+            depends_on=self._waiting_periods,
         )
         self._question.outdated.connect(self._forget_milestones)
         self._question.answered.connect(self._keep_milestones)

@@ -18,7 +18,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
@@ -63,11 +63,11 @@ class HealthMonitor(QObject):
         self._first: HealthReport | None = None
         self._looked_at = self._rest_ms = self._checked_at = self._check_ms = 0.0
         self._thread: threading.Thread | None = None
-        self._look = StandingQuestion("look at health", bridge, self, self._begin_look, rest_ms=_SOON_MS)
+        self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
         self._look.outdated.connect(self._outdate_report)
         self._look.answered.connect(self._show_look)
-        self._check = StandingQuestion(
-            "check health", bridge, self, self._begin_check, rest_ms=0, depends_on=lambda: _causes(self._first)
+        self._check = LiveQuery(
+            "check health", bridge, self, self._begin_check, debounce_ms=0, depends_on=lambda: _causes(self._first)
         )
         self._check.answered.connect(self._show_check)
         for question in (self._look, self._check):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject, Qt, Signal
 
 from hvgui.cluster.values.ids import TaskId
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.lab.messages.frames import JobEnds
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ class JobClock(QObject):
         self._forecast = JobEnds({}, 0)
         self._asked_about: set[TaskId] = set()
         self._answered_about: set[TaskId] = set()
-        self._question = StandingQuestion("ask when jobs end", bridge, self, self._ask, rest_ms=_DEBOUNCE_MS)
+        self._question = LiveQuery("ask when jobs end", bridge, self, self._ask, debounce_ms=_DEBOUNCE_MS)
         self._question.answered.connect(self._on_answer)
         self._question.failed.connect(self._on_failure)
         bridge.world_replaced.connect(self._on_other_moment)

@@ -286,7 +286,7 @@ class WindowServices(QObject):
             reason = QContextMenuEvent.Reason.Keyboard
             QApplication.sendEvent(focus, QContextMenuEvent(reason, place, focus.mapToGlobal(place)))
 
-    def open_menu_of(self, ref: Ref, place: QPoint) -> None:
+    def open_menu_of(self, place: QPoint, ref: Ref) -> None:
         """Select an object that a dialog shows, and open its context menu at a place on the screen."""
         self.reveal(ref)
         if self._window.panes is not None and self._window.context.refs == (ref,):

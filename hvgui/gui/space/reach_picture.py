@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QLineF, QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen
+from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.cards.card_style import CENTER, LEFT, box, faded, text_width, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
-from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 
@@ -22,7 +22,7 @@ _DOT_STEP = 0.02
 """The share of its line that a dot moves at a time."""
 
 
-class ReachPicture(SpotPicture):
+class ReachPicture(PaintedChart):
     """The nodes are in a row above the storage. Redirected traffic takes an arc to the coordinator."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
@@ -81,7 +81,7 @@ class ReachPicture(SpotPicture):
 
     # Painting
 
-    def paint(self, painter: QPainter) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         boxes = self._node_boxes()
         if not boxes:
             return

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from PySide6.QtCore import QLineF, QRectF, QSize, Qt
-from PySide6.QtGui import QBrush, QColor, QPainter, QPen, QResizeEvent
+from PySide6.QtGui import QBrush, QColor, QPainter, QPen, QRegion, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -14,9 +14,9 @@ from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange, SpacePart, SpacePartKind, SpacePicture, space_picture
-from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
 from hvgui.gui.style.translate import tr
 
 _OVERHANG = 4
@@ -31,7 +31,7 @@ _OF_JOB = (SpacePartKind.NEW, SpacePartKind.FOCUS, SpacePartKind.LEAVING)
 _DASHED = (SpacePartKind.NEW, SpacePartKind.LEAVING)
 
 
-class SpaceBar(SpotPicture):
+class SpaceBar(PaintedChart):
     """Blue is a VM, amber is worth a look, and dashed is what a job changes."""
 
     def __init__(self, parent: QWidget | None = None, *, bar_lines: float = 2.7) -> None:
@@ -145,7 +145,7 @@ class SpaceBar(SpotPicture):
 
     # Painting
 
-    def paint(self, painter: QPainter) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         if self._cluster is None:
             return
         inks, size = self.inks, self.picture.size

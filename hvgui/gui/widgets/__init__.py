@@ -12,5 +12,5 @@ requests after every change, shows any problems, and disables its main button if
 
 The parts are in `forms`: `fields`, `lists`, `file_forms`, `request_page`, and `form_page` for tabs and rows of several
 fields. A form that works on files is a `WorkPage`, and a wizard step is a `FormPage` in a `Wizard`. Slow questions to
-the lab go through `worker_thread.LabQuestions`. An answer that has to follow the lab is a `StandingQuestion`.
+the lab go through a `LiveQuery`.
 """

@@ -84,7 +84,7 @@ def test_click_selects_an_item_and_empty_space_keeps_the_selection(qtbot: QtBot,
 
 def test_context_menu_opens_only_on_an_item(qtbot: QtBot, chart: Squares) -> None:
     places: list[QPoint] = []
-    chart.menu_wanted.connect(places.append)
+    chart.menu_wanted.connect(lambda place, _item: places.append(place))
 
     def ask(reason: QContextMenuEvent.Reason, place: QPoint) -> None:
         QApplication.sendEvent(chart, QContextMenuEvent(reason, place, chart.mapToGlobal(place)))

@@ -39,10 +39,9 @@ from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model import objects
-from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Pacing
-from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
@@ -269,11 +268,11 @@ class Tour:
         """Wait for the forecasts and analyses that a window asks for by itself."""
         if not isValid(window):
             return
-        asking = [
-            asker for kind in (LabQuestions, StandingQuestion, BackgroundWork) for asker in window.findChildren(kind)
-        ]
-        for timer in (timer for asker in window.findChildren(LabQuestions) for timer in asker.findChildren(QTimer)):
-            timer.setInterval(1)  # It waits for the user to stop typing.
+        asking = [asker for kind in (LiveQuery, BackgroundWork) for asker in window.findChildren(kind)]
+        for query in window.findChildren(LiveQuery):
+            query.debounce_ms = min(1, query.debounce_ms)  # It waits for the user to stop typing.
+            if query.is_busy:
+                query.hurry()
 
         def is_busy() -> bool:
             if not isValid(window):

@@ -100,7 +100,7 @@ def test_answers_are_kept_and_a_question_is_canceled_when_the_user_moves_on(qtbo
     assert not panel.work.is_busy
 
     panel.show_incident(replace(outage, key="another"))
-    qtbot.waitUntil(lambda: panel.work._coming_advice is slow)
+    qtbot.waitUntil(lambda: panel.work.query._pending is slow)
     assert panel.bar.isVisible()
     select_object(app, Ref(Kind.CLUSTER))
     qtbot.waitUntil(slow.cancelled)

@@ -20,7 +20,7 @@ from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.gui.widgets.forms.fields import check_box, number
@@ -112,20 +112,21 @@ def test_forecast_of_other_values_is_dropped_when_the_main_button_comes_first(qt
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("second", "expected"), [("B", [("B", "new")]), ("A", [("A", "old"), ("A", "new")])])
-def test_late_answer_is_not_taken_for_that_of_the_next_question(qtbot, app, second, expected):
+def test_late_answer_is_not_taken_for_that_of_the_next_question(qtbot, app):
     old, new, answers = Future(), Future(), []
     futures = [new, old]
-    questions = LabQuestions(app.bridge, app.window, lambda _: futures.pop())
-    questions.answered.connect(lambda question, answer: answers.append((question, answer)))
-    questions.put("A")
-    qtbot.waitUntil(lambda: futures == [new])
-    questions.put(second)
+    old.set_running_or_notify_cancel()
+    query = LiveQuery("test", app.bridge, app.window, futures.pop)
+    query.answered.connect(answers.append)
+    query.ask_once(at_once=True)
+    query.ask_once()
     old.set_result("old")
     app.bridge.tick()
     new.set_result("new")
-    qtbot.waitUntil(lambda: not questions.is_busy)
-    assert answers == expected
+    qtbot.waitUntil(lambda: not query.is_busy)
+    assert answers == ["new"]
+    query.outdate()
+    assert not query.is_busy, "it was asked only once"
 
 
 @pytest.mark.thorough

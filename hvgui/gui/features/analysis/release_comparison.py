@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
@@ -46,7 +46,7 @@ class ReleaseComparison(Page):
         self._look.setObjectName("release progress")
         self._look.setInterval(_LOOK_MS)
         self._look.timeout.connect(self._poll_progress)
-        self.asker: LabQuestions[MishapQuestion] = LabQuestions(bridge, self, self._ask, "compare releases")
+        self.asker = LiveQuery("compare releases", bridge, self, self._ask)
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
         self.choice.currentIndexChanged.connect(self.ask)
@@ -72,10 +72,10 @@ class ReleaseComparison(Page):
         # Results for another failure would be mistaken for this one's.
         self.bars.show_bars(())
         self.reason.setText("")
-        self.asker.put(MishapQuestion(self.choice.chosen, self._node))
+        self.asker.ask_once()
 
-    def _ask(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
-        return self._bridge.session.on_each_release(question)
+    def _ask(self) -> Future[tuple[ReleaseCourse, ...]]:
+        return self._bridge.session.on_each_release(MishapQuestion(self.choice.chosen, self._node))
 
     def _poll_progress(self) -> None:
         fraction = self._bridge.session.releases_fraction
@@ -87,7 +87,7 @@ class ReleaseComparison(Page):
         self._look.stop()
         self.bar.hide()
 
-    def _answered(self, question: MishapQuestion, results: tuple[ReleaseCourse, ...]) -> None:
+    def _answered(self, results: tuple[ReleaseCourse, ...]) -> None:
         self._ended()
         self.bars.show_bars(release_bars(results, self._own))
         self.bars.show()
@@ -95,16 +95,16 @@ class ReleaseComparison(Page):
         others = ""
         if self._bridge.cluster.resiliency != ResiliencySettings():
             others = tr("This cluster has custom compute resiliency settings.")
-        self.reason.setText(" ".join(filter(None, (_reason(question.mishap), others, moment))))
+        self.reason.setText(" ".join(filter(None, (_reason(self.choice.chosen), others, moment))))
 
     def _failed(self, why: str) -> None:
         self._ended()
         self.bars.hide()
-        self.reason.setText(why)
+        self.reason.setText(no_answer(why))
 
     def rest(self) -> None:
         self._look.stop()
-        self.asker.drop()
+        self.asker.cancel()
 
 
 def _choices(node: str) -> tuple[Choice[Mishap], ...]:

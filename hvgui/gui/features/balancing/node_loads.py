@@ -15,8 +15,8 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.graphs.painted_chart import PaintedChart, write
-from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.theme import Colors, colors
@@ -194,32 +194,32 @@ class _BarsPainting:
         return self._scheme.warning if share >= limit - self._watch.hysteresis else self._scheme.accent
 
 
-class LoadRequester(LabQuestions[None]):
+class LoadRequester(LiveQuery):
     """Keeps the newest answer."""
 
     arrived = Signal()
     """Emitted when `figures` has been updated."""
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
-        super().__init__(bridge, parent, lambda _: bridge.session.watch_figures(), "ask for loads", rest_ms=0)
+        super().__init__("ask for loads", bridge, parent, bridge.session.watch_figures, debounce_ms=0)
         self.figures: BalancingMetrics | None = None
         self.answered.connect(self._keep)
 
-    def ask(self) -> None:
+    def request(self) -> None:
         """Request the values, unless an answer is already pending."""
         if not self.is_busy:
-            self.put(None)
+            self.ask_once()
 
     def follow(self, refresh: Refresh) -> None:
         """Request the values again if the loads have changed."""
         if refresh.metrics or refresh.things:
-            self.ask()
+            self.request()
 
     def forget(self) -> None:
         """Ignore pending answers, because another state of the lab is shown."""
-        self.drop()
+        self.cancel()
         self.figures = None
 
-    def _keep(self, _question: None, figures: BalancingMetrics) -> None:
+    def _keep(self, figures: BalancingMetrics) -> None:
         self.figures = figures
         self.arrived.emit()

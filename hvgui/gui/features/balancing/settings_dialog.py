@@ -93,7 +93,7 @@ def load_balancing_settings(context: CommandContext) -> RequestPage:
         asker.setParent(page)
         asker.arrived.connect(page.refresh)
         context.cluster_view.refreshed.connect(asker.follow)
-        asker.ask()
+        asker.request()
     return page
 
 

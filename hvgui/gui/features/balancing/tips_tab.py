@@ -85,7 +85,7 @@ class TipsTab(QScrollArea):
             button.setToolTip(past)
         self._show_tips()
         if refresh is None or refresh.metrics or refresh.things or refresh.nodes:
-            self._asker.ask()
+            self._asker.request()
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption, NodesOption, OptionWish
 
@@ -36,17 +36,17 @@ class CapacityAnswers(QObject):
         self.stopped = ""
         """Why the report or the options are missing, although nothing is being calculated."""
         self._is_wanted = False
-        self._of_report = StandingQuestion(
+        self._of_report = LiveQuery(
             "ask for capacity",
             self._bridge,
             self,
             self._ask_for_report,
-            rest_ms=_AFTER_COMMAND_MS,
+            debounce_ms=_AFTER_COMMAND_MS,
             depends_on=self._hardware,
         )
         self._of_report.outdated.connect(self._outdate_options)
         self._of_report.answered.connect(self._show_report)
-        self._of_options = StandingQuestion("ask for options", self._bridge, self, self._ask_for_options, rest_ms=0)
+        self._of_options = LiveQuery("ask for options", self._bridge, self, self._ask_for_options, debounce_ms=0)
         self._of_options.answered.connect(self._show_options)
         for question in (self._of_report, self._of_options):
             question.began.connect(self.changed)

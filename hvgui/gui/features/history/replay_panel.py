@@ -10,7 +10,7 @@ from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QProgressBar, QPushButton, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
-from hvgui.gui.features.history.replay_work import ReplayWork
+from hvgui.gui.features.history.replay_model import ReplayModel
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
@@ -53,7 +53,7 @@ class ReplayPanel(QWidget):
         super().__init__(parent)
         self.setObjectName("what would have helped")
         self._window = context.window
-        self.work = ReplayWork(bridge, self)
+        self.work = ReplayModel(bridge, self)
         self.replay_button = push_button(tr("Replay in a lab"), "replay in a lab", self.work.create_lab, parent)
         self.replay_button.setIcon(icon_with_gap("arrows-split-2"))
         self.replay_button.setIconSize(ICON_WITH_GAP)

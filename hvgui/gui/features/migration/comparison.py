@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Sequence
+from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -30,6 +31,7 @@ from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
 from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import MigrationChoices, cpu_shares, request_for, suits
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.layout_items import add_layout
@@ -37,7 +39,7 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.dialogs import Page
-from hvgui.gui.widgets.forecast_panel import ForecastAsker, OtherOwner
+from hvgui.gui.widgets.forecast_panel import no_forecast
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.progress import Spinner
 from hvgui.lab.messages.frames import Forecast, Frame
@@ -64,9 +66,9 @@ class MigrationComparison(Page):
         self._ended = ended
         """The finished migration to compare with one of the other kind, starting from the same source node."""
         self.sides = tuple(ComparisonSide(bridge, vm, kind, self) for kind in KINDS)
-        self.asker = ForecastAsker(bridge, self)
-        self._asked: list[ComparisonSide] = []
-        """The sides whose forecasts are pending."""
+        self.asker = LiveQuery("compare migrations", bridge, self, self._send)
+        self._asked: list[tuple[ComparisonSide, Request, NodeId | None]] = []
+        """The sides whose forecasts are pending, each with its request and the node on which the VM is imagined."""
         self._build()
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
@@ -112,17 +114,26 @@ class MigrationComparison(Page):
                 node=target,
             )
         self.subtitle.setText(words)
-        self._asked, requests = [], []
+        self._asked = []
         at = None if self._ended is None or vm is None or vm.owner == self._ended.source else self._ended.source
         for side in self.sides:
             side.forecast, request = None, self._request(side)
             side.spinner.turn(request is not None)
             if request is not None:
                 side.show_message(tr("Computing..."))
-                self._asked.append(side)
-                requests.append(request if at is None else OtherOwner(request, at))
-        self.asker.put(*requests)
+                self._asked.append((side, request, at))
+        self._ask_next()
+
+    def _ask_next(self) -> None:
+        if self._asked:
+            self.asker.ask_once(at_once=True)
+        else:
+            self.asker.cancel()
         self.redraw()
+
+    def _send(self) -> Future[Forecast]:
+        _, request, owner = self._asked[0]
+        return self._bridge.session.forecast(request, at=owner)
 
     def _request(self, side: ComparisonSide) -> Request | None:
         """Return the side's request, or show what blocks it."""
@@ -143,19 +154,19 @@ class MigrationComparison(Page):
             return None
         return request
 
-    def _answered(self, _question: object, forecast: Forecast) -> None:
-        side = self._asked.pop(0)
+    def _answered(self, forecast: Forecast) -> None:
+        side, _, _ = self._asked.pop(0)
         side.forecast = forecast
         side.spinner.turn(False)
         if forecast.result != "succeeded":
             side.show_message(forecast.message, "bad")
-        self.redraw()
+        self._ask_next()
 
-    def _failed(self, sentence: str) -> None:
-        side = self._asked.pop(0)
+    def _failed(self, why: str) -> None:
+        side, _, _ = self._asked.pop(0)
         side.spinner.turn(False)
-        side.show_message(sentence, "bad")
-        self.redraw()
+        side.show_message(no_forecast(why), "bad")
+        self._ask_next()
 
     def _frame_arrived(self, frame: Frame) -> None:
         if any(task.vm == self._vm for task in frame.ended_tasks):
@@ -175,7 +186,7 @@ class MigrationComparison(Page):
         self.answer.setVisible(bool(sentence or self._asked))
 
     def rest(self) -> None:
-        self.asker.drop()
+        self.asker.cancel()
 
 
 @dataclass(frozen=True)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from concurrent.futures import Future
+from functools import partial
+
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
@@ -13,13 +16,14 @@ from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.states import TASK_KINDS
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import MigrationChoices, request_for
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import hbox, vbox
-from hvgui.gui.widgets.forecast_panel import ForecastAsker, OtherStorage
+from hvgui.gui.widgets.forecast_panel import no_forecast
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.lab.forecasts.storage import Variant, variant_of
@@ -55,25 +59,31 @@ class StorageComparison(FormPage):
         pictures.setLayout(vbox((side_by_side, 1), self.bars, margins=0, spacing=10))
         self.answer = AnswerView(self, "gain", pictures)
         self.column.addWidget(self.answer, 1)
-        self.asker = ForecastAsker(bridge, self)
+        self._bridge = bridge
+        self.asker = LiveQuery("compare storage", bridge, self)
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
         self.changed.connect(self.ask)
         if others:
             self.ask()
         else:
-            self._failed(tr("This cluster has no other node."))
+            self.answer.show_sentence(tr("This cluster has no other node."), Rating.WARNING)
 
     def ask(self) -> None:
         """Request all four forecasts again."""
-        self.forecasts, vm, target = [], self._vm, self.target.value
+        self.forecasts = []
+        target = self.target.value
         self.bars.show_bars(())
         self.answer.show_sentence(tr("Calculating the forecasts..."))
-        self.asker.drop()
+        self.asker.cancel()
         if target is not None:
             self._show_reach(self._node_names[target])
-            drafts = ((MigrationChoices(kind, (vm,), queue=True), variant) for kind, variant in _WAYS)
-            self.asker.put(*(OtherStorage(request_for(draft, vm, target), variant) for draft, variant in drafts))
+            self.asker.ask_once(partial(self._send, target))
+
+    def _send(self, target: NodeId) -> Future[Forecast]:
+        kind, variant = _WAYS[len(self.forecasts)]
+        request = request_for(MigrationChoices(kind, (self._vm,), queue=True), self._vm, target)
+        return self._bridge.session.forecast(request, variant)
 
     def _show_reach(self, target: str) -> None:
         """Draw why they differ: the target already reaches a shared volume, and has to wait for a LUN."""
@@ -85,9 +95,10 @@ class StorageComparison(FormPage):
         )
         self.without_csv.show_reach(StorageReach(tr("Dedicated LUN"), only_owner))
 
-    def _answered(self, _question: OtherStorage, forecast: Forecast) -> None:
+    def _answered(self, forecast: Forecast) -> None:
         self.forecasts.append(forecast)
         if len(self.forecasts) < len(_WAYS):
+            self.asker.ask_once(at_once=True)
             return
         downtimes = [one.blackout_seconds.middle if one.blackout_seconds else 0.0 for one in self.forecasts]
         # Each kind has its own scale. Beside a quick migration, both live ones would be specks.
@@ -119,12 +130,11 @@ class StorageComparison(FormPage):
         details = (Detail("Duration and clients", tuple(lines)),)
         self.answer.show_brief(brief_of(tr(words, live=live, quick=quick), Rating.IN_PROGRESS, details=details))
 
-    def _failed(self, sentence: str) -> None:
-        self.asker.drop()
-        self.answer.show_sentence(sentence, Rating.WARNING)
+    def _failed(self, why: str) -> None:
+        self.answer.show_sentence(no_forecast(why), Rating.WARNING)
 
     def rest(self) -> None:
-        self.asker.drop()
+        self.asker.cancel()
 
 
 def _outcome(forecast: Forecast, downtime_seconds: float) -> str:

@@ -18,7 +18,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.exchange.runbook.steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, why_refused
-from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.fix_question import fix_question
 from hvgui.lab.health.plan_fixes import fixes_and_ways, may_have_fixes
@@ -61,20 +61,18 @@ class FixesInPlan(QObject):
         self._making: HealthFix | None = None
         self._made: dict[int, str] = {}
         """The label of each fix, by the number of its last request in the lab's journal."""
-        self._asker: LabQuestions[None] = LabQuestions(
-            bridge, self, lambda _: bridge.session.first_look(), "find fixes", 0
-        )
+        self._asker = LiveQuery("find fixes", bridge, self, bridge.session.first_look, debounce_ms=0)
         self._asker.answered.connect(self._take_health)
 
     def look_for(self, forecast: MaintenanceForecast) -> None:
         """Ask once for each state of the lab, and only if VMs are held up."""
         if not self._is_asked and any(map(may_have_fixes, forecast.findings)):
             self._is_asked = True
-            self._asker.put(None)
+            self._asker.ask_once()
 
     def forget(self) -> None:
         """Drop the fixes for an earlier state of the lab."""
-        self._asker.drop()
+        self._asker.cancel()
         self.health, self._is_asked = (), False
 
     def make(self, fix: HealthFix) -> None:
@@ -119,7 +117,7 @@ class FixesInPlan(QObject):
             [] if timeline is None else [mark.number for mark in timeline.commands if mark.on_line and not mark.undone]
         )
 
-    def _take_health(self, _question: None, report: HealthReport) -> None:
+    def _take_health(self, report: HealthReport) -> None:
         self.health = report.findings
         self.found.emit()
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
+from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -25,8 +25,8 @@ from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture, DropOffer
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref
-from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import counted, tr
@@ -38,9 +38,6 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
-
-if TYPE_CHECKING:
-    from hvgui.gui.widgets.forecast_panel import ForecastAsker
 
 _REST_MS = 250
 _MAX_UNDONE = 8
@@ -122,12 +119,12 @@ class LabCards(CardsView):
         self._places = PlacesOverTime()
         self._shown = cluster_view.cluster, self.lab.only
         """The cluster is another object after each jump in time."""
-        self._question = StandingQuestion(
+        self._question = LiveQuery(
             "ask landings",
             cluster_view.bridge,
             self,
             self._ask_for_landings,
-            rest_ms=_REST_MS,
+            debounce_ms=_REST_MS,
             depends_on=self._node_states,
         )
         self._question.outdated.connect(self.forget_landings)
@@ -353,7 +350,9 @@ class DropOffers(QObject):
         self._waiting: list[Ref] = []
         self._asked: Ref | None = None
         self._with_forecast: set[Ref] = set()
-        self._asker: ForecastAsker | None = None
+        self._query = LiveQuery("forecast a drop", self._view.bridge, self)
+        self._query.answered.connect(self._take)
+        self._query.failed.connect(self._go_without)
 
     def said(self) -> dict[Ref, DropOffer]:
         """Return the offers, with a note on those whose forecast is pending."""
@@ -398,8 +397,7 @@ class DropOffers(QObject):
 
     def end(self) -> None:
         """Forget the drag."""
-        if self._asker is not None:
-            self._asker.drop()
+        self._query.cancel()
         self.vms, self.offers, self._plans = (), {}, {}
         self._waiting, self._asked, self._with_forecast = [], None, set()
 
@@ -407,20 +405,13 @@ class DropOffers(QObject):
         self._asked = self._waiting.pop(0) if self._waiting else None
         if self._asked is not None:
             requests = self._plans[self._asked].requests
-            (self._asker or self._new_asker()).put(requests[0] if len(requests) == 1 else requests)
-
-    def _new_asker(self) -> ForecastAsker:
-        from hvgui.gui.widgets.forecast_panel import ForecastAsker  # noqa: PLC0415  a lab opens without forecasts
-
-        asker = self._asker = ForecastAsker(self._view.bridge, self)
-        asker.answered.connect(self._take)
-        asker.failed.connect(self._go_without)
-        return asker
+            asked = requests[0] if len(requests) == 1 else requests
+            self._query.ask_once(partial(self._view.bridge.session.forecast, asked))
 
     def _go_without(self, why: str) -> None:
         if self._asked is not None:
             offer = self.offers[self._asked]
-            self._show(self._asked, replace(offer, detail=f"{offer.detail} {why}".strip()))
+            self._show(self._asked, replace(offer, detail=f"{offer.detail} {no_answer(why)}".strip()))
 
     def _show(self, target: Ref, offer: DropOffer) -> None:
         self._with_forecast.add(target)
@@ -428,7 +419,7 @@ class DropOffers(QObject):
         self._ask_next()
         self.changed.emit()
 
-    def _take(self, _question: object, forecast: Forecast) -> None:
+    def _take(self, forecast: Forecast) -> None:
         if self._asked is not None:
             offer = with_forecast(self.offers[self._asked], forecast, is_real=is_imported(self._view.cluster))
             self._show(self._asked, offer)

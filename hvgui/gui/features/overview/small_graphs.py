@@ -24,8 +24,8 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, RowRing, Series, gap_moments, with_breaks
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView, is_unavailable
-from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.states import part_of
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import holds_until
 from hvgui.gui.style.translate import tr
@@ -181,7 +181,7 @@ class ClusterTotals(QObject):
         self._seen_sending: set[TaskId] = set()
         self._cut_off: dict[VmId, int] = {}
         self._sent_bytes, self._sent_since_ns = 0, bridge.time_ns
-        self._reader = LabQuestions[int](bridge, self, self._read, "read totals", _REST_MS)
+        self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_REST_MS)
         self._reader.answered.connect(self._take_older)
         self._begin()
         bridge.frame_arrived.connect(self._take)
@@ -211,9 +211,9 @@ class ClusterTotals(QObject):
         self._count_clients(self._bridge.cluster.vms.values())
         now = in_seconds(self._bridge.time_ns)
         times = self.series(Total.CPU, now - _READ_SECONDS)[0]
-        self._reader.drop()
+        self._reader.cancel()
         if now > 2 and not (len(times) and times[0] <= max(2.0, now - _READ_SECONDS) and times[-1] >= now - 2):
-            self._reader.put(self._bridge.time_ns)
+            self._reader.ask_once()
 
     def _take(self, frame: Frame) -> None:
         if frame.opening is not None:
@@ -275,10 +275,11 @@ class ClusterTotals(QObject):
                 weights[node.id] = node.processor.logical
         return weights
 
-    def _read(self, until_ns: int) -> Future[FigureHistory]:
+    def _read(self) -> Future[FigureHistory]:
+        until_ns = self._bridge.time_ns
         return self._bridge.session.figures(max(0, until_ns - nanoseconds(_READ_SECONDS)), until_ns)
 
-    def _take_older(self, _until_ns: int, figures: FigureHistory) -> None:
+    def _take_older(self, figures: FigureHistory) -> None:
         memory = np.nan_to_num(figures.node_memory_bytes)
         # A node that isn't up reports no memory.
         weights = self._processors(memory.shape[1], only_up=False) * (memory > 0)

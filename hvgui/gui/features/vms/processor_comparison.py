@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.dialogs import Page
@@ -37,7 +37,7 @@ class ProcessorComparison(Page):
         self.answer.show_sentence(tr("Calculating forecast..."))
         self.verdict = self.answer.banner.words
         self._about = Detail("What is compared", sentences_of(about))
-        self.asker: LabQuestions[SideQuestion] = LabQuestions(bridge, self, self._ask, "side by side")
+        self.asker = LiveQuery("side by side", bridge, self, self._ask)
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
         self.busy.changed.connect(self.ask)
@@ -49,12 +49,13 @@ class ProcessorComparison(Page):
         """Request both forecasts again."""
         question = self.question
         self.question = SideQuestion(question.subject, question.node, question.vm, self.busy.value)
-        self.asker.put(self.question)
+        self.asker.ask_once()
 
-    def _ask(self, question: SideQuestion) -> Future[SideBySide]:
-        return self._bridge.session.side_by_side(question)
+    def _ask(self) -> Future[SideBySide]:
+        return self._bridge.session.side_by_side(self.question)
 
-    def _answered(self, question: SideQuestion, answer: SideBySide) -> None:
+    def _answered(self, answer: SideBySide) -> None:
+        question = self.question
         is_slat = question.subject is SideSubject.SLAT
         self.bars.show_bars(list(_bars(_of_host(answer) if is_slat else _of_guest(answer), self._names)))
         verdict = _slat_verdict(answer) if is_slat else _driver_verdict(self._bridge.cluster, question, answer)
@@ -62,11 +63,11 @@ class ProcessorComparison(Page):
         notes = (Remark(Rating.IN_PROGRESS, words) for words in others)
         self.answer.show_brief(brief_of(first, Rating.IN_PROGRESS, notes, (self._about,)))
 
-    def _failed(self, sentence: str) -> None:
-        self.answer.show_sentence(sentence, Rating.WARNING)
+    def _failed(self, why: str) -> None:
+        self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
     def rest(self) -> None:
-        self.asker.drop()
+        self.asker.cancel()
 
 
 def _texts(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str]:

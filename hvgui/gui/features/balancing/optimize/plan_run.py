@@ -20,10 +20,10 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.features.balancing.optimize.plan_skip import PlanSkip
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels import vms
 from hvgui.gui.model.labels.nodes import node_state
 from hvgui.gui.model.labels.vms import vm_status
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.request_tracking import RequestTracker, TrackedRequest
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
@@ -376,7 +376,7 @@ class PlanAnswer:
     expected: ExpectedCluster
 
 
-class PlanRequester(LabQuestions[PlanOptions]):
+class PlanRequester(LiveQuery):
     """Requests one plan at a time."""
 
     planned = Signal(object)
@@ -385,7 +385,9 @@ class PlanRequester(LabQuestions[PlanOptions]):
     """Emitted with the progress, 0..1, or None if unknown."""
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
-        super().__init__(bridge, parent, self._plan, "plan debounce", DEBOUNCE_MS)
+        super().__init__("plan debounce", bridge, parent, self._plan, debounce_ms=DEBOUNCE_MS)
+        self._lab = bridge
+        self._options: PlanOptions
         self._expected = ExpectedCluster(bridge.cluster)
         self._look = QTimer(self)
         self._look.setObjectName("plan progress")
@@ -394,29 +396,28 @@ class PlanRequester(LabQuestions[PlanOptions]):
         self.answered.connect(self._take_plan)
         self.failed.connect(self._look.stop)
 
-    def drop(self) -> None:
+    def request(self, options: PlanOptions) -> None:
+        """Plan with these options."""
+        self._options = options
+        self.ask_once()
+
+    def cancel(self) -> None:
         """Cancel planning and ignore its result."""
         self._look.stop()
-        future = self._future
-        super().drop()
-        if future is not None:
-            future.cancel()
+        super().cancel()
 
-    def _plan(self, question: PlanOptions) -> Future[BalancePlan]:
-        self._expected = ExpectedCluster(self._bridge.cluster)
+    def _plan(self) -> Future[BalancePlan]:
+        self._expected = ExpectedCluster(self._lab.cluster)
         self._look.start()
-        return self._bridge.session.plan(question.wish, question.loads)
+        return self._lab.session.plan(self._options.wish, self._options.loads)
 
     def _poll_progress(self) -> None:
-        fraction = self._bridge.session.plan_fraction
+        fraction = self._lab.session.plan_fraction
         self.progressed.emit(fraction if fraction else None)
 
-    def _take_plan(self, question: PlanOptions, plan: BalancePlan) -> None:
+    def _take_plan(self, plan: BalancePlan) -> None:
         self._look.stop()
-        self.planned.emit(PlanAnswer(question, plan, self.asked_ns, self._expected))
-
-    def _no_answer(self, why: str) -> str:
-        return tr("Can't create a plan: {why}.", why=why.rstrip("."))
+        self.planned.emit(PlanAnswer(self._options, plan, self.asked_ns, self._expected))
 
 
 class ExpectedCluster:

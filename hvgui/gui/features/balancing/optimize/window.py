@@ -183,13 +183,13 @@ class PlanWindow(SecondaryWindow):
             self._take_run(kept)
         else:
             self.ask()
-            self.asker.send_now()  # The delay is for options that are being changed.
+            self.asker.hurry()  # The delay is for options that are being changed.
 
     def ask(self) -> None:
         """Create a plan for the current options."""
         if not why_cannot_plan(self.run):
             self.sheet.nodes_to_empty = frozenset(self.form.emptied.value)
-            self.asker.put(self.form.question())
+            self.asker.request(self.form.question())
             self._show_all()
 
     def _answered(self, answer: PlanAnswer) -> None:
@@ -214,7 +214,8 @@ class PlanWindow(SecondaryWindow):
         if run is not None and not run.is_under_way:
             run.leave()
 
-    def _failed(self, sentence: str) -> None:
+    def _failed(self, why: str) -> None:
+        sentence = tr("Can't create a plan: {why}.", why=why)
         self.answer.show_sentence(sentence, Rating.BAD)
         if self.run is None:
             self.sheet.clear(sentence)
@@ -368,7 +369,7 @@ class PlanWindow(SecondaryWindow):
         """Save the sizes and stop planning."""
         remember(_GEOMETRY, self.saveGeometry())
         self.sheet.keep_settings()
-        self.asker.drop()
+        self.asker.cancel()
         super().done(result)
 
 

@@ -10,7 +10,7 @@ from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome, WhatIfReport
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -41,8 +41,8 @@ class StudyRun(QObject):
         self._timer = QTimer(self, interval=_POLL_MS)
         self._timer.setObjectName("what-if progress")
         self._timer.timeout.connect(self._collect)
-        self._question = StandingQuestion(
-            "what if", bridge, self, self._begin, rest_ms=_REST_MS, depends_on=self._placement
+        self._question = LiveQuery(
+            "what if", bridge, self, self._begin, debounce_ms=_REST_MS, depends_on=self._placement
         )
         self._question.outdated.connect(self._forget)
         self._question.began.connect(self.began)

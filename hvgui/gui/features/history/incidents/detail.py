@@ -19,7 +19,7 @@ from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectab
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
@@ -80,8 +80,8 @@ class IncidentDetail(Panel):
         keep_space(self.go_to)
         buttons = hbox(self.go_to, self.replay.replay_button, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8)
         self.setLayout(vbox((self._area, 1), buttons, margins=(1, _MARGIN + 1, 1, _MARGIN), spacing=8))
-        self._forecast = StandingQuestion(
-            "ask about the recovery", view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._extent
+        self._forecast = LiveQuery(
+            "ask about the recovery", view.bridge, self, self._ask, debounce_ms=_REST_MS, depends_on=self._extent
         )
         self._forecast.outdated.connect(self._forget_forecast)
         self._forecast.answered.connect(self.chart.show_forecast)

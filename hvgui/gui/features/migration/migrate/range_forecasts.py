@@ -13,8 +13,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.model.lab_questions import REST_MS
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import Request
@@ -40,7 +39,7 @@ class RangeForecasts(QObject):
         self._known: dict[Request, Forecast] = {}
         self._fresh: set[Request] = set()
         """The others are still shown while they are refreshed, but not after a change."""
-        self.question = StandingQuestion("forecast again", bridge, self, self._send, rest_ms=REST_MS)
+        self.question = LiveQuery("forecast again", bridge, self, self._send, debounce_ms=DEBOUNCE_MS)
         self.question.outdated.connect(self._forget)
         self.question.answered.connect(self._keep)
         self.question.failed.connect(self._fail)
@@ -64,7 +63,7 @@ class RangeForecasts(QObject):
             else:
                 self.question.ask()
 
-    def refresh(self, wait_ms: int = REST_MS) -> None:
+    def refresh(self, wait_ms: int = DEBOUNCE_MS) -> None:
         """Calculate the forecast anew soon."""
         self._fresh.clear()
         self.question.refresh_in(wait_ms)

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.model.lab_questions import REST_MS
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -32,7 +31,7 @@ class RemedySearch(QObject):
         self._bridge = bridge
         self._requests: tuple[Migration, ...] = ()
         self.best: MigrationRemedy | None = None
-        self._question = StandingQuestion("search for a remedy", bridge, self, self._send, rest_ms=REST_MS)
+        self._question = LiveQuery("search for a remedy", bridge, self, self._send, debounce_ms=DEBOUNCE_MS)
         self._question.answered.connect(self._keep)
         self._question.outdated.connect(self._forget)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
@@ -16,11 +17,12 @@ from hvgui.exchange.building.lab_plan import (
 )
 from hvgui.gui.features.new_lab.create_lab.cards import PreviewCards
 from hvgui.gui.features.new_lab.create_lab.form import LabForm
-from hvgui.gui.features.new_lab.create_lab.previewer import Previewer
+from hvgui.gui.features.new_lab.create_lab.preview_workers import PreviewWorkers
 from hvgui.gui.features.new_lab.create_lab.proposals import (
     proposed_memory_bytes,
 )
 from hvgui.gui.features.new_lab.create_lab.wiring import WiringPicture
+from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
@@ -58,9 +60,10 @@ class CreateLabDialog(SecondaryWindow):
         self._build_buttons()
         sides = hbox(self._form_area, (side, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
-        self._previewer = Previewer(self)
-        self._previewer.ready.connect(self._show_preview)
-        self._previewer.failed.connect(self._refuse)
+        self._workers = PreviewWorkers()
+        self._query = LiveQuery("preview a lab", None, self, self._start_preview, debounce_ms=0)
+        self._query.answered.connect(self._show_preview)
+        self._query.failed.connect(self._show_failure)
         self._patience = QTimer(self)
         self._patience.setObjectName("wait for lab preview")
         self._patience.setSingleShot(True)
@@ -109,13 +112,19 @@ class CreateLabDialog(SecondaryWindow):
         self._creates_when_validated = False
         self.answer.banner.withdraw_remedy()
         if self.form.mistakes:
-            self._previewer.ask(None)
+            self._query.cancel()
             self._show_first_mistake()
             return
         self._enable_buttons("")
-        self._previewer.ask(self.form.plan)
+        self._query.ask_once()
         if not self._patience.isActive():
             self._patience.start(_PATIENCE_MS)
+
+    def _start_preview(self) -> Future[LabPreview]:
+        return self._workers.preview(self.form.plan)
+
+    def _show_failure(self, why: str) -> None:
+        self._refuse(no_answer(why))
 
     def _show_first_mistake(self) -> None:
         field, sentence = next(iter(self.form.mistakes.items()))
@@ -208,5 +217,6 @@ class CreateLabDialog(SecondaryWindow):
         # A field that loses the focus may still complete its text.
         self.form.blockSignals(True)
         self._patience.stop()
-        self._previewer.close()
+        self._query.cancel()
+        self._workers.close()
         super().done(result)

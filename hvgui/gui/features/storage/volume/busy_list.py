@@ -7,14 +7,14 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from PySide6.QtCore import QRectF, QSize
-from PySide6.QtGui import QPainter
+from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_rate, format_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
 from hvgui.gui.features.storage.volume.traffic import BUSIEST, BusyRow
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
 from hvgui.gui.style.translate import tr
 
 _BAR_HEIGHT, _MIN_BAR_WIDTH = 6, 24
@@ -39,7 +39,7 @@ _COLUMNS = (
 )
 
 
-class BusyList(SpotPicture):
+class BusyList(PaintedChart):
     """A column without any measurement is left out."""
 
     def __init__(self, parent: QWidget) -> None:
@@ -74,7 +74,7 @@ class BusyList(SpotPicture):
             spots.append(spot)
         return spots
 
-    def paint(self, painter: QPainter) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         inks = self.inks
         if not self.rows:
             write(painter, QRectF(self.rect()), self.when_empty, inks.body, inks.muted, CENTER)

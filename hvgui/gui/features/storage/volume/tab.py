@@ -57,7 +57,7 @@ class VolumeTab(QScrollArea):
             picture.setMouseTracking(True)
             picture.opened.connect(self.opened)
             picture.menu_wanted.connect(self._open_menu)
-            picture.spot_left.connect(self._choose_volume_again)
+            picture.item_left.connect(self._choose_volume_again)
         self._dots.timeout.connect(self.reach_picture.move_dots)
         cluster_view.refreshed.connect(self.refresh)
         cluster_view.bridge.pace_changed.connect(self._animate)
@@ -158,7 +158,7 @@ class VolumeTab(QScrollArea):
         elif not self._dots.isActive():
             self._dots.start()
 
-    def _open_menu(self, ref: Ref, position: QPoint) -> None:
+    def _open_menu(self, position: QPoint, ref: Ref) -> None:
         self.chosen.emit((ref,))
         self.menu_wanted.emit(position)
 

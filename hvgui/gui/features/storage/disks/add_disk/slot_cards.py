@@ -8,7 +8,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from PySide6.QtCore import QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QPainter, QPen
+from PySide6.QtGui import QColor, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -20,7 +20,7 @@ from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, text_width, write
-from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disk_plan import likely_dvd_slots, slot_text
@@ -146,7 +146,7 @@ def _as_one_card(cards: Sequence[SlotCard]) -> SlotCard:
     return SlotCard(first.slot, first.kind, title, detail, "\n".join(lines), size_bytes)
 
 
-class SlotCards(SpotPicture):
+class SlotCards(PaintedChart):
     """The controllers side by side, each with its name above its cards."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
@@ -190,7 +190,7 @@ class SlotCards(SpotPicture):
     def spots(self) -> list[PictureSpot]:
         return [PictureSpot(rect, card.tooltip) for card, rect in self._boxes()]
 
-    def paint(self, painter: QPainter) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         areas: dict[str, QRectF] = {}
         for card, rect in self._boxes():
             self._paint_card(painter, card, rect)

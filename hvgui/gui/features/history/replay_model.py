@@ -1,9 +1,10 @@
-"""Asks in the background what would have helped, keeps the answers, and has the labs of replays created."""
+"""Keeps the answers to what would have helped, and has the labs of replays created."""
 
 from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QTimer, Signal
@@ -11,20 +12,21 @@ from PySide6.QtCore import QObject, QTimer, Signal
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.units import nanoseconds
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.lab.replay.advice import Precaution, ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion, ReplayVerdict
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
-_REST_MS = 250
+_DEBOUNCE_MS = 250
 """Nothing is asked while the user runs through the list, or while an account grows quickly."""
 _POLL_MS = 100
 _KEPT_ANSWERS = 16
 _LOOK_AGAIN_NS = nanoseconds(120.0)
 
 
-class ReplayWork(QObject):
+class ReplayModel(QObject):
     """The state behind `ReplayPanel`."""
 
     changed = Signal()
@@ -42,13 +44,11 @@ class ReplayWork(QObject):
         self._bridge = bridge
         self._outage: IncidentAccount | None = None
         self._is_wanted = False
-        self._asked_ns = 0
         self._answers: deque[tuple[IncidentAccount, ReplayAdvice]] = deque(maxlen=_KEPT_ANSWERS)
-        self._coming_advice: Future[ReplayAdvice] | None = None
         self._coming_lab: Future[ReplayLab] | None = None
-        self._rest = QTimer(self, singleShot=True, interval=_REST_MS)
-        self._rest.setObjectName("ask what would have helped")
-        self._rest.timeout.connect(self.ask)
+        self.query = LiveQuery("ask what would have helped", bridge, self, debounce_ms=_DEBOUNCE_MS)
+        self.query.answered.connect(self._on_advice)
+        self.query.failed.connect(self._on_failure)
         self._poll = QTimer(self, interval=_POLL_MS)
         self._poll.setObjectName("replay progress")
         self._poll.timeout.connect(self._report_progress)
@@ -63,8 +63,7 @@ class ReplayWork(QObject):
     @property
     def is_busy(self) -> bool:
         """Whether the user waits for something."""
-        is_asking = self._rest.isActive() or self._coming_advice is not None
-        return self.is_creating_lab or (is_asking and self.advice is None)
+        return self.is_creating_lab or (self.query.is_busy and self.advice is None)
 
     def set_outage(self, outage: IncidentAccount | None) -> None:
         """Turn to another outage. More evidence for the same one changes nothing."""
@@ -88,9 +87,7 @@ class ReplayWork(QObject):
         if self._outage is None:
             return
         self.failure = ""
-        self._asked_ns = self._bridge.time_ns
-        self._coming_advice = self._bridge.session.what_would_have_helped(ReplayQuestion(self._outage, self._asked_ns))
-        self._bridge.follow(self._coming_advice, self._take_advice)
+        self.query.ask_once(partial(self._send, self._outage), at_once=True)
         self._tell()
 
     def why_no_lab(self) -> str:
@@ -125,13 +122,10 @@ class ReplayWork(QObject):
 
     def _start_over(self) -> None:
         self.failure = ""
-        self._rest.stop()
-        if self._coming_advice is not None:
-            self._coming_advice.cancel()
-            self._coming_advice = None
+        self.query.cancel()
         needs_answer = self.advice is None or self._is_in_progress
         if self._is_wanted and self._outage is not None and needs_answer:
-            self._rest.start()
+            self.query.ask_once(partial(self._send, self._outage))
         self._tell()
 
     def _forget_other_history(self) -> None:
@@ -143,23 +137,22 @@ class ReplayWork(QObject):
 
     def _look_again_if_due(self) -> None:
         """An account doesn't change if what the replay expects fails to happen."""
-        is_idle = self._is_wanted and self._coming_advice is None and not self._rest.isActive()
-        if is_idle and self._is_in_progress and self._bridge.time_ns > self._asked_ns + _LOOK_AGAIN_NS:
-            self._rest.start()
+        is_idle = self._is_wanted and not self.query.is_busy
+        if is_idle and self._is_in_progress and self._bridge.time_ns > self.query.asked_ns + _LOOK_AGAIN_NS:
+            self.query.ask_once()
 
-    def _take_advice(self, answer: Future[ReplayAdvice]) -> None:
-        if answer is not self._coming_advice or self._outage is None:
-            return
-        self._coming_advice = None
+    def _send(self, outage: IncidentAccount) -> Future[ReplayAdvice]:
+        return self._bridge.session.what_would_have_helped(ReplayQuestion(outage, self._bridge.time_ns))
+
+    def _on_advice(self, advice: ReplayAdvice) -> None:
+        self.advice = advice
+        if self._outage is not None and not self._is_in_progress:
+            self._answers.append((self._outage, advice))
+        self._tell()
+
+    def _on_failure(self, why: str) -> None:
         self.advice = None
-        if answer.cancelled():
-            self.failure = tr("The replay was canceled.")
-        elif (error := answer.exception()) is not None:
-            self.failure = tr("The replay failed. {why}", why=error)
-        else:
-            self.advice = answer.result()
-            if not self._is_in_progress:
-                self._answers.append((self._outage, self.advice))
+        self.failure = tr("The replay failed. {why}.", why=why[:1].upper() + why[1:])
         self._tell()
 
     def _take_lab(self, answer: Future[ReplayLab]) -> None:

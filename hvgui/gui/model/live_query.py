@@ -1,4 +1,4 @@
-"""The window's one way to keep an answer of the lab up to date: notice a change, and ask again."""
+"""The window's one way to ask a slow question in the background, and to keep its answer up to date."""
 
 from __future__ import annotations
 
@@ -13,20 +13,27 @@ from hvgui.gui.style.translate import tr
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
-_RETRY_MS, _MAX_RETRIES = 500, 3
+DEBOUNCE_MS = 150
+"""The usual wait for the user to stop typing."""
+_RETRY_MS = 500
+_MAX_RETRIES = 3
+_POLL_MS = 15
+
+Send = Callable[[], Future[Any]]
+"""Starts calculating an answer."""
 
 
-def user_changes(bridge: Bridge) -> object:
+def user_changes(bridge: Bridge | None) -> object:
     """Return a value that differs after each request, undo and redo, and in another branch or moment."""
-    line = bridge.timeline
+    line = bridge and bridge.timeline
     return line and (line.commands[-1:], line.undo_title, line.redo_title, line.branch, line.looking_at_ns)
 
 
-class StandingQuestion(QObject):
+class LiveQuery(QObject):
     """A question that is asked again after each change by the user, for as long as its answer is wanted.
 
-    An answer to the lab as it was before a change is discarded. What time alone changes is left to the owner, which
-    calls `look_for_change` or `refresh_in`.
+    There is one rule for stale answers: an answer to an earlier question, or to the lab as it was before a change, is
+    discarded. What time alone changes is left to the owner, which calls `look_for_change` or `refresh_in`.
     """
 
     outdated = Signal()
@@ -39,15 +46,15 @@ class StandingQuestion(QObject):
     def __init__(
         self,
         name: str,
-        bridge: Bridge,
+        bridge: Bridge | None,
         parent: QObject,
-        send: Callable[[], Future[Any]],
+        send: Send | None = None,
         *,
-        rest_ms: int,
+        debounce_ms: int = DEBOUNCE_MS,
         depends_on: Callable[[], object] = tuple,
     ) -> None:
-        """`rest_ms`: the wait for further changes, or 0 for none. `depends_on`: returns what `look_for_change`
-        compares."""
+        """`bridge`: None for a question that isn't about an open lab. `send` can also be given to `ask`. `debounce_ms`:
+        the wait for further changes, or 0 for none. `depends_on`: returns what `look_for_change` compares."""
         super().__init__(parent)
         self.is_current = False
         """Whether there is an answer, and no change has been noticed since it was asked for."""
@@ -55,8 +62,13 @@ class StandingQuestion(QObject):
         """Whether a change has been noticed since the question was last sent."""
         self.asked_ns = 0
         """The simulated time at which it was last sent."""
-        self._bridge, self._send, self._rest_ms, self._depends_on = bridge, send, rest_ms, depends_on
-        self._is_wanted, self._is_due = False, True
+        self.debounce_ms = debounce_ms
+        self._bridge = bridge
+        self._send = send
+        self._depends_on = depends_on
+        self._is_wanted = False
+        self._is_due = True
+        self._ends_with_answer = False
         self._pending: Future[Any] | None = None
         self._user_changes = user_changes(bridge)
         self._asked_about: object = None
@@ -64,8 +76,12 @@ class StandingQuestion(QObject):
         self._timer = QTimer(self, singleShot=True)
         self._timer.setObjectName(name)
         self._timer.timeout.connect(self._send_if_due)
-        bridge.timeline_changed.connect(self._look_at_timeline)
-        bridge.world_replaced.connect(self.outdate)
+        self._poll_timer = QTimer(self, singleShot=True, interval=_POLL_MS)
+        self._poll_timer.setObjectName(f"{name} poll")
+        self._poll_timer.timeout.connect(self._poll)
+        if bridge is not None:
+            bridge.timeline_changed.connect(self._look_at_timeline)
+            bridge.world_replaced.connect(self.outdate)
 
     @property
     def is_sent(self) -> bool:
@@ -83,13 +99,23 @@ class StandingQuestion(QObject):
             self._is_wanted = is_wanted
             self._is_due |= self.is_sent
             self._drop()
-            self._send_after_rest()
+            self._send_after_debounce()
 
-    def ask(self) -> None:
-        """Start over, because the question is a different one now."""
+    def ask(self, send: Send | None = None, *, at_once: bool = False) -> None:
+        """Start over, because the question is a different one now. `at_once`: don't wait for further changes."""
+        self._send = send or self._send
         self._drop()
         self.is_current, self._is_due, self._retries = False, True, 0
-        self._send_after_rest()
+        if at_once:
+            self._send_if_due()
+        else:
+            self._send_after_debounce()
+
+    def ask_once(self, send: Send | None = None, *, at_once: bool = False) -> None:
+        """Start over, and rest after the answer. Only a change before it arrives makes the question be sent again."""
+        self._is_wanted = True
+        self._ends_with_answer = True
+        self.ask(send, at_once=at_once)
 
     def outdate(self, _cause: object = None) -> None:
         """Note that the lab has changed, and start over."""
@@ -98,7 +124,7 @@ class StandingQuestion(QObject):
         self._drop()
         self._is_due, self._retries = True, 0
         self.outdated.emit()
-        self._send_after_rest()
+        self._send_after_debounce()
 
     def look_for_change(self) -> None:
         """Start over if what the answer depends on isn't what it was when the question was sent."""
@@ -117,12 +143,18 @@ class StandingQuestion(QObject):
             self._timer.start(0)
 
     def cancel(self) -> None:
-        """Stop calculating until something changes."""
+        """Stop calculating until something changes, or after `ask_once`, until it is called again."""
         self._drop()
         self._is_due = False
+        self._rest_if_asked_once()
+
+    def _rest_if_asked_once(self) -> None:
+        if self._ends_with_answer:
+            self._is_wanted = False
 
     def _drop(self) -> None:
         self._timer.stop()
+        self._poll_timer.stop()
         pending, self._pending = self._pending, None
         if pending is not None:
             pending.cancel()
@@ -131,25 +163,39 @@ class StandingQuestion(QObject):
         if user_changes(self._bridge) != self._user_changes:
             self.outdate()
 
-    def _send_after_rest(self) -> None:
-        if not self._rest_ms:
+    def _send_after_debounce(self) -> None:
+        if not self.debounce_ms:
             self._send_if_due()
         elif self._is_wanted and self._is_due:
-            self._timer.start(self._rest_ms)
+            self._timer.start(self.debounce_ms)
 
     def _send_if_due(self) -> None:
-        if not (self._is_wanted and self._is_due) or self.is_sent:
+        if not (self._is_wanted and self._is_due) or self.is_sent or self._send is None:
             return
         self._timer.stop()
         self._is_due = self.has_changed = False
-        self._asked_about, self.asked_ns = (self._depends_on(),), self._bridge.time_ns
+        self._asked_about = (self._depends_on(),)
+        if self._bridge is not None:
+            self.asked_ns = self._bridge.time_ns
         try:
             self._pending = self._send()
         except RuntimeError as error:  # The lab is being closed.
             self._fail(str(error))
             return
-        self._bridge.follow(self._pending, self._receive)
+        if self._bridge is None:
+            self._poll_timer.start()
+        else:
+            self._bridge.follow(self._pending, self._receive)
         self.began.emit()
+
+    def _poll(self) -> None:
+        """Without a lab, there is no bridge that brings the answer to the main thread."""
+        if self._pending is None:
+            return
+        if self._pending.done():
+            self._receive(self._pending)
+        else:
+            self._poll_timer.start()
 
     def _receive(self, answer: Future[Any]) -> None:
         if answer is not self._pending:
@@ -161,15 +207,22 @@ class StandingQuestion(QObject):
             self.refresh_in(_RETRY_MS)
             return
         if self._is_due and not self._timer.isActive():
-            self._timer.start(self._rest_ms)
+            self._timer.start(self.debounce_ms)
         if answer.cancelled():
             self._fail(tr("the lab is busy or was closed"))
         elif (error := answer.exception()) is not None:
             self._fail(str(error) or type(error).__name__)
         else:
             self.is_current, self._retries = not self.has_changed, 0
+            self._rest_if_asked_once()
             self.answered.emit(answer.result())
 
     def _fail(self, why: str) -> None:
         self.is_current = False
+        self._rest_if_asked_once()
         self.failed.emit(why.rstrip("."))
+
+
+def no_answer(why: str) -> str:
+    """Return the clause of `LiveQuery.failed` as a sentence."""
+    return tr("No answer: {why}.", why=why)

@@ -9,7 +9,7 @@ from PySide6.QtCore import QObject, QTimer
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.model.live_query import LiveQuery
 from stand_in import StandInSession
 
 
@@ -21,8 +21,8 @@ class Owner(QObject):
         self.bridge, self.nodes_up = bridge, 2
         self.sent: list[Future[str]] = []
         self.heard: list[str] = []
-        self.question = StandingQuestion(
-            "test", bridge, self, self._send, rest_ms=rest_ms, depends_on=lambda: self.nodes_up
+        self.question = LiveQuery(
+            "test", bridge, self, self._send, debounce_ms=rest_ms, depends_on=lambda: self.nodes_up
         )
         self.question.answered.connect(self.heard.append)
         self.question.failed.connect(self.heard.append)
