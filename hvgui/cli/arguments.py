@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import sys
 import textwrap
 from collections.abc import Sequence
 from importlib import import_module
@@ -159,6 +160,21 @@ def add_command(subparsers: argparse._SubParsersAction[argparse.ArgumentParser],
     return subparser
 
 
+class _ListSamples(argparse.Action):
+    """Prints the samples and ends the program, as `--version` does."""
+
+    def __call__(self, parser: argparse.ArgumentParser, *_arguments: object, **_keywords: object) -> None:
+        from hvgui.exchange.building.sample_catalog import older_editions, sample_infos
+        from hvgui.exchange.building.sample_editions import newest_edition
+
+        lines = [f"{'Title':<27}{'Name':<19}Older editions, which are other clusters"]
+        for info in sample_infos():
+            older_names = ", ".join(older_editions(info.name))
+            lines.append(f"{info.title:<27}{newest_edition(info.name):<19}{older_names}".rstrip())
+        sys.stdout.write("\n".join(lines) + "\n")
+        parser.exit()
+
+
 def _window_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="hvgui",
@@ -169,6 +185,7 @@ def _window_parser() -> argparse.ArgumentParser:
     )
     parser.set_defaults(command="")
     parser.add_argument("--version", action="version", version=f"hvgui {hvgui.__version__}")
+    parser.add_argument("--samples", action=_ListSamples, nargs=0, help="list the samples with their titles and exit")
     parser.add_argument(
         "--smoke",
         action="store_true",

@@ -66,12 +66,11 @@ def check_opened(opened: str) -> None:
         return
     import difflib
 
-    from hvgui.exchange.building.sample_catalog import sample_named, sample_names
+    from hvgui.exchange.building.sample_catalog import available_samples, names_with_editions, sample_named
 
     if sample_named(opened) is None:
-        names = sample_names()
-        similar = difflib.get_close_matches(opened, (*COMMANDS, *names), 1, 0.6)
-        hint = f"did you mean '{similar[0]}'?" if similar else f"available samples: {', '.join(names)}."
+        similar = difflib.get_close_matches(opened, (*COMMANDS, *names_with_editions()), 1, 0.6)
+        hint = f"did you mean '{similar[0]}'?" if similar else f"available samples: {available_samples()}."
         raise BadInputError(f"there is no file, sample or command named '{opened}'; {hint}")
 
 

@@ -150,7 +150,7 @@ class Lab(Verbs, Questions):
 
     @classmethod
     def sample(cls, name: str, seed: int = 1) -> Lab:
-        """Return a sample that comes with hvgui: article-lab, todays-business, inherited-cluster, and more.."""
+        """Return a sample that comes with hvgui, by one of the names that `hvgui --samples` lists."""
         name, seed = as_string("name", name, "the name of a sample"), as_seed(seed)
         try:
             record = load_sample(name, seed).record

@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -15,7 +16,9 @@ import pytest
 import hvgui
 from hvgui import cli
 from hvgui.cli import window
+from hvgui.cli.arguments import parse
 from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED
+from hvgui.exchange.building.sample_catalog import names_with_editions
 from large_files import resize
 
 pytestmark = pytest.mark.usefixtures("first_sample")
@@ -35,6 +38,26 @@ def hvgui_process(*arguments: str, **environment: str | None) -> subprocess.Comp
         timeout=120,
         check=False,
     )
+
+
+def test_samples_are_listed_with_the_name_of_the_edition_that_their_card_opens(capsys) -> None:
+    with pytest.raises(SystemExit, match="0"):
+        cli.main(["--samples"])
+    rows = [re.split(r" {2,}", line) for line in capsys.readouterr().out.splitlines()[1:]]
+    assert ["Medium business", "medium-business-3", "todays-business, medium-business, medium-business-2"] in rows
+    listed = [name for row in rows for cell in row[1:] for name in cell.split(", ")]
+    assert sorted(listed) == sorted(names_with_editions())
+
+
+def test_unknown_sample_is_answered_with_names_and_titles(capsys) -> None:
+    assert cli.main(["health", "nowhere"]) == 2
+    assert "medium-business-3 (Medium business)" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("option", ["--platform", "--profile"])
+@pytest.mark.parametrize("command", [["new", "a.hvlab"], ["inventory", "a.csv"]])
+def test_platform_is_also_accepted_by_its_former_name(command: list[str], option: str) -> None:
+    assert parse([*command, option, "2019"]).profile == "2019"
 
 
 @pytest.mark.parametrize("argument", ["--help", "--version"])

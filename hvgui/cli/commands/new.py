@@ -45,7 +45,7 @@ def _parse_choice(kind: type[Enum], text: str) -> Enum:
 
 _VALUE_OPTIONS = (
     ("--name", "cluster_name", "NAME", "name of the cluster"),
-    ("--profile", "profile", "PLATFORM", "platform: '2008 R2 SP1', '2012 R2', '2019' ..."),
+    ("--platform", "profile", "PLATFORM", "platform: '2008 R2 SP1', '2012 R2', '2019' ..."),
     ("--domain", "domain", "DOMAIN", "domain of the nodes"),
     ("--nodes", "node_count", "N", "number of servers"),
     ("--node-prefix", "node_prefix", "TEXT", "prefix of the server names"),
@@ -132,6 +132,7 @@ def add_new_arguments(parser: argparse.ArgumentParser) -> None:
     )
     for option, name, metavar, meaning in _VALUE_OPTIONS:
         parser.add_argument(option, dest=name, metavar=metavar, help=meaning)
+    parser.add_argument("--profile", metavar="PLATFORM", help="the former name of --platform")
     parser.add_argument(
         "--network",
         dest="networks",

@@ -42,7 +42,7 @@ _MAX_UNUSED = 12
 """Maximum columns listed per sheet. --json lists all."""
 _CLUSTER_OPTIONS = (
     ("--name", "cluster_name", "NAME", "name of the planned cluster"),
-    ("--profile", "profile", "PLATFORM", "release of Windows Server: '2019', '2022' (the default), '2025' ..."),
+    ("--platform", "profile", "PLATFORM", "release of Windows Server: '2019', '2022' (the default), '2025' ..."),
     ("--nodes", "node_count", "N", "new nodes instead of the hosts in the table (default: the fewest with N-1)"),
     ("--processor", "processor", "MODEL", "processor model of new nodes: xeon-gold-6430, epyc-9354 ..."),
     ("--sockets", "sockets", "N", "processors in each new node"),
@@ -100,6 +100,7 @@ def add_table_arguments(parser: argparse.ArgumentParser) -> None:
     table.add_argument("--include-templates", action="store_true", help="include templates")
     for option, name, metavar, meaning in _CLUSTER_OPTIONS:
         table.add_argument(option, dest=name, metavar=metavar, help=meaning)
+    table.add_argument("--profile", metavar="PLATFORM", help="the former name of --platform")
     table.add_argument("--no-reserve", action="store_true", help="let volumes use the pool's reserve for repairs")
     table.add_argument(
         "--vcpus-per-core",

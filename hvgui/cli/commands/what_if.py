@@ -130,7 +130,7 @@ def _analyze(options: argparse.Namespace, lab: Lab) -> WhatIfReport:
     with progress(f"Simulating {lab.world.cluster.name}") as bar:
 
         def watch(done: int, total: int) -> bool:
-            bar.reached(done, total, f"{done} of {total} scenarios")
+            bar.reached(done, total, f"{done} of {total} cases")
             return True
 
         return lab.what_if(

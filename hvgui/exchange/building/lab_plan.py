@@ -32,7 +32,7 @@ _ROLE_NAMES = {role: name for name, role in ROLES.items()}
 
 _VALUES = {
     "--name": "cluster",
-    "--profile": "profile",
+    "--platform": "profile",
     "--domain": "domain",
     "--nodes": "nodes",
     "--node-prefix": "node_prefix",

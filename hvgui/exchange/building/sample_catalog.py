@@ -8,7 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from hvgui.exchange.building import samples
-from hvgui.exchange.building.sample_editions import EDITIONS
+from hvgui.exchange.building.sample_editions import EDITIONS, newest_edition, released_name
 from hvgui.exchange.building.samples import SampleInfo
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.shipped import shipped_file
@@ -19,9 +19,9 @@ INHERITED = SampleInfo(
     "A cluster as the collector finds it: four uneven nodes, a year of history, and problems that nobody has fixed.",
 )
 INHERITED_FILES = ("inherited-september.json", "inherited-october.json")
+"""Its inventories, the older one first."""
 BAD_NIGHT_FILE = "inherited-bad-night.json"
 """A later reading of that cluster, after a night with incidents. It's no part of the sample."""
-"""Its inventories, the older one first."""
 
 
 def sample_infos() -> tuple[SampleInfo, ...]:
@@ -37,6 +37,17 @@ def sample_names() -> tuple[str, ...]:
 def names_with_editions() -> tuple[str, ...]:
     """Return every name that a program can ask for."""
     return (*sample_names(), *EDITIONS)
+
+
+def older_editions(released: str) -> list[str]:
+    """Return the names of a sample's editions that the window no longer opens, the oldest first."""
+    newest = newest_edition(released)
+    return [name for name in names_with_editions() if released_name(name) == released and name != newest]
+
+
+def available_samples() -> str:
+    """Return the samples that the window opens as a list for a message, each name with its title."""
+    return ", ".join(f"{newest_edition(info.name)} ({info.title})" for info in sample_infos())
 
 
 def sample_named(text: str) -> str | None:

@@ -123,9 +123,7 @@ def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Itera
         if found:
             trouble, worst = max(found, key=lambda pair: pair[0].amount)
             others = len({one.case for _, one in found}) - 1
-            more = (
-                f" {others} other {'scenario has' if others == 1 else 'scenarios have'} this problem." if others else ""
-            )
+            more = f" {others} other {'case has' if others == 1 else 'cases have'} this problem." if others else ""
             begins = "With" if worst.case.kind is WhatIfKind.LOAD else "If"
             yield f"{begins} {case_title(worst, cluster)}, {trouble.forecast}{more}"
 

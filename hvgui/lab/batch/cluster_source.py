@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.building.sample_catalog import sample_named, sample_names
+from hvgui.exchange.building.sample_catalog import available_samples, sample_named
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.opening import last_saved_world
@@ -37,5 +37,5 @@ def load_cluster(named: str) -> LoadedCluster:
         world = last_saved_world(path)
         return LoadedCluster(world.cluster, world.now_ns)
     if not path_exists(path) or not path.is_file():
-        raise LabError(f"There is no file or sample named '{named}'. Available samples: {', '.join(sample_names())}.")
+        raise LabError(f"There is no file or sample named '{named}'. Available samples: {available_samples()}.")
     return LoadedCluster(Cluster(import_inventory(path).record))

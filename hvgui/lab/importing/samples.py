@@ -6,7 +6,7 @@ from functools import cache
 
 from msgspec.structs import replace
 
-from hvgui.exchange.building.sample_catalog import INHERITED, inherited_inventories, sample_named, sample_names
+from hvgui.exchange.building.sample_catalog import INHERITED, available_samples, inherited_inventories, sample_named
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.imported import ImportedInventory
 
@@ -18,7 +18,7 @@ def load_sample(name: str, seed: int = 1) -> ImportedInventory:
     """
     found = sample_named(name)
     if found is None:
-        raise ValueError(f"There is no sample cluster '{name}'. Available: {', '.join(sample_names())}.")
+        raise ValueError(f"There is no sample cluster '{name}'. Available: {available_samples()}.")
     return _inherited() if found == INHERITED.name else ImportedInventory(sample(found, seed), ())
 
 

@@ -303,7 +303,7 @@ def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
             told += f" It may not sustain the failure of a {what}."
         elif tried:
             are_all = len(tried) == len(up_nodes(cluster))
-            which = f"any {what}" if are_all else f"a {what} in the simulated scenarios"
+            which = f"any {what}" if are_all else f"a {what} in the simulated cases"
             told += f" It can sustain the failure of {which}."
             if kind is WhatIfKind.DRIVE:
                 slowest = max(tried, key=lambda one: (not one.has_room_for_repair, one.repair_seconds or math.inf))
