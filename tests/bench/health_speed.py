@@ -16,7 +16,7 @@ from itertools import pairwise
 from pathlib import Path
 
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 
 from measuring import say
 from msgspec.structs import replace

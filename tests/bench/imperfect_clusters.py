@@ -19,7 +19,7 @@ from collections import Counter
 from pathlib import Path
 
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
 from measuring import say

@@ -19,7 +19,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 
 from made_up.cluster import GIB, RELEASES, TIB, Cpu, Disk, Host, MadeUpCluster, Rhythm, Vm, Volume, guid_of
 from made_up.measurements import history, migration_events, samples

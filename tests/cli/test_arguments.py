@@ -55,7 +55,7 @@ def test_unknown_sample_is_answered_with_names_and_titles(capsys) -> None:
 
 
 @pytest.mark.parametrize("option", ["--platform", "--profile"])
-@pytest.mark.parametrize("command", [["new", "a.hvlab"], ["inventory", "a.csv"]])
+@pytest.mark.parametrize("command", [["new", "a.hvlab"], ["inventory", "a.csv", "-o", "a.hvlab"]])
 def test_platform_is_also_accepted_by_its_former_name(command: list[str], option: str) -> None:
     assert parse([*command, option, "2019"]).profile == "2019"
 

@@ -18,7 +18,7 @@ TEXT = "".join(path.read_text(encoding="utf-8") for path in PAGES)
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.name)
 def test_generated_tables_are_up_to_date(path):
     page = path.read_text(encoding="utf-8")
-    assert with_tables(page) == page, "run packaging/write_reference.py"
+    assert with_tables(page) == page, "run packaging/generators/write_reference.py"
 
 
 def test_every_table_is_on_one_page():

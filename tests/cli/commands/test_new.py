@@ -139,8 +139,8 @@ def test_defaults_are_those_of_the_test_lab(tmp_path: Path) -> None:
         (["--vms", "500"], "don't fit"),
         (["--domain", ""], "Failover clusters require a domain"),
         (["--no-hardware-virtualisation"], "no hardware virtualization"),
-        (["--profile", "NT 4"], "no platform 'NT 4'"),
-        (["--profile", "2022", "--storage-per-site"], "--storage-per-site needs at least two sites"),
+        (["--platform", "NT 4"], "no platform 'NT 4'"),
+        (["--platform", "2022", "--storage-per-site"], "--storage-per-site needs at least two sites"),
     ],
 )
 def test_bad_input_gives_a_clear_error_and_nothing_is_written(
@@ -157,6 +157,6 @@ def test_new_lab_gets_its_file_system_and_odx_if_its_release_has_them(tmp_path: 
     path = tmp_path / "lab.hvlab"
     arguments = ["new", str(path), "--file-system", "refs", "--odx"]
     assert cli.main(arguments) == 2
-    assert cli.main([*arguments, "--profile", "2022"]) == 0
+    assert cli.main([*arguments, "--platform", "2022"]) == 0
     lab = Lab.open(path)
     assert (lab.volumes[0].file_system.value, lab.sans[0].odx) == ("ReFS", True)

@@ -1,6 +1,6 @@
 """Inventories as they really come, drawn from a seed: uneven, incomplete, oddly named, and partly broken.
 
-They are written from the description of the format (`packaging/made_up`), never with hvgui's own writer.
+They are written from the description of the format (`packaging/generators/made_up`), never with hvgui's own writer.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Write the example inventories, of which two are a sample: `python packaging/write_inherited_cluster.py`.
+"""Write the example inventories, of which two are a sample: `python packaging/generators/write_inherited_cluster.py`.
 
 The cluster is made up, and the same seed always gives the same files. It has grown for years under several
 administrators: its four nodes were bought at three times, and it has the problems that `add_problems` lists.
@@ -32,7 +32,7 @@ from made_up.measurements import history, samples
 from made_up.nights import NightLog, event_logs, patch, resync_history
 from made_up.sections import inventory
 
-FOLDER = Path(__file__).resolve().parents[1] / "resources" / "samples"
+FOLDER = Path(__file__).resolve().parents[2] / "resources" / "samples"
 _SEED = 7
 _ZONE = timezone(timedelta(hours=2))
 _SEPTEMBER, _OCTOBER = datetime(2026, 9, 22, 10, 20, tzinfo=_ZONE), datetime(2026, 10, 20, 10, 35, tzinfo=_ZONE)

@@ -1,6 +1,6 @@
 """Write the tables of the guide that come from the program itself: commands, requests, conditions and more.
 
-    PYTHON packaging/write_reference.py        with a Python that has hvgui
+    PYTHON packaging/generators/write_reference.py        with a Python that has hvgui
 
 Each table is between `<!-- NAME -->` and `<!-- end of NAME -->` in a page of resources/guide; the rest of the page is
 written by hand. A mark also selects what its table contains: `<!-- commands ask verify -->` names commands, and
@@ -22,7 +22,7 @@ from reference.inventory import inventory_properties
 from reference.platforms import platform_features, platform_keys, platform_limits
 from reference.requests import request_keys
 
-GUIDE = Path(__file__).resolve().parents[1] / "resources" / "guide"
+GUIDE = Path(__file__).resolve().parents[2] / "resources" / "guide"
 INVENTORY_FORMAT = GUIDE.with_name("collector") / "FORMAT.md"
 TABLES: dict[str, Callable[..., str]] = {
     "commands": command_options,

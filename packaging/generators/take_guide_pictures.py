@@ -1,6 +1,6 @@
 """Retake every picture of the user guide from the current program. It needs no screen, and takes a few minutes.
 
-    PYTHON packaging/take_guide_pictures.py [--into FOLDER] [PICTURE ...]        with a Python that has hvgui
+    PYTHON packaging/generators/take_guide_pictures.py [--into FOLDER] [PICTURE ...]        with a Python that has hvgui
 
 With names such as `quorum`, only the scenes with those pictures are played.
 """
@@ -39,7 +39,7 @@ from hvgui.gui.shell.application import Application, prepare
 from hvgui.lab.running.session import Session
 from hvgui.requests.capacity_options import NodesOption
 
-IMAGES = Path(__file__).resolve().parents[1] / "resources" / "guide" / "images"
+IMAGES = Path(__file__).resolve().parents[2] / "resources" / "guide" / "images"
 _WINDOW = (1180, 740)
 _VM = VmId(0)
 
