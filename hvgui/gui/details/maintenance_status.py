@@ -35,6 +35,7 @@ from hvgui.gui.details.status import (
     span,
     time_until,
 )
+from hvgui.gui.jobs.finding import latest_drain
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.nodes import what_was_interrupted
@@ -217,10 +218,10 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
 
 
 def _drain_graphs(view: ClusterView, nodes: list[Node]) -> list[StatusAction]:
-    """Return the buttons that show measured drains beside their forecasts. A lab has none."""
-    measured = [node for node in nodes if view.bridge.session.measured_work.drain(node.id) is not None]
+    """Return the buttons that open the dialogs of drains."""
+    drained = [node for node in nodes if latest_drain(view.bridge, node.id) is not None]
     words = "Show graph" if len(nodes) == 1 else "Show {name}"
-    return [StatusAction(tr(words, name=node.name), SHOW_DRAIN, (node_ref(node.id),)) for node in measured]
+    return [StatusAction(tr(words, name=node.name), SHOW_DRAIN, (node_ref(node.id),)) for node in drained]
 
 
 def _plan(view: ClusterView, node: Node) -> Status:

@@ -29,7 +29,7 @@ from hvgui.requests.verdicts.node_statements import cpu_shares_of
 SKIP = "time.skip"
 """The command of the button that skips to `Status.next_ns`."""
 SHOW_DRAIN = "show drain"
-"""The command of the button that opens the latest drain of a followed cluster's node."""
+"""The command of the button that opens the latest drain of a node."""
 SHOW_OBJECT = "show object"
 SHOW_FINDING = "show finding"
 FIX = "fix finding"

@@ -6,13 +6,14 @@ from typing import TYPE_CHECKING, Any, cast
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.model.bridge import Bridge
 
 JOB_OBJECT_NAME = "job"
+_DRAINS = ("drain-node", "stop-cluster-service", "shut-down-node")
 JOB_TASK_KINDS = frozenset(
     {
         TaskKind.LIVE_MIGRATION,
@@ -44,6 +45,16 @@ def job_with_task(bridge: Bridge, task: Task | Operation) -> Job[Any] | None:
 def has_job(bridge: Bridge, task: Task) -> bool:
     """Return whether a task opens in a job's dialog. A start only does if it's a part of a job."""
     return bridge.task_log.first_of_job(task).kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
+
+
+def latest_drain(bridge: Bridge, node: NodeId) -> Operation | None:
+    """Return the running drain of a node, or else its last one."""
+    measured = bridge.session.measured_work.drain(node)
+    if measured is not None:
+        return measured.operation
+    operations = bridge.cluster.operations
+    latest_first = reversed((*operations.ended, *operations.running))
+    return next((work for work in latest_first if work.node == node and work.request in _DRAINS), None)
 
 
 def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.units import NANOSECONDS
@@ -34,6 +34,7 @@ from hvgui.real_cluster.steps.cautions import (
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step
 from hvgui.real_cluster.steps.step_list import CarriedStep
 from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
@@ -96,6 +97,9 @@ class RealVenue(Venue):
 
     def update_parts(self) -> None:
         for part in self._job.parts:
+            drain = self._measured_drain(part)
+            if drain is not None:
+                part.take_operation(drain)
             task = self._measured_task(part)
             if task is not None:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))
@@ -119,6 +123,20 @@ class RealVenue(Venue):
             if is_ours:
                 return task
         return None
+
+    def _measured_drain(self, part: JobPart) -> Operation | None:
+        work = self._bridge.session.measured_work
+        if part.operation is not None and part.operation.node is not None:
+            drain = work.drain(part.operation.node, part.operation.asked_ns)
+        elif isinstance(part.request, DrainNode):
+            drain = work.drain(part.request.node)
+        else:
+            return None
+        if drain is None:
+            return None
+        ended_ns = drain.operation.ended_ns
+        is_earlier = part.operation is None and ended_ns is not None and ended_ns <= (self._job.began_ns or 0)
+        return None if is_earlier else drain.operation
 
     # Showing
 
@@ -230,6 +248,6 @@ def _phase_of_step(step: CarriedStep, part: JobPart) -> JobPhase:
         return JobPhase.CANCELED
     if step.state in _ENDS_OF_STEPS:
         return _ENDS_OF_STEPS[step.state]
-    if part.task is None:
+    if part.work is None:
         return JobPhase.SENT
     return JobPhase.RUNNING

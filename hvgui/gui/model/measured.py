@@ -7,11 +7,15 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_percent
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
+    from hvgui.exchange.recording.happenings import FixedForecast
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.measured_work import MeasuredJob
+
+_AS_FORECAST_SHARE = 0.02
 
 
 def silence_text(cluster: Cluster, nodes: Iterable[NodeId | None]) -> str:
@@ -31,3 +35,20 @@ def running_job_text(jobs: Iterable[MeasuredJob]) -> str:
     """Describe the first of these jobs that is in progress. Empty if none is."""
     job = next((job for job in jobs if not job.task.state.has_ended), None)
     return "" if job is None else f"{job.title}. {job.task.message}"
+
+
+def compared_with_forecast(seconds: float, forecast: FixedForecast | None, *, is_over: bool) -> str:
+    """Return a sentence on how a duration differs from its forecast. Empty without one."""
+    if forecast is None or forecast.seconds <= 0.0:
+        return ""
+    share = seconds / forecast.seconds - 1.0
+    if abs(share) < _AS_FORECAST_SHARE:
+        during = "It runs as forecast."
+        afterward = "That was as forecast."
+    elif share > 0:
+        during = "It runs {share} slower than the forecast."
+        afterward = "That was {share} slower than the forecast."
+    else:
+        during = "It runs {share} faster than the forecast."
+        afterward = "That was {share} faster than the forecast."
+    return tr(afterward if is_over else during, share=format_percent(abs(share)))

@@ -9,10 +9,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import EndedTask, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.messages.frames import Frame
 
 _MAX_ENDED = 20_000
 """Enough for a job on every VM of the largest cluster."""
+_MAX_REPORT_DELAY_NS = 600 * NANOSECONDS
+"""Tasks are kept in the order of their reports, which may follow their ends by a while."""
 _CREATING_KINDS = tuple(kind for kind in TaskKind if kind.creates_vm)
 
 
@@ -67,6 +70,17 @@ class TaskLog:
                 return running
         ended = [self._last_ended[vm_id, kind] for kind in kinds if (vm_id, kind) in self._last_ended]
         return max(ended, key=lambda task: task.id, default=None)
+
+    def ended_since(self, time_ns: int) -> list[Task]:
+        """Return the tasks that have ended at or after a moment, the latest first."""
+        tasks = []
+        for ended in reversed(self._ended.values()):
+            ended_ns = ended.task.ended_ns or 0
+            if ended_ns < time_ns - _MAX_REPORT_DELAY_NS:
+                break
+            if ended_ns >= time_ns:
+                tasks.append(ended.task)
+        return tasks
 
     def first_of_job(self, task: Task) -> Task:
         """Return the import or creation that a start completes, or else the task itself."""

@@ -12,6 +12,8 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
 from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.nodes.drain import dialog as drain
+from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
 from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
@@ -30,6 +32,8 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     AddDiskJob: add_disk.dialog_of_job,
     ExpandDiskJob: expand_disk.dialog_of_job,
     MigrateJob: migrate_dialog.dialog_of_job,
+    DrainJob: drain.dialog_of_job,
+    FailbackJob: drain.dialog_of_job,
     MemoryJob: memory.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""

@@ -23,8 +23,13 @@ from hvgui.engine.metrics import metrics_sample, migration_progress
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.forecasts.nodes import drains_in
+from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.pause_and_drain import ResumeNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
 
 
 class DiskMetric(msgspec.Struct, frozen=True):
@@ -93,6 +98,10 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """What is worse once the requests are complete, if the question `assesses`."""
     time_range: TimeRange | None = None
     """That of `duration_seconds`, where a real cluster's speed is a guess."""
+    migrations: tuple[Task, ...] = ()
+    """All that have ended, also those that the cluster began by itself."""
+    forecast: Forecast | None = None
+    """The answer to requests that empty nodes, as it's given everywhere else."""
 
 
 class _Recording(Recorder):
@@ -122,11 +131,14 @@ class _Recording(Recorder):
             self.times_ns, self.rows, self._stride = self.times_ns[::2], self.rows[::2], 2 * self._stride
 
     def take(self, world: World) -> None:
-        sample = metrics_sample(world)
         self.times_ns.append(world.now_ns)
         if self.migration is not None:
             self.progress += migration_progress(world, self.migration.id)
-        self.rows.append([_value(sample, metric) for metric in self._metrics])
+        values = []
+        if self._metrics:
+            sample = metrics_sample(world)
+            values = [_value(sample, metric) for metric in self._metrics]
+        self.rows.append(values)
 
 
 def _value(sample: MetricsSample, metric: Metric) -> float:
@@ -148,6 +160,8 @@ def preview(
     clock: Callable[[], float] = time.thread_time,
 ) -> Preview:
     """Make the requests in `fork`, which is changed, and follow them to their end. `pause` is called between steps."""
+    if not question.metrics and _empties_nodes(question.requests):
+        return _preview_of_emptying(fork, question.requests, pause, clock)
     trial = _Trial(fork, question, pause, clock)
     at_first = fork.cluster.fork() if question.assesses else None
     refusals = trial.carry_out()
@@ -158,6 +172,33 @@ def preview(
     if duration_seconds is not None:
         trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
     return trial.result(duration_seconds, worse)
+
+
+def _empties_nodes(requests: tuple[Request, ...]) -> bool:
+    is_one_shutdown = len(requests) == 1 and isinstance(requests[0], ShutDownNode)
+    return is_one_shutdown or bool(drains_in(requests))
+
+
+def _preview_of_emptying(
+    world: World, requests: tuple[Request, ...], pause: Callable[[], None], clock: Callable[[], float]
+) -> Preview:
+    answer = forecast(world, requests[0] if len(requests) == 1 else requests, pause=pause, clock=clock)
+    if answer.result == "refused":
+        return Preview(world.now_ns, answer.problems, np.zeros(0), {})
+    duration_seconds = None
+    if answer.result != "unfinished" and answer.duration_seconds is not None:
+        duration_seconds = answer.duration_seconds.middle
+    return Preview(
+        world.now_ns,
+        (),
+        np.zeros(0),
+        {},
+        duration_seconds,
+        consequences=answer.consequences,
+        time_range=answer.time_range,
+        migrations=tuple(task for task in answer.tasks if task.kind.is_migration),
+        forecast=answer,
+    )
 
 
 class _Trial:
@@ -203,9 +244,10 @@ class _Trial:
         """Return what was recorded."""
         question, recording, vms = self._question, self._recording, self._fork.cluster.vms.values()
         tasks = tuple(task for task in recording.tasks if task.id in self._begun)
+        migrations = tuple(task for task in recording.tasks if task.kind.is_migration)
         time_range = None
         if duration_seconds is not None and all(task.state is TaskState.SUCCEEDED for task in tasks):
-            time_range = time_range_of(self._fork.cluster, tasks, duration_seconds)
+            time_range = time_range_of(self._fork.cluster, tasks or self._failbacks(migrations), duration_seconds)
         return Preview(
             self.asked_ns,
             (),
@@ -219,7 +261,12 @@ class _Trial:
             phases=tuple(recording.phases),
             consequences=worse,
             time_range=time_range,
+            migrations=migrations,
         )
+
+    def _failbacks(self, migrations: tuple[Task, ...]) -> tuple[Task, ...]:
+        resumed = {request.node for request in self._question.requests if isinstance(request, ResumeNode)}
+        return tuple(task for task in migrations if task.target in resumed)
 
     def _make(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:
         """Make requests until one is refused, and return why."""

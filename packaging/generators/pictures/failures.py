@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref, vm_ref
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.vm_settings.window import SettingsWindow
@@ -29,7 +30,7 @@ class FailureScene(Scene):
         self._take("networks", panes.page, height=400)
 
         panes.reveal(node_ref(node.id))
-        self._take_forecast("drain", "node.drain")
+        self._take_drain()
         self._take_forecast("failure-forecast", "node.crash")
         panes.reveal(place_ref(FaultDomain("North")))
         self._take_forecast("site-forecast", "place.fail")
@@ -55,6 +56,13 @@ class FailureScene(Scene):
         self._wait(lambda: bool(answers))
         self._settle(600)
         self._take(name, dialog)
+        dialog.reject()
+
+    def _take_drain(self) -> None:
+        dialog = self._open("node.drain", DrainDialog)
+        self._wait(lambda: dialog.job.forecast.is_current)
+        self._settle(600)
+        self._take("drain", dialog)
         dialog.reject()
 
     def _take_what_if(self, panes: LabPanes) -> None:

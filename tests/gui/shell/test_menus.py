@@ -112,7 +112,7 @@ def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
         "[Checkpoint] [Import with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
-        "[Drain...] [Resume and fail roles back] [What if it fails] / "
+        "[Drain...] [Resume and fail roles back...] [What if it fails] / "
         "[New virtual machine...] [Import with new ID...] [Change memory...] / "
         "[Simulate] [Cluster service] [Manage] / [Settings...]"
     )

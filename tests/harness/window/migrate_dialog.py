@@ -10,7 +10,9 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import built
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.compare_window import compare_window
+from hvgui.lab.running.session import Session
 
 
 class BareWindow:
@@ -33,6 +35,8 @@ def open_migrate_dialog(
 ) -> MigrateDialog:
     context = CommandContext(BareWindow(parent, bridge), parent)
     context.bridge = bridge
+    if len(vms) > 1 and isinstance(bridge.session, Session):  # A scripted one has no picture of the cluster.
+        context.cluster_view = ClusterView(bridge, parent)
     dialog = built(migrate_dialog(vms, kind, target, context))
     dialog.show()
     return dialog

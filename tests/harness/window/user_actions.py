@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QLabel, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.panes.lab_panes import LabPanes
@@ -101,3 +102,11 @@ def press(qtbot: QtBot, holder: QWidget, name: str = "apply") -> None:
     button = min(found, key=QPushButton.isHidden)  # One that was replaced is hidden until it's deleted.
     assert button.isEnabled(), button.toolTip()
     qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
+
+
+def send_job(qtbot: QtBot, app: Application) -> None:
+    """Press the main button of the job that is open, and leave it to the background."""
+    dialog = visible_widget(app, JobDialog)
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    dialog.buttons.main.click()
+    dialog.close()

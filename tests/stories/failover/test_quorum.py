@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QDialog, QMenu, QPushButton, QSpinBox
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import VmState
@@ -23,14 +23,12 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.features.failover.quorum.tab import QuorumTab
 from hvgui.gui.features.network.partition_dialog import SidesList
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
-from hvgui.gui.features.nodes.drain_dialog import DrainForecast
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.dialogs import SecondaryWindow
-from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from lockstep import finish_deferred_work
@@ -43,6 +41,7 @@ from user_actions import (
     reveal,
     run_command,
     select_object,
+    send_job,
     trigger,
     visible_page,
     visible_widget,
@@ -254,7 +253,7 @@ def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> N
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("command", "verb"), [("node.drain", "Drain"), ("node.crash", "Simulate node failure")])
+@pytest.mark.parametrize(("command", "verb"), [("node.crash", "Simulate node failure")])
 def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     qtbot: QtBot, furnished: Furnish, command: str, verb: str
 ) -> None:
@@ -285,48 +284,12 @@ def test_enter_presses_the_main_button_and_starts_a_paused_clock(
 
 
 @pytest.mark.thorough
-def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(_record())
-    cluster = cluster_of(app)
-    select_object(app, node_ref(0))
-    assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
-    run_command(app, "node.drain")
-    page, forecast = visible_page(app, "drain"), visible_widget(app, DrainForecast)
-    qtbot.waitUntil(lambda: forecast.list.topLevelItemCount() == 1)
-    assert label_text(page, "forecast").startswith("Will take about")
-    head = forecast.list.topLevelItem(0)
-    assert head is not None
-    assert (head.text(2), head.child(0).text(0)) == ("1 VM will move", "VM00")
-    assert cluster.nodes[NodeId(0)].state is NodeState.UP, "a forecast changes nothing"
-    press(qtbot, page)
-    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].drain is DrainState.IN_PROGRESS)
-    _play(app)
-    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].drain is DrainState.COMPLETED)
-    assert cluster.vms[VmId(0)].owner != NodeId(0)
-    select_object(app, node_ref(0))
-    run_command(app, "node.resume")
-    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP)
-
-
-@pytest.mark.thorough
-def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) -> None:
-    record = _record(nodes=2)
-    bound = replace(record.vms[0], possible_owners=(NodeId(0),))
-    app = furnished(replace(record, vms=(bound, *record.vms[1:])))
-    select_object(app, node_ref(0))
-    run_command(app, "node.drain")
-    page = visible_page(app, "drain")
-    qtbot.waitUntil(lambda: "not all can leave" in label_text(page, "forecast"))
-    assert "VM00 can't leave" in visible_widget(app, ForecastPanel).text
-
-
-@pytest.mark.thorough
 def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, node = cluster_of(app), NodeId(2)
     select_object(app, node_ref(2))
     run_command(app, "node.stop-service")
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    send_job(qtbot, app)
     _play(app)
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.STOPPED)
     select_object(app, node_ref(2))

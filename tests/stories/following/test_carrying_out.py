@@ -23,6 +23,7 @@ from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allowing import AllowChangesPage
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -261,11 +262,21 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
         (node, "node.drain", RealStepKind.DRAIN, lambda cluster: not cluster.vms_on(node.node)),
         (node, "node.fail-back", RealStepKind.RESUME, lambda cluster: cluster.vms_on(node.node)),
     ):
-        admin.right_click(ref, command)
+        if ref is node:
+            dialog = admin.open_dialog(ref, command)
+            admin.press_real(dialog)
+        else:
+            admin.right_click(ref, command)
         if command == "node.fail-back":
             assert "their time isn't forecast" in admin.confirmation().answer.text
         admin.finish(kind)
         assert is_as_wanted(followed.cluster)
+        if ref is node:
+            dialog.redraw()
+            assert dialog.job.phase is JobPhase.DONE
+            assert dialog.list.moves
+            assert all(move.has_arrived for move in dialog.list.moves)
+            dialog.close()
 
 
 def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record, stand_ins):
@@ -317,7 +328,8 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     followed = admin.followed
     admin.allow()
     node = node_ref(followed.node("HV01"))
-    admin.right_click(node, "node.drain")
+    dialog = admin.open_dialog(node, "node.drain")
+    admin.press_real(dialog)
     admin.send()
     followed.read(10)
     status = status_of(followed.panes.cluster_view, node)
@@ -325,12 +337,14 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     followed.window.notice.dismiss()
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
-    admin.right_click(node, "node.resume")
+    dialog.buttons.stop.click()
     assert admin.confirmation().heading.text() == "Stop the drain of HV01 on the real cluster?"
     admin.send()
     assert (admin.settle().state, followed.bridge.steps[0].is_canceled) == (RealStepState.DONE, True)
     followed.read(120, every=20)
-    admin.right_click(node, "node.drain")
+    assert dialog.job.phase is JobPhase.CANCELED
+    dialog.buttons.main.click()
+    admin.press_real(dialog)
     admin.send()
     admin.settle()
     assert "Fail roles back" in [way.title for way in status_of(followed.panes.cluster_view, node).ways]

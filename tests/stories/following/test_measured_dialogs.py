@@ -18,8 +18,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.migration.measured_drain import DrainDialog
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
@@ -145,21 +145,24 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     assert cancel.text() == "Cancel drain"
     show.click()
     dialog = visible_widget(followed.app, DrainDialog)
-    assert re.search(r"\d+ VMs have moved\. About .* left, according to the forecast\.", _text(dialog))
-    assert 0 < dialog.chart.curve("Measured").measured[1][-1] < dialog.chart.curve("Forecast").forecast[1][-1] == count
+    assert re.search(r"\d+ of \d+ VMs have moved\. About .* left, according to the forecast\.", _text(dialog))
+    chart = dialog.count_chart
+    assert chart.isVisible()
+    assert 0 < chart.curve("Measured").measured[1][-1] < chart.curve("Forecast").forecast[1][0] == count
 
     while followed.cluster.operations.running:
         followed.read(5)
     assert f"{count} VMs moved to" in drawn_text(band).replace("|", " ")
-    assert re.search(r"HV01 was drained in .*\. That was .*forecast\.", _text(dialog))
-    assert dialog.chart.curve("Measured").measured[1][-1] == dialog.page.moves.topLevelItemCount() == count
+    assert re.search(r"Draining HV01 took .*\. That was .*forecast\.", _text(dialog))
+    assert (chart.curve("Measured").measured[1][-1], len(dialog.list.moves)) == (0, count)
     _open_task(followed, followed.cluster.operations.ended[0].id)
     assert visible_widget(followed.app, DrainDialog) is dialog
 
-    row = dialog.page.moves.topLevelItem(1)
-    dialog.page.moves.itemActivated.emit(row, 0)
+    row = dialog.list.rows()[1]
+    assert row.status.startswith("Moved, forecast ")
+    dialog.list.opened.emit(dialog.list.moves[1])
     moved = _text(visible_widget(followed.app, MigrateDialog))
-    assert f"{row.text(0)} moved in {row.text(3)}" in moved
+    assert f"{row.name} moved in {row.figures.partition(',')[0]}" in moved
 
 
 def _minimum_is_lowered(lab: ClusterRecord) -> bool:

@@ -399,8 +399,11 @@ def test_several_vms_queue_and_each_gets_its_result(
     dialog = room.open(vms=3)
     room.forecast(dialog)
     assert dialog.page.list is not None
-    model = dialog.page.list.model()
-    before, rows = _verdict(dialog), [model.index(n, 2).data() for n in range(3)]
+    before, figures = _verdict(dialog), [row.figures for row in dialog.page.list.rows()]
+    assert dialog.overview.isVisible() and not dialog.graphs.isVisible()
+    dialog.page.list.opened.emit(dialog.page.list.moves[0])
+    dialog.redraw()
+    assert dialog.graphs.passes.isVisible() and not dialog.overview.isVisible()
     assert before.startswith("Clients won't notice: ") and "\n3 of 3 VMs will move in " in before
     room.session.set_speed(0.01)  # The requests are made one after the other.
     dialog.buttons.main.click()
@@ -409,7 +412,7 @@ def test_several_vms_queue_and_each_gets_its_result(
     room.until(lambda: dialog.job.phase.is_over)
     in_past_tense = before.replace("will move", "moved").replace("won't", "didn't").replace(" is ", " was ")
     assert _verdict(dialog).splitlines() == in_past_tense.splitlines()[:2]
-    assert [model.index(n, 2).data() for n in range(3)] == rows
+    assert [row.figures for row in dialog.page.list.rows()] == figures
     assert not room.bridge.cluster.vms_on(NodeId(0))
 
 
@@ -426,7 +429,7 @@ def test_several_vms_show_the_time_left_and_the_one_that_moves(office: Callable[
     room.session.skip_to(end_ns - nanoseconds(2.0))
     room.until(lambda: _verdict(dialog).startswith("About 2 s left. 2 of 3 VMs moved so far"))
     assert dialog.job.shown_vm == VmId(2)
-    dialog.page.list.choose((VmId(0),))
+    dialog.page.list.choose(VmId(0))
     dialog.redraw()
     assert dialog.job.shown_vm == VmId(0), "the user's choice stays"
     dialog.buttons.skip.click()

@@ -7,11 +7,11 @@ import pytest
 from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
-from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from live_dialogs import assert_in_view, right_click
 from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
@@ -79,16 +79,17 @@ def test_fixed_disk_shows_its_band_first(qtbot, real):
 def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
     select_object(real, node_ref(cluster_of(real).vms[erp(real).number].owner))
     run_command(real, "node.drain")
-    panel = visible_widget(real, ForecastPanel)
-    qtbot.waitUntil(panel.guess.isVisible)
-    before = panel.text
-    assert panel.guess.time_range.text in before
-    press(qtbot, panel, "narrow range")
-    if panel.guess.time_range.san is None:
+    dialog = visible_widget(real, DrainDialog)
+    qtbot.waitUntil(dialog.guess.isVisible)
+    before = dialog.guess.time_range.text
+    assert before in dialog.answer.text
+    assert dialog.view.chart.curves[0].edges, "the range is drawn as a band"
+    press(qtbot, dialog, "narrow range")
+    if dialog.guess.time_range.san is None:
         enter(qtbot, real, "migration time page", "90 s")
     else:
         enter(qtbot, real, "san speed", "100 GB", "8 min")
-    qtbot.waitUntil(lambda: panel.text != before)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current and before not in dialog.answer.text)
 
 
 @pytest.mark.thorough

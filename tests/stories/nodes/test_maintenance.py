@@ -27,7 +27,17 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, press, reveal, select_object, trigger, visible_page, visible_widget
+from user_actions import (
+    cluster_of,
+    label_text,
+    press,
+    reveal,
+    select_object,
+    send_job,
+    trigger,
+    visible_page,
+    visible_widget,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -141,6 +151,7 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
     _play(app)
     qtbot.waitUntil(lambda: not cluster.vms_on(first) and actions["node.fail-back"].isEnabled())
     trigger(actions["node.fail-back"])
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: bool(cluster.vms_on(first)) and not cluster.operations.running)
     trigger(actions["cluster.shut-down"])
     page = visible_page(app, "shut down cluster")

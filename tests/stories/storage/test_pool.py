@@ -21,6 +21,7 @@ from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import verdict
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.overview.top_line import assess
 from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows, room_text
 from hvgui.gui.model.labels.pool_states import node_drives_text
@@ -220,9 +221,9 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     assert {"Resiliency: Three-way mirror", "Health: Degraded because NODE1 has its drives suspended"} <= said
     select_object(app, node_ref(1))
     run_command(app, "node.shut-down")
-    dialog = visible_widget(app, Question)
-    assert any("Volume1 and Volume2 will go offline" in one.text() for one in dialog.findChildren(QLabel))
+    dialog = visible_widget(app, DrainDialog)
     forecast = dialog.answer
+    assert "Volume1 and Volume2 will go offline" in forecast.text
     qtbot.waitUntil(lambda: "Calculating" not in forecast.text)
     assert "Volume1 and Volume2 will be offline because the pool has lost quorum" in forecast.text
     dialog.reject()

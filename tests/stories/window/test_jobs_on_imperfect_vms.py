@@ -11,7 +11,6 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.features.migration.migrate.vm_list import VmList
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.tree_text import cell_text
@@ -144,8 +143,7 @@ def test_vms_of_one_name_are_told_apart_until_one_is_renamed(qtbot, furnished, g
 
     assert [text[:8] for text in in_tree()] == ["WEB (ID "] * 2
     dialog = open_migrate_dialog(app.window, app.bridge, twins, TaskKind.LIVE_MIGRATION, None)
-    listed = dialog.findChild(VmList).model()
-    assert {listed.index(row, 0).data() for row in range(2)} == in_tree()
+    assert {row.name for row in dialog.page.list.rows()} == in_tree()
     dialog.close()
     app.bridge.submit(RenameVm(twins[1], "SHOP"))
     qtbot.waitUntil(lambda: in_tree() == {"WEB", "SHOP"})

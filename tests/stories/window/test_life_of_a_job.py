@@ -18,7 +18,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.nodes.failures import CrashNode
@@ -59,7 +59,16 @@ def _higher_minimum(dialog):
     dialog.form.minimum.value = dialog.form.startup.value
 
 
+def _node_of_vm(user):
+    return node_ref(user.app.bridge.cluster.vms[user.vm].owner)
+
+
+def _crash_drained_node(user, work):
+    user.app.bridge.submit(CrashNode(work.node))
+
+
 CASES = {
+    "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
     "memory": JobCase("vm.memory", _higher_minimum),
     "import": JobCase("file.import-vm"),
     "migrate": JobCase("vm.live-migrate-ask"),
@@ -217,10 +226,11 @@ def test_job_goes_through_every_phase(user, qtbot):
     qtbot.waitUntil(lambda: not app.bridge.is_in_past)
     assert job.phase is JobPhase.DONE
 
-    # Undone.
+    # Undone. A migration of the drain that was stopped before may still be running.
+    began_ns = job.began_ns
     user.presses(Qt.Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
     qtbot.waitUntil(lambda: job.phase is JobPhase.DRAFTING)
-    assert not app.bridge.cluster.tasks
+    assert all(other.asked_ns < began_ns for other in app.bridge.cluster.tasks.values())
 
     # Failed.
     if user.case.fail is not None:

@@ -43,7 +43,7 @@ from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.verdicts.vm_statements import unavailable_vms
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from site_labs import NORTH, stored, two_sites
-from user_actions import cluster_of, label_text, run_command, select_object
+from user_actions import cluster_of, label_text, run_command, select_object, send_job
 
 CLUSTER = Ref(Kind.CLUSTER)
 Furnish = Callable[[ClusterRecord], Application]
@@ -287,6 +287,8 @@ def test_failing_roles_back_has_a_status_until_they_are_back(story: Story) -> No
     story.press("status time.skip")
     story.offers("node.fail-back")
     story.press("status node.fail-back")
+    send_job(story.qtbot, story.app)
+    story.app.session.pause()
     story.says("VMs are failing back to NODE1. 0 virtual machines are on it.")
     story.until(lambda: label_text(story.line, "status aside"))
     forecast, began_ns = label_text(story.line, "status aside"), story.now_ns
@@ -309,6 +311,8 @@ def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Sto
     story.says(f"{vm.name} resumed on ")
     story.offers("node.fail-back")
     story.press("status node.fail-back")
+    send_job(story.qtbot, story.app)
+    story.app.session.pause()
     story.until(lambda: label_text(story.line, "status aside"))
     story.press("status time.skip")
     story.says(f"failed back to it. {vm.clients.connections} connections were lost.")

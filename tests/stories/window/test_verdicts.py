@@ -11,12 +11,12 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.nodes.drain_dialog import DrainForecast
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from live_dialogs import right_click
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, visible_page, visible_widget
+from user_actions import cluster_of, label_text, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -25,8 +25,9 @@ Furnish = Callable[[ClusterRecord], Application]
 def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("todays-business"))
     right_click(qtbot, app, node_ref(NodeId(0)), "Drain...")
-    page, said = visible_page(app, "drain"), visible_widget(app, DrainForecast).forecast
-    qtbot.waitUntil(lambda: "Will take" in said.text)
+    page = visible_widget(app, DrainDialog)
+    said = page.answer
+    qtbot.waitUntil(lambda: "will be drained in" in said.text)
     shown = "\n".join((said.brief.sentence, *(row.line.text for row in said.findings.rows)))
     assert "HOST2 will be low on memory: its VMs will use 752 GB of the 752 GB" in shown
     assert "DC01 and DC02 will run together on HOST2" in shown

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
@@ -11,13 +11,12 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
+from hvgui.gui.commands.opens import OpenMode, Opens, calls, import_named, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.scheduling import Slices, importing
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.nodes.failures import (
     CrashClusterService,
@@ -92,17 +91,12 @@ def _nodes(context: CommandContext) -> tuple[NodeId, ...]:
     return tuple(ref.node for ref in context.chosen(NODE))
 
 
-def _not_to_drain(context: CommandContext) -> str:
-    refs = context.chosen(NODE)
-    if not context.has_lab or not refs:
-        return tr("Select a node first.")
-    reason = ""
-    for ref in refs:
-        found = blockers(DrainNode(node=ref.node).check(context.cluster))
-        if not found:
-            return ""
-        reason = reason or str(found[0])
-    return reason
+def _refusal(request_of: Callable[[NodeId], Request], cluster: Cluster, ref: Ref) -> Iterator[str]:
+    yield next(map(str, request_of(ref.node).refusals(cluster)), "")
+
+
+def _opens_drain(request_name: str) -> Opens:
+    return opens("features.nodes.drain.dialog:drain_dialog", _nodes, lambda _: request_name, place=OpenMode.BESIDE)
 
 
 def _nothing_to_fail_back(context: CommandContext) -> str:
@@ -130,44 +124,43 @@ SERVICE_COMMANDS = (
         request=partial(_node, PauseNode),
         explanation="The node keeps its VMs, but can't host additional VMs.",
     ),
-    with_real_step(
-        Command(
-            "node.drain",
-            "Drain...",
-            NODE_MENU,
-            NODE,
-            "stairs-down",
-            run=opens("features.nodes.drain_dialog:drain_nodes", _nodes),
-            reason=_not_to_drain,
-            naming=drain_title,
-            explanation="Pauses the node, and moves its VMs to other nodes.",
-        ),
-        partial(_node, DrainNode),
+    Command(
+        "node.drain",
+        "Drain...",
+        NODE_MENU,
+        NODE,
+        "stairs-down",
+        run=_opens_drain("drain-node"),
+        objections=partial(_refusal, DrainNode),
+        naming=drain_title,
+        explanation="Pauses the node, and moves its VMs to other nodes.",
+        followed=True,
     ),
     with_real_step(
         Command("node.resume", "Resume", NODE_MENU, NODE, "player-play", request=partial(_node, ResumeNode))
     ),
-    with_real_step(
-        Command(
-            "node.fail-back",
-            "Resume and fail roles back",
-            NODE_MENU,
-            NODE,
-            "undo",
-            request=lambda _, ref: ResumeNode(ref.node, failback=True),
-            reason=_nothing_to_fail_back,
-            explanation="Resumes the node, and moves its drained VMs back.",
-        )
+    Command(
+        "node.fail-back",
+        "Resume and fail roles back...",
+        NODE_MENU,
+        NODE,
+        "undo",
+        run=_opens_drain("resume-node"),
+        reason=_nothing_to_fail_back,
+        objections=partial(_refusal, ResumeNode),
+        explanation="Resumes the node, and moves its drained VMs back.",
+        followed=True,
     ),
     Command(
         "node.stop-service",
-        "Stop Cluster Service",
+        "Stop Cluster Service...",
         NODE_MENU,
         NODE,
         "player-stop",
-        request=partial(_node, StopClusterService),
-        asks=True,
+        run=_opens_drain("stop-cluster-service"),
+        objections=partial(_refusal, StopClusterService),
         explanation="Moves the VMs of the node to other nodes first.",
+        followed=True,
     ),
     Command(
         "node.start-service",
@@ -239,12 +232,13 @@ SERVER_COMMANDS = (
     ),
     Command(
         "node.shut-down",
-        "Shut down node",
+        "Shut down node...",
         NODE_MENU,
         NODE,
         "server-off",
-        request=partial(_node, ShutDownNode),
-        asks=True,
+        run=_opens_drain("shut-down-node"),
+        objections=partial(_refusal, ShutDownNode),
+        followed=True,
         explanation="Moves the VMs of the node to other nodes, and shuts Windows down.",
     ),
     Command("node.power-on", "Power on", NODE_MENU, NODE, "power", request=partial(_node, PowerOnNode)),

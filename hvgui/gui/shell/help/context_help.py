@@ -34,7 +34,6 @@ TOPIC_OF_CODE = {
     "features.history.task_details": _WINDOW,
     "features.history.task_list": _WINDOW,
     "features.migration": _MIGRATION,
-    "features.migration.measured_drain": f"{_FOLLOW}#Compare forecast and measurement",
     "features.migration.storage_migration": f"{_MIGRATION}#Move the files of a running VM",
     "features.network": _NETWORKS,
     "features.network.switch_dialogs": f"{_NETWORKS}#Virtual switches",

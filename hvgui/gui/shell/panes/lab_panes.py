@@ -10,6 +10,7 @@ from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QSplitter, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.pane import PAGES
 from hvgui.gui.details.status import SHOW_DRAIN, SHOW_FINDING, SHOW_OBJECT, StatusAction
@@ -17,6 +18,7 @@ from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.task_list import TaskModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
+from hvgui.gui.jobs.finding import latest_drain
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -29,7 +31,6 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.widgets.controls import vbox
-from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredWork
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.command import Command
@@ -312,10 +313,7 @@ class LabPanes(QObject):
             task = row.task
         if task is not None and self._context.window.open_job(task):
             return
-        drains = [drain for drain in self._measured_work.drains if drain.operation.id == ref.task]
-        if drains:
-            self._open_drain(drains[0])
-        elif row is not None:
+        if row is not None:
             open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
 
     def _open_job(self, job: object) -> None:
@@ -323,7 +321,7 @@ class LabPanes(QObject):
 
     def _take_way(self, way: StatusAction) -> None:
         if way.command == SHOW_DRAIN:
-            self._open_drain(self._measured_work.drain(way.refs[0].node))
+            self._open_drain(way.refs[0].node)
         elif way.command == SHOW_OBJECT:
             self.reveal(way.refs[0])
         elif way.command == SHOW_FINDING:
@@ -343,15 +341,10 @@ class LabPanes(QObject):
         self.destroyed.connect(dialog.reject)
         dialog.open()
 
-    @property
-    def _measured_work(self) -> MeasuredWork:
-        return self.cluster_view.bridge.session.measured_work
-
-    def _open_drain(self, drain: MeasuredDrain | None) -> None:
-        from hvgui.gui.features.migration.measured_drain import open_measured_drain  # noqa: PLC0415  a lab has none
-
+    def _open_drain(self, node: NodeId) -> None:
+        drain = latest_drain(self.cluster_view.bridge, node)
         if drain is not None:
-            open_measured_drain(self._context, drain.operation)
+            self._context.window.open_job(drain)
 
     def _there(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
         """Return the objects that still exist. Views refresh a few times a second, so they may show deleted ones."""

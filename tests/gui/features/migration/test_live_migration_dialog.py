@@ -469,8 +469,10 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
         live_task(1, vm=1), state=TaskState.FAILED, phase=Phase.ENDED, ended_ns=NANOSECONDS, message="NODE2 crashed."
     )
     play(context.bridge, context.session, [Frame(90 * NANOSECONDS, Pace(), ended_tasks=(failed,))])
-    words = [dialog.page.list.model().index(n, 2).data() for n in range(3)]
-    assert words == ["43 s, blackout 120 ms", "Failed", "Requested"]
+    dialog.redraw()
+    rows = dialog.page.list.rows()
+    assert [row.status for row in rows] == ["Nobody noticed", "Failed", "Waiting"]
+    assert rows[0].figures == "43 s, blackout 120 ms"
     assert _verdict(dialog) == ("NODE2 crashed.", "bad")
     assert dialog.answer.outcome.text() == "1 of 3 VMs moved so far: 0 in progress, 1 queued."
     assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"
@@ -481,7 +483,7 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
     context = dialogs_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
     dialog = context.open(vms=2)
-    assert dialog.buttons.main.text() == "&Migrate 1 of 2"
+    assert dialog.buttons.main.text() == "&Migrate 1 of 2 anyway"
     assert _times_shown(dialog, "No node can host VM01") == 1, "although another VM is selected"
     dialog.buttons.main.click()
     assert [request.vm for request, _ in context.session.asked] == [0]
@@ -492,7 +494,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     there = msgspec.structs.replace(record.vms[0], owner=NodeId(1))
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(there, record.vms[1]))).open(vms=2, target=1)
     assert dialog.page.list is not None
-    assert dialog.page.list.model().index(0, 2).data() == "Already there"
+    assert dialog.page.list.rows()[0].status == "Already there"
     assert (dialog.buttons.main.text(), _verdict(dialog)[1]) == ("&Migrate", "muted")
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 

@@ -6,7 +6,7 @@ from itertools import islice
 
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QCheckBox
+from PySide6.QtWidgets import QCheckBox, QPushButton, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief
@@ -30,22 +30,25 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.migration import Migration, SlowMotion
+from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.move_list import MoveList
+from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import link_button, push_button, with_name
-from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE
+from hvgui.gui.widgets.controls import hbox, link_button, push_button, spring, with_name
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.request import Request
+from hvgui.requests.core.request import Request, vm_name
 
 _GEOMETRY_KEY = "migrate/window"
 _LARGEST_AT_FIRST = QSize(1_400, 940)
 _SHARE_OF_SCREEN = 0.87
-_WIDTH_WITH_LIST = 420
 _SHARE_OF_LEFT_SIDE = 0.31
-_MARGINS_OF_LEFT_SIDE = 48
 _NODES_PER_STEP = 6
 
 
@@ -83,10 +86,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def __init__(self, context: CommandContext, job: MigrateJob, page: MigratePage) -> None:
         self.graphs = MigrationGraphs(job.bridge)
-        form_width = FORM_WIDTH
-        if job.is_for_several:
-            form_width = _WIDTH_WITH_LIST
-        super().__init__(context, job, page, self.graphs, form_width)
+        super().__init__(context, job, page, self.graphs)
         self._plain_brief = Brief("")
         self._brief_with_guesses = Brief("")
         self._recordings = history_of(job.bridge).migrations
@@ -94,6 +94,9 @@ class MigrateDialog(JobDialog[MigrateJob]):
         self._recordings.watch(self._recorded_vm)
         self._slow_motion = SlowMotion(job.bridge, job.shown_vm, self)
         self._add_to_answer()
+        self.overview: MovesView | None = None
+        if page.list is not None and context.cluster_view is not None:
+            self._add_overview(page.list, context.cluster_view)
         self._add_buttons()
         self._restore_size()
 
@@ -106,6 +109,36 @@ class MigrateDialog(JobDialog[MigrateJob]):
         self.accuracy.setToolTip(tr("Compares the forecasts with the real times of past live migrations."))
         self.accuracy.hide()
         column.addWidget(self.accuracy, 0, Qt.AlignmentFlag.AlignLeft)
+
+    def _add_overview(self, move_list: MoveList, cluster_view: ClusterView) -> None:
+        """Several VMs look like a drain. The graphs of one VM are a click away."""
+        self.overview = MovesView(self.job, cluster_view)
+        self.show_all = self._view_button(tr("All VMs"), "show all")
+        self.show_one = self._view_button("", "show one")
+        self.show_all.setChecked(True)
+        column = self.answer.column
+        place = column.indexOf(self.refusal)
+        switch = QWidget(self.answer)
+        switch.setLayout(hbox(self.show_all, self.show_one, spring(), margins=0, spacing=6))
+        column.insertWidget(place, switch)
+        column.insertWidget(place + 1, self.overview, 1)
+        self.graphs.hide()
+        self.show_all.toggled.connect(self.redraw_soon)
+        move_list.opened.connect(self.show_one.click)
+        move_list.vm_chosen.connect(self.overview.picture.select_vm)
+        self.overview.picture.vm_opened.connect(self._show_graphs_of)
+
+    def _view_button(self, text: str, name: str) -> QPushButton:
+        button = push_button(text, name, parent=self.answer)
+        button.setProperty("role", "side")
+        button.setCheckable(True)
+        button.setAutoExclusive(True)
+        return button
+
+    def _show_graphs_of(self, vm: VmId) -> None:
+        if vm in self.job.vms:
+            self.job.focus_on(vm)
+            self.show_one.click()
 
     def _add_buttons(self) -> None:
         self.compare_button = push_button("", "compare", self.compare, self)
@@ -165,15 +198,34 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def draw(self) -> None:
         self.setWindowTitle(title_of(self.job))
-        self.page.follow_the_action()
+        moves = self.page.show_moves()
         self._record_shown_vm()
         self._show_accuracy()
+        if self.overview is not None and self._draw_overview(self.overview, moves):
+            return
         if self.job.has_measurements:
             self._draw_measured()
         elif (scene := self.job.scene()) is not None:
             self._draw_simulated(scene)
         else:
             self._draw_nothing()
+
+    def _draw_overview(self, overview: MovesView, moves: list[VmMove]) -> bool:
+        """Return whether it's shown. It makes way for the graphs of one VM, and for why that one can't migrate."""
+        job = self.job
+        self.show_one.setText(escape_mnemonic(vm_name(job.cluster, job.shown_vm)))
+        is_drafting = job.phase is JobPhase.DRAFTING
+        is_refused = is_drafting and job.draft.is_blocked(job.shown_vm) and not job.draft.plans[job.shown_vm].is_there
+        if is_refused or self.show_one.isChecked():
+            overview.hide()
+            return False
+        self._draw_nothing()
+        if is_drafting and (scene := job.scene()) is not None:
+            self.page.show_draft(scene, ())
+        overview.show()
+        overview.draw_picture(moves)
+        overview.draw_memory(moves, job.forecast_ns)
+        return True
 
     def _draw_simulated(self, scene: MigrationScene) -> None:
         job = self.job
@@ -293,7 +345,6 @@ class MigrateDialog(JobDialog[MigrateJob]):
         if event.oldSize().width() != event.size().width():
             width = max(self.min_form_width, round(_SHARE_OF_LEFT_SIDE * self.width()))
             self.form_area.setFixedWidth(width)
-            self.page.fit_width(width - _MARGINS_OF_LEFT_SIDE)
 
     def done(self, result: int) -> None:
         """Remember the size, and end the slow motion."""

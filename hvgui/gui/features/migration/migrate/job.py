@@ -21,6 +21,7 @@ from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.moves.move import MoveCourse
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
 
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.results.metrics import MigrationProgress
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import Forecast, Frame
+    from hvgui.requests.core.request import Request
 
 SOME_OF_THEM = "&Migrate {count} of {whole}"
 _MAX_PREVIEWED = 256
@@ -63,6 +65,10 @@ class MigrateJob(Job[MigrateDraft]):
         self.preview: Preview | None = None
         self.expected_tasks: dict[VmId, Task] = {}
         """How each migration ends in that preview."""
+        self.forecast_ns = self.bridge.time_ns
+        """The moment from which `courses` count."""
+        self._courses: dict[VmId, MoveCourse] = {}
+        self._forecast_requests: tuple[Request, ...] = ()
         self.last_copying: dict[VmId, MigrationProgress] = {}
         """The last moment at which each VM was seen copying. It says how fast that went, and why."""
         self._parts_by_vm: dict[VmId | None, JobPart] = {}
@@ -131,6 +137,8 @@ class MigrateJob(Job[MigrateDraft]):
         for request in draft.requests:
             if (forecast := self.forecast_of(request.vm)) is not None:
                 self._sent_forecasts[request.vm] = forecast
+        delay_ns = self.bridge.time_ns - self.forecast_ns
+        self._courses = {vm: course.delayed(delay_ns) for vm, course in self.courses.items()}
         super().begin(draft)
 
     def _take_phase(self) -> None:
@@ -226,6 +234,7 @@ class MigrateJob(Job[MigrateDraft]):
             self.expected_tasks = {}
             return
         self.expected_tasks = {task.vm: task for task in preview.tasks if task.kind.is_migration}
+        self._note_courses(preview)
         self._note_end_of_all(delay_ns=0)
         task = self.expected_tasks.get(self.shown_vm)
         if task is None:
@@ -236,6 +245,13 @@ class MigrateJob(Job[MigrateDraft]):
         starts = self._phase_seconds.setdefault(task.vm, {})
         for phase, time_ns in preview.phases:
             starts[phase] = in_seconds(time_ns - task.asked_ns)
+
+    def _note_courses(self, preview: Preview) -> None:
+        self.forecast_ns = preview.asked_ns
+        if self.phase is JobPhase.DRAFTING:
+            self._forecast_requests = self.draft.requests
+            self._courses = {}
+        self._courses.update((vm, MoveCourse.of_task(task)) for vm, task in self.expected_tasks.items())
 
     def _note_end_of_all(self, *, delay_ns: int) -> None:
         """Keep the preview's end if it covers all migrations that are left."""
@@ -249,6 +265,13 @@ class MigrateJob(Job[MigrateDraft]):
         return sum(part.phase in (JobPhase.FAILED, JobPhase.CANCELED) for part in self.parts)
 
     # What the answer and the graphs read
+
+    @property
+    def courses(self) -> dict[VmId, MoveCourse]:
+        """How each migration is expected to go. They stay while another VM's graphs are being forecast."""
+        if self.phase is JobPhase.DRAFTING and self._forecast_requests != self.draft.requests:
+            return {}
+        return self._courses
 
     def forecast_end_ns(self) -> int | None:
         """Return when the last migration will end, unless events have overtaken that forecast."""

@@ -18,6 +18,7 @@ from hvgui.gui.graphs.pass_chart import PassBar
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.measured import compared_with_forecast
 from hvgui.gui.model.migration import step_titles
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
@@ -27,7 +28,6 @@ from hvgui.real_cluster.following.copy_course import expected_seconds, memory_le
 _SET_UP, _COPY_MEMORY, _COPY_CHANGES, _SWITCH_OVER, _CONFIRM = range(5)
 _COUNTERS_DUE_SECONDS = 8.0
 """A migration that has shown no counters so long after its forecast setup won't show any."""
-_AS_FORECAST_SHARE = 0.02
 _SHARED_FROM = 1.3
 """With so many migrations at once on average, sharing the link has made a difference."""
 _JUMP_SECONDS = 0.001
@@ -355,23 +355,6 @@ def _forecast_network(forecast: FixedForecast | None) -> Points:
     _, usual_rate = points[0]
     _, last_rate = points[-1]
     return [*points, (forecast.seconds, last_rate), (forecast.seconds + _JUMP_SECONDS, usual_rate)]
-
-
-def compared_with_forecast(seconds: float, forecast: FixedForecast | None, *, is_over: bool) -> str:
-    """Return a sentence on how a duration differs from its forecast. Empty without one."""
-    if forecast is None or forecast.seconds <= 0.0:
-        return ""
-    share = seconds / forecast.seconds - 1.0
-    if abs(share) < _AS_FORECAST_SHARE:
-        during = "It runs as forecast."
-        afterward = "That was as forecast."
-    elif share > 0:
-        during = "It runs {share} slower than the forecast."
-        afterward = "That was {share} slower than the forecast."
-    else:
-        during = "It runs {share} faster than the forecast."
-        afterward = "That was {share} faster than the forecast."
-    return tr(afterward if is_over else during, share=format_percent(abs(share)))
 
 
 def _pass_ends(outcome: JobOutcome) -> Iterator[tuple[float, float]]:

@@ -2,28 +2,28 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.form import MigrateForm
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.several import moves_of, vm_worth_showing
 from hvgui.gui.features.migration.migrate.speed import speed_text
-from hvgui.gui.features.migration.migrate.vm_list import VmList
-from hvgui.gui.features.migration.migrate.vm_rows import row_text_of, vm_worth_showing
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import is_last_known, node_name, vm_status
 from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
@@ -59,12 +59,13 @@ class MigratePage(Page):
 
     def _lay_out(self) -> None:
         job = self._job
-        self.list: VmList | None = None
+        self.list: MoveList | None = None
+        self._names: dict[VmId, str] = {}
+        self._proposed_vm = job.shown_vm
         if job.is_for_several:
-            cluster = job.cluster
-            labels = namesakes_in(cluster)
-            names = tuple((vm, labels.get(vm) or vm_name(cluster, vm)) for vm in job.vms)
-            self.list = VmList(names, partial(row_text_of, job), self)
+            labels = namesakes_in(job.cluster)
+            self._names = {vm: labels.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
+            self.list = MoveList(job.bridge, self)
             self.list.vm_chosen.connect(job.focus_on)
             self.column.addWidget(self.list, _ALL_THE_ROOM)
         self.subject = WrappedLabel(parent=self, role="strong", name="about")
@@ -82,11 +83,6 @@ class MigratePage(Page):
 
     def first_field(self) -> QWidget:
         return self.form.targets
-
-    def fit_width(self, width: int) -> None:
-        """Adapt the list to this much room."""
-        if self.list is not None:
-            self.list.fit_columns((node.name for node in self._job.cluster.nodes.values()), width)
 
     def changeEvent(self, event: QEvent) -> None:
         """Update icons and colors after a change of the theme."""
@@ -128,14 +124,18 @@ class MigratePage(Page):
 
     # What is shown
 
-    def follow_the_action(self) -> None:
-        """Of several VMs, select one that has something to show, unless the user has selected another."""
+    def show_moves(self) -> list[VmMove]:
+        """List several VMs. One that has something to show is selected, unless the user has selected another."""
+        job = self._job
         if self.list is None:
-            return
-        if self.list.vm != self._job.shown_vm:  # The job was opened from the task of that VM.
-            self.list.choose((self._job.shown_vm,))
-        self.list.propose(vm_worth_showing(self._job))
-        self.list.refresh()
+            return []
+        moves = moves_of(job, self._names)
+        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
+        if job.shown_vm == self._proposed_vm:
+            self._proposed_vm = vm_worth_showing(job)
+            job.focus_on(self._proposed_vm)
+        self.list.choose(job.shown_vm)
+        return moves
 
     def show_draft(self, scene: MigrationScene, steps: tuple[ListedStep, ...]) -> None:
         """Use the room below the form: for the video first, then the target's memory, and then the steps."""

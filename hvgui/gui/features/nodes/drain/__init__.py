@@ -1,0 +1,1 @@
+"""The Drain dialog. It also stops or shuts down a node, which begins with a drain, and moves drained VMs back."""

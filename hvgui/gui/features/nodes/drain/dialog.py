@@ -1,0 +1,133 @@
+"""The Drain dialog. It only connects the form, the job, the answer and the picture with its graph."""
+
+from __future__ import annotations
+
+from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.cards.job_picture import NodeMark
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.nodes.drain.answer import drain_answer
+from hvgui.gui.features.nodes.drain.form import DrainForm, names_of_nodes, title_of
+from hvgui.gui.features.nodes.drain.job import DrainDraft, DrainJob, FailbackJob, Goal
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.sources import with_guesses
+from hvgui.gui.model.objects import node_ref
+from hvgui.gui.moves.dialog import MovesDialog
+from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.remaining import remaining_count
+from hvgui.gui.moves.view import MovesView, steady_span
+from hvgui.gui.style.translate import tr
+from hvgui.lab.messages.measured_work import MeasuredDrain
+
+_MARKS = {
+    Goal.PAUSE: NodeMark("To be drained", "accent", "stairs-down"),
+    Goal.STOP_SERVICE: NodeMark("To be stopped", "accent", "player-stop"),
+    Goal.SHUT_DOWN: NodeMark("To be shut down", "accent", "server-off"),
+    Goal.FAIL_BACK: NodeMark("To be resumed", "accent", "player-play"),
+}
+
+
+def drain_dialog(nodes: tuple[NodeId, ...], request_name: str, context: CommandContext) -> Steps:
+    """Build the dialog for the request with this name on some nodes."""
+    if context.bridge is None:
+        raise RuntimeError("no lab is open")
+    goal = Goal(request_name)
+    job_kind = FailbackJob if goal is Goal.FAIL_BACK else DrainJob
+    return _building(job_kind(context.bridge), nodes, goal, context)
+
+
+def dialog_of_job(job: DrainJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job that is running or has ended."""
+    return _building(job, job.nodes, job.goal, context)
+
+
+def _building(job: DrainJob, nodes: tuple[NodeId, ...], goal: Goal, context: CommandContext) -> Steps:
+    if context.cluster_view is None:
+        raise RuntimeError("no lab is open")
+    form = DrainForm(job, context.cluster_view, nodes, goal)
+    yield form
+    view = MovesView(job, context.cluster_view)
+    yield view
+    return DrainDialog(context, job, form, view)
+
+
+class DrainDialog(MovesDialog[DrainJob]):
+    """Shows where each VM would go, and then follows them."""
+
+    def __init__(self, context: CommandContext, job: DrainJob, form: DrainForm, view: MovesView) -> None:
+        super().__init__(context, job, form, form.list, view)
+        self.form = form
+        self._plain_brief = Brief("")
+        self._brief_with_guesses = Brief("")
+        if not job.venue.is_simulated:
+            self.count_chart = view.add_chart(tr("VMs still to move"), Quantity.COUNT)
+        view.picture.node_clicked.connect(self._choose_node)
+
+    def read_draft(self) -> DrainDraft:
+        return self.form.read_draft()
+
+    def show_phase(self) -> None:
+        self.form.show_phase()
+
+    def _choose_node(self, node: NodeId) -> None:
+        is_vm_selected = self.view.picture.cards.selected != (node_ref(node),)
+        if self.job.phase is JobPhase.DRAFTING and not is_vm_selected:
+            self.form.nodes.value = (node,)
+
+    def brief(self) -> Brief:
+        brief = drain_answer(self.job, self.job.moves())
+        if self.job.phase is not JobPhase.DRAFTING:
+            return brief
+        view = self.context.cluster_view
+        if view is not None and view.health.caveat:
+            brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])
+        if brief != self._plain_brief:  # Listing the guesses goes through all VMs.
+            self._plain_brief = brief
+            self._brief_with_guesses = with_guesses(brief, self.job.cluster)
+        return self._brief_with_guesses
+
+    def draw(self) -> None:
+        job = self.job
+        moves = job.moves()
+        self.setWindowTitle(title_of(job))
+        self.form.show_job()
+        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
+        self.view.draw_picture(moves, self._marks())
+        if job.measured_drain is not None:
+            self._draw_measured(job.measured_drain, moves)
+            return
+        title = tr("Memory still on {nodes}", nodes=names_of_nodes(job))
+        if job.goal is Goal.FAIL_BACK:
+            title = tr("Memory still to move back")
+        self.view.draw_memory(moves, job.forecast_ns, title)
+
+    def _marks(self) -> dict[NodeId, NodeMark]:
+        """Once the job runs, the cards tell the nodes' states themselves."""
+        if self.job.phase is not JobPhase.DRAFTING or self.job.draft.obstacle:
+            return {}
+        mark = _MARKS[self.job.goal]
+        return dict.fromkeys(self.job.nodes, NodeMark(tr(mark.state), mark.tone, mark.icon))
+
+    def _draw_measured(self, drain: MeasuredDrain, moves: list[VmMove]) -> None:
+        """A real drain's forecast counts VMs, and stays as it was made."""
+        job = self.job
+        start_seconds = in_seconds(drain.operation.asked_ns)
+        expected_ms = () if drain.forecast is None else drain.forecast.move_ends_ms
+        expected_ends = [start_seconds + end_ms / 1000 for end_ms in expected_ms]
+        ends = [in_seconds(move.task.ended_ns or 0) for move in moves if move.task is not None and move.has_arrived]
+        last_seconds = max((in_seconds(drain.operation.ended_ns or job.bridge.time_ns), *expected_ends))
+        span = steady_span(start_seconds, last_seconds - start_seconds)
+        known_until_seconds = max(span[0], in_seconds(job.silent_since_ns or job.bridge.time_ns))
+        measured = remaining_count(len(moves), ends, span[0], min(span[1], known_until_seconds))
+        curves = [Curve(tr("Measured"), ColorRole.MAIN, measured, filled=True)]
+        if expected_ends:
+            forecast = remaining_count(len(moves), expected_ends, *span)
+            curves.append(Curve(tr("Forecast"), ColorRole.LIMIT, forecast=forecast, keeps_forecast=True))
+        self.view.switch_to(self.count_chart)
+        self.count_chart.show_curves(curves, job.now_seconds, began_seconds=start_seconds, span=span)

@@ -1,0 +1,341 @@
+"""The jobs that empty nodes and fill them again. The cluster chooses the migrations, and the job follows them."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.live_query import user_changes
+from hvgui.gui.moves.move import MoveCourse, VmMove
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode, drained_vms
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.metrics import MigrationProgress
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Frame
+    from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob
+
+_OVERDUE_NS = 2 * NANOSECONDS
+
+
+class Goal(enum.Enum):
+    """What becomes of the nodes. The value is the name of the request."""
+
+    PAUSE = "drain-node"
+    STOP_SERVICE = "stop-cluster-service"
+    SHUT_DOWN = "shut-down-node"
+    FAIL_BACK = "resume-node"
+
+
+_VERBS = {
+    Goal.PAUSE: "&Drain",
+    Goal.STOP_SERVICE: "&Stop Cluster Service",
+    Goal.SHUT_DOWN: "&Shut down",
+    Goal.FAIL_BACK: "&Resume and fail back",
+}
+
+
+@dataclass(frozen=True, kw_only=True)
+class DrainDraft(Draft):
+    """Its requests are those of the nodes that aren't refused."""
+
+    goal: Goal = Goal.PAUSE
+    nodes: tuple[NodeId, ...] = ()
+
+    def what_was_checked(self, cluster: Cluster) -> Detail:
+        """List the warnings. The forecast says most of them better, but they also say what to do."""
+        lines = [str(problem) for problem in self.problems]
+        for request, problems in self.checks:
+            if not problems:
+                lines.append(tr("{request}: the checks have found nothing in the way.", request=request.title(cluster)))
+        return Detail("What was checked", tuple(dict.fromkeys(lines)))
+
+
+class DrainJob(Job[DrainDraft]):
+    """Moves all VMs off some nodes."""
+
+    empty_draft = DrainDraft(is_checking=True)
+    operation_requests: ClassVar[tuple[str, ...]] = (Goal.PAUSE.value, Goal.STOP_SERVICE.value, Goal.SHUT_DOWN.value)
+    send_text = "&Drain"
+    cancel_text = "S&top draining"
+    again_text = "Drain an&other"
+    keeps_sent_forecast = False
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self.forecast_ns = bridge.time_ns
+        """The moment from which the expected courses count."""
+        self._expected: dict[VmId, tuple[NodeId, MoveCourse]] = {}
+        self._expected_for: object = None
+        """What they rest on: the requests of the draft, or what the user had changed while it ran."""
+        self._is_forecast_complete = False
+        self._vms_at_start: tuple[VmId, ...] = ()
+        self._labels = namesakes_in(bridge.cluster)
+        self._progress: dict[TaskId, MigrationProgress] = {}
+        self.forecast.changed.connect(self._on_forecast)
+        self.started_over.connect(self._forget_forecast)
+
+    # Which nodes, and which VMs
+
+    @property
+    def operations(self) -> list[Operation]:
+        """One for each node, once the cluster has begun."""
+        return [part.operation for part in self.parts if part.operation is not None]
+
+    @property
+    def nodes(self) -> tuple[NodeId, ...]:
+        """The nodes that are emptied or filled."""
+        return self.draft.nodes or tuple(work.node for work in self.operations if work.node is not None)
+
+    @property
+    def goal(self) -> Goal:
+        """What becomes of them."""
+        if self.operations:
+            return Goal(self.operations[0].request)
+        return self.draft.goal
+
+    @property
+    def verb(self) -> str:
+        return tr(_VERBS[self.goal])
+
+    def is_own_migration(self, task: Task) -> bool:
+        """Return whether a migration goes the way of this job."""
+        return task.source in self.nodes
+
+    def is_at_goal(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM is where the job wants it."""
+        return vm.owner not in self.nodes
+
+    def vms_to_move(self) -> list[VirtualMachine]:
+        """Return the VMs that the job would move if it began now."""
+        cluster = self.cluster
+        vms = [cluster.vms[vm] for node in self.nodes if node in cluster.nodes for vm in cluster.vms_on(node)]
+        return sorted((vm for vm in vms if vm.state.holds_memory), key=lambda vm: (-vm.priority, vm.id))
+
+    # From one phase to the next
+
+    def begin(self, draft: DrainDraft) -> None:
+        self._vms_at_start = tuple(vm.id for vm in self.vms_to_move())
+        if self._expected_for != draft.requests:
+            self._forget_forecast()
+        delay_ns = self.bridge.time_ns - self.forecast_ns
+        self._expected = {vm: (node, course.delayed(delay_ns)) for vm, (node, course) in self._expected.items()}
+        super().begin(draft)
+
+    def adopt_operation(self, operation: Operation) -> None:
+        super().adopt_operation(operation)
+        node = None if operation.node is None else self.cluster.nodes.get(operation.node)
+        # Once the node works again, the VMs on it aren't those that the drain has left behind.
+        if self.phase.is_active or (node is not None and not node.takes_vms):
+            self._vms_at_start = tuple(vm.id for vm in self.vms_to_move())
+
+    def cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+        for part in parts:
+            if part.operation is not None and part.operation.node is not None and part.phase.is_active:
+                yield self._cancellation(part.operation.node)
+
+    def _cancellation(self, node: NodeId) -> Request:
+        return ResumeNode(node)
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        if self.goal in (Goal.STOP_SERVICE, Goal.SHUT_DOWN):
+            return tr("A Cluster service that has begun to stop can't be held up.")
+        return super().why_not_cancel(parts)
+
+    def follow(self, frame: Frame) -> None:
+        self._progress.update((progress.task, progress) for progress in frame.migrations)
+
+    # The forecast
+
+    def question(self) -> PreviewQuestion | None:
+        if self.phase is JobPhase.DRAFTING and self.draft.requests:
+            return PreviewQuestion(self.draft.requests, (), min_seconds=0.0, assesses=True)
+        if self.phase is JobPhase.RUNNING and self.venue.is_simulated and self._is_forecast_outdated():
+            awaited = tuple(work.id for work in self.operations if not work.state.has_ended)
+            return PreviewQuestion((), (), min_seconds=0.0, awaited=awaited)
+        return None
+
+    def _is_forecast_outdated(self) -> bool:
+        """A lab repeats exactly, so one forecast holds until the user changes something, or a migration is late."""
+        if self._expected_for != (user_changes(self.bridge),):
+            return True
+        late_ns = self.bridge.time_ns - _OVERDUE_NS
+        for task in self.cluster.tasks.values():
+            if task.kind.is_migration and task.vm in self._expected and self.is_own_migration(task):
+                course = self._expected[task.vm][1]
+                if course.end_ns < late_ns and self.forecast_ns < course.end_ns:
+                    return True
+        return False
+
+    def _on_forecast(self) -> None:
+        preview = self.forecast.preview
+        if preview is None or not self.forecast.is_current:
+            return
+        self.forecast_ns = preview.asked_ns
+        self._is_forecast_complete = preview.duration_seconds is not None
+        own = filter(self.is_own_migration, preview.migrations)
+        self._expected = {task.vm: (task.target, MoveCourse.of_task(task)) for task in own}
+        if self.phase is JobPhase.DRAFTING:
+            self._expected_for = self.draft.requests
+        else:
+            self._expected_for = (user_changes(self.bridge),)
+
+    def _forget_forecast(self) -> None:
+        self._progress = {}
+        self._expected = {}
+        self._expected_for = None
+        self._is_forecast_complete = False
+
+    def forecast_end_ns(self) -> int | None:
+        return max((course.end_ns for _, course in self._expected.values()), default=None)
+
+    # The migrations
+
+    def moves(self) -> list[VmMove]:
+        """Return the VMs in the order in which they leave. Those that stay come last."""
+        tasks = self._tasks()
+        expected = self._expected
+        if self.phase is JobPhase.DRAFTING:
+            vms = [vm.id for vm in self.vms_to_move()]
+            if self._expected_for != self.draft.requests:
+                expected = {}
+        else:
+            vms = list(self._vms_at_start)
+        if self.phase.is_over:
+            expected = {}
+        by_start = sorted(expected, key=lambda vm: expected[vm][1].start_ns)
+        in_order = dict.fromkeys((*tasks, *by_start, *vms))
+        return [self._move(vm, tasks.get(vm), expected.get(vm)) for vm in in_order if vm in self.cluster.vms]
+
+    def _move(self, vm_id: VmId, task: Task | None, expected: tuple[NodeId, MoveCourse] | None) -> VmMove:
+        vm = self.cluster.vms[vm_id]
+        move = VmMove(vm_id, self._labels.get(vm_id, vm.name), vm.memory_bytes, task=task)
+        if expected is not None:
+            move.target, move.expected = expected
+        if task is not None:
+            move.target = task.target
+            move.progress = self._progress.get(task.id)
+            move.expected = move.expected or self._measured_forecast(task)
+        elif expected is None:
+            move.status = self._status_without_migration(vm)
+            if not vm.highly_available:
+                move.note = tr("It isn't clustered.")
+        return move
+
+    def _status_without_migration(self, vm: VirtualMachine) -> Remark | None:
+        """Return what is said of a VM that has neither a task nor an expected one. None: it may still move."""
+        if self.phase is JobPhase.DRAFTING:
+            return self._status_in_draft()
+        if self.is_at_goal(vm):
+            return Remark(Rating.UNKNOWN, tr("Moved"))
+        if self.phase.is_over:
+            return Remark(Rating.WARNING, tr("Stayed"))
+        if self._is_forecast_complete and self.venue.is_simulated:
+            return Remark(Rating.WARNING, tr("Stays"))
+        return None
+
+    def _status_in_draft(self) -> Remark:
+        is_forecast = self._expected_for == self.draft.requests
+        if self.draft.obstacle or (is_forecast and self._is_forecast_complete):
+            return Remark(Rating.WARNING, tr("Stays"))
+        if is_forecast or self.forecast.failure:
+            return Remark(Rating.UNKNOWN, tr("Not forecast"))
+        return Remark(Rating.UNKNOWN, tr("Calculating..."))
+
+    def _tasks(self) -> dict[VmId, Task]:
+        """Return the last migration of each VM since the job began, the earliest first."""
+        if self.began_ns is None:
+            return {}
+        drain = self.measured_drain
+        if drain is not None:
+            return {job.task.vm: _as_measured(job) for job in self.bridge.session.measured_work.moves_of(drain)}
+        began_ns = min((work.asked_ns for work in self.operations), default=self.began_ns)
+        if self.venue.is_simulated:
+            tasks = [*self.bridge.task_log.ended_since(began_ns), *self.cluster.tasks.values()]
+        else:
+            tasks = [_as_measured(job) for job in self.bridge.session.measured_work.jobs]
+        ended_ns = self.bridge.time_ns
+        if self.phase.is_over and self.operations:
+            ended_ns = max(work.ended_ns or 0 for work in self.operations)
+        own = [task for task in tasks if task.kind.is_migration and began_ns <= task.asked_ns <= ended_ns]
+        own.sort(key=lambda task: task.id)
+        return {task.vm: task for task in own if self.is_own_migration(task)}
+
+    # On a real cluster
+
+    @property
+    def measured_drain(self) -> MeasuredDrain | None:
+        """What the readings say of the drain, unless a moment before it is shown."""
+        if self.venue.is_simulated or not self.operations or self.operations[0].node is None:
+            return None
+        return self.bridge.session.measured_work.drain(self.operations[0].node, self.operations[0].asked_ns)
+
+    @property
+    def silent_since_ns(self) -> int | None:
+        """Since when the node of a running drain hasn't answered."""
+        if not self.phase.is_active or not self.nodes or self.nodes[0] not in self.cluster.nodes:
+            return None
+        return self.cluster.nodes[self.nodes[0]].unanswered_since_ns
+
+    @property
+    def has_measurements(self) -> bool:
+        return self.measured_drain is not None
+
+    def _measured_forecast(self, task: Task) -> MoveCourse | None:
+        """Each migration of a real cluster has its own forecast, from the last reading before it."""
+        if self.venue.is_simulated:
+            return None
+        measured = self.bridge.session.measured_work.migration(task.vm, task.asked_ns)
+        if measured is None or measured.outcome.forecast is None:
+            return None
+        return MoveCourse(task.asked_ns, task.asked_ns + nanoseconds(measured.outcome.forecast.seconds))
+
+
+def _as_measured(job: MeasuredJob) -> Task:
+    """A real migration that is over remains a task until the event log has told its blackout."""
+    if job.outcome.state is None or job.task.state.has_ended:
+        return job.task
+    return replace(job.task, state=job.outcome.state, ended_ns=job.task.asked_ns + nanoseconds(job.outcome.seconds))
+
+
+class FailbackJob(DrainJob):
+    """Resumes nodes, and moves the VMs back that were drained from them."""
+
+    empty_draft = DrainDraft(goal=Goal.FAIL_BACK, is_checking=True)
+    operation_requests = (Goal.FAIL_BACK.value,)
+    send_text = "&Resume and fail back"
+    cancel_text = "S&top moving back"
+    again_text = "Resume an&other"
+
+    def is_own_migration(self, task: Task) -> bool:
+        return task.target in self.nodes
+
+    def is_at_goal(self, vm: VirtualMachine) -> bool:
+        return vm.owner in self.nodes
+
+    def vms_to_move(self) -> list[VirtualMachine]:
+        cluster = self.cluster
+        vms = [cluster.vms[vm] for node in self.nodes for vm in drained_vms(cluster, node)]
+        return [vm for vm in vms if vm.state.holds_memory]
+
+    def _cancellation(self, node: NodeId) -> Request:
+        return PauseNode(node)

@@ -1,0 +1,57 @@
+"""The dialog of a job that is a list of migrations."""
+
+from __future__ import annotations
+
+from typing import Any, TypeVar
+
+from PySide6.QtCore import QSize
+
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.move_list import MoveList
+from hvgui.gui.moves.view import MovesView
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.widgets.dialogs import Page
+
+J = TypeVar("J", bound=Job[Any])
+
+_WIDTH = 1130
+"""Four nodes fit side by side."""
+
+
+class MovesDialog(JobDialog[J]):
+    """Keeps the selection of the list and of the picture the same, and opens the migration of a VM."""
+
+    def __init__(self, context: CommandContext, job: J, page: Page, move_list: MoveList, view: MovesView) -> None:
+        super().__init__(context, job, page, view)
+        self.list = move_list
+        self.view = view
+        move_list.vm_chosen.connect(view.picture.select_vm)
+        move_list.opened.connect(self._open_move)
+        view.picture.cards.chosen.connect(self._on_chosen_in_picture)
+        view.picture.vm_opened.connect(self._open_vm)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self.redraw_soon)
+
+    @property
+    def opening_size(self) -> QSize:
+        return super().opening_size.expandedTo(QSize(round(_WIDTH * text_scale(self)), 0))
+
+    def _on_chosen_in_picture(self, refs: tuple[Ref, ...]) -> None:
+        if len(refs) == 1 and refs[0].kind is Kind.VM:
+            self.list.choose(refs[0].vm)
+
+    def _open_vm(self, vm: VmId) -> None:
+        move = next((move for move in self.list.moves if move.vm == vm), None)
+        self._open_move(move or VmMove(vm, "", 0))
+
+    def _open_move(self, move: VmMove) -> None:
+        """A VM that has no migration yet is shown in the main window."""
+        if move.task is not None:
+            self.context.window.open_job(move.task)
+        elif move.vm in self.job.cluster.vms:
+            self.context.window.reveal(vm_ref(move.vm))

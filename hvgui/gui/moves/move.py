@@ -1,0 +1,108 @@
+"""One VM of a job that moves many: where it goes, what is expected, and how far it has got."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.model.migration import share_of, steps_in
+
+
+@dataclass(frozen=True, slots=True)
+class MoveCourse:
+    """How a migration goes according to a forecast, or has gone."""
+
+    start_ns: int
+    end_ns: int
+    blackout_seconds: float | None = None
+    """None: it isn't known."""
+    is_noticed: bool = False
+    connections_lost: int = 0
+    failure: str = ""
+    """Why the VM doesn't arrive."""
+    kind: TaskKind = TaskKind.LIVE_MIGRATION
+
+    @classmethod
+    def of_task(cls, task: Task) -> MoveCourse:
+        """Return the course of a task that has ended."""
+        start_ns = task.asked_ns if task.started_ns is None else task.started_ns
+        course = cls(start_ns, task.ended_ns or start_ns, kind=task.kind)
+        if task.state is not TaskState.SUCCEEDED:
+            return replace(course, failure=task.message or task.state.value)
+        if task.result is None:
+            return course
+        return replace(
+            course,
+            blackout_seconds=task.result.blackout_seconds,
+            is_noticed=is_noticed(task),
+            connections_lost=task.result.connections_lost,
+        )
+
+    @property
+    def seconds(self) -> float:
+        """How long it takes, without the wait for its turn."""
+        return in_seconds(self.end_ns - self.start_ns)
+
+    def delayed(self, delay_ns: int) -> MoveCourse:
+        """Return the same course, later."""
+        return replace(self, start_ns=self.start_ns + delay_ns, end_ns=self.end_ns + delay_ns)
+
+
+@dataclass(slots=True, eq=False)
+class VmMove:
+    """A job makes these whenever it is drawn, so they hold no state of their own."""
+
+    vm: VmId
+    name: str
+    size_bytes: int
+    target: NodeId | None = None
+    expected: MoveCourse | None = None
+    task: Task | None = None
+    progress: MigrationProgress | None = None
+    status: Remark | None = None
+    """A few words in place of the course, for a VM that stays or is still being checked."""
+    note: str = ""
+    """Why it stays, or what else is to know."""
+
+    @property
+    def is_running(self) -> bool:
+        """Whether it is moving right now."""
+        return self.task is not None and self.task.state is TaskState.RUNNING
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether its migration is over, in whatever way."""
+        return self.task is not None and self.task.state.has_ended
+
+    @property
+    def has_arrived(self) -> bool:
+        """Whether its migration has succeeded."""
+        return self.task is not None and self.task.state is TaskState.SUCCEEDED
+
+    @property
+    def is_ahead(self) -> bool:
+        """Whether it is still going to arrive, as far as is known."""
+        if self.has_ended or self.status is not None:
+            return False
+        return self.expected is None or not self.expected.failure
+
+    @property
+    def course(self) -> MoveCourse | None:
+        """How it has gone, or else how it's expected to go."""
+        if self.task is not None and self.has_ended:
+            return MoveCourse.of_task(self.task)
+        if self.status is not None:
+            return None
+        return self.expected
+
+    @property
+    def done_share(self) -> float:
+        """How far a running migration has got, 0..1."""
+        if self.task is None or not self.is_running:
+            return 0.0
+        return share_of(steps_in(self.task, self.progress))

@@ -1,0 +1,241 @@
+"""The list of a job's migrations. Each is a small card with its target and its progress."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QColor, QKeyEvent, QKeySequence, QPainter
+from PySide6.QtWidgets import (
+    QApplication,
+    QListView,
+    QStyle,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QWidget,
+)
+
+from hvgui.cluster.results.rating import Rating
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
+from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.rows import MoveRow, row_of
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import with_name
+
+if TYPE_CHECKING:
+    from hvgui.cluster.values.ids import VmId
+    from hvgui.gui.model.bridge import Bridge
+
+Index = QModelIndex | QPersistentModelIndex
+
+_SIGNS = {
+    Rating.UNKNOWN: ("clock", "muted"),
+    Rating.IN_PROGRESS: ("clock", "accent"),
+    Rating.GOOD: ("circle-check", "good"),
+    Rating.WARNING: ("alert-triangle", "warning"),
+    Rating.BAD: ("circle-x", "bad"),
+}
+_ICON_PIXELS = 16
+_PADDING = 10
+_GAP = 4
+_BAR_PIXELS = 6
+_BAR_SHARE = 0.5
+_MIN_ROWS = 2
+_ROWS_AT_ONCE = 200
+"""Qt asks the model about each row that it lays out, so thousands are laid out in batches."""
+
+
+class MoveList(QListView):
+    """Only the rows in view are worded, so thousands of others cost nothing."""
+
+    vm_chosen = Signal(object)
+    """Emitted with the VM of the current row."""
+    opened = Signal(object)
+    """Emitted with the VmMove that was double-clicked, or opened with Enter."""
+
+    def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        with_name(self, "migrations", tr("Migrations"))
+        self._model = _MoveModel(bridge, self)
+        self.setModel(self._model)
+        self.setItemDelegate(_MoveDelegate(self._model, self))
+        self.setUniformItemSizes(True)
+        self.setLayoutMode(QListView.LayoutMode.Batched)
+        self.setBatchSize(_ROWS_AT_ONCE)
+        self.setProperty("role", "cards")
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
+        self.doubleClicked.connect(self._open_current)
+        self._followed_row = 0
+
+    @property
+    def moves(self) -> Sequence[VmMove]:
+        """Those that are shown."""
+        return self._model.moves
+
+    @property
+    def current_move(self) -> VmMove | None:
+        """The move in the current row."""
+        index = self.currentIndex()
+        return self.moves[index.row()] if index.isValid() else None
+
+    def rows(self) -> list[MoveRow]:
+        """Return the texts of all rows."""
+        return [self._model.row(number) for number in range(len(self.moves))]
+
+    def show_moves(self, moves: Sequence[VmMove], *, is_sent: bool) -> None:
+        """Show the moves as they are now. The selected VM stays selected."""
+        current = self.current_move
+        self._model.show_moves(moves, is_sent=is_sent)
+        if current is not None:
+            self.choose(current.vm, scrolls=False)
+        self.viewport().update()
+        if is_sent:
+            self._follow_running_moves()
+
+    def choose(self, vm: VmId, *, scrolls: bool = True) -> None:
+        """Select the row of a VM, if it has one."""
+        current = self.current_move
+        if current is not None and current.vm == vm:
+            return
+        for number, move in enumerate(self.moves):
+            if move.vm == vm:
+                self.setAutoScroll(scrolls)
+                self.setCurrentIndex(self._model.index(number))
+                self.setAutoScroll(True)
+                return
+
+    def _follow_running_moves(self) -> None:
+        """Keep the first running move in view, unless the user is busy with the list."""
+        running = next((number for number, move in enumerate(self.moves) if move.is_running), self._followed_row)
+        if running == self._followed_row or self.underMouse() or self.hasFocus():
+            return
+        self._followed_row = running
+        self.scrollTo(self._model.index(max(0, running - _MIN_ROWS)), QListView.ScrollHint.PositionAtTop)
+
+    def _open_current(self) -> None:
+        if self.current_move is not None:
+            self.opened.emit(self.current_move)
+
+    def currentChanged(self, current: Index, previous: Index) -> None:
+        super().currentChanged(current, previous)
+        if self.current_move is not None:
+            self.vm_chosen.emit(self.current_move.vm)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Enter opens the selected move, and Ctrl+C copies all rows."""
+        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and self.selectedIndexes():
+            self._open_current()
+        elif event.matches(QKeySequence.StandardKey.Copy):
+            QApplication.clipboard().setText("\n".join(row.text.replace("\n", "\t") for row in self.rows()))
+        else:
+            super().keyPressEvent(event)
+
+    def sizeHint(self) -> QSize:
+        """Ask for little, so that a form beside it stays in view. The list gets all the room that is left."""
+        return self.minimumSizeHint()
+
+    def minimumSizeHint(self) -> QSize:
+        return QSize(0, _MIN_ROWS * _row_height(self))
+
+
+class _MoveModel(QAbstractListModel):
+    def __init__(self, bridge: Bridge, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self.moves: Sequence[VmMove] = ()
+        self._is_sent = False
+
+    def show_moves(self, moves: Sequence[VmMove], *, is_sent: bool) -> None:
+        """Rows are added and removed at the end, because a reset would scroll to the top."""
+        self._is_sent = is_sent
+        old_count = len(self.moves)
+        if len(moves) > old_count:
+            self.beginInsertRows(QModelIndex(), old_count, len(moves) - 1)
+            self.moves = moves
+            self.endInsertRows()
+        elif len(moves) < old_count:
+            self.beginRemoveRows(QModelIndex(), len(moves), old_count - 1)
+            self.moves = moves
+            self.endRemoveRows()
+        else:
+            self.moves = moves
+
+    def row(self, number: int) -> MoveRow:
+        """Return the texts of a row."""
+        return row_of(self.moves[number], self._bridge, is_sent=self._is_sent)
+
+    def rowCount(self, parent: Index | None = None) -> int:
+        del parent
+        return len(self.moves)
+
+    def data(self, index: Index, role: int = Qt.ItemDataRole.DisplayRole) -> Any:
+        if not index.isValid():
+            return None
+        if role == Qt.ItemDataRole.DisplayRole:
+            return self.moves[index.row()].name  # Typing a name goes to its row.
+        if role in (Qt.ItemDataRole.ToolTipRole, Qt.ItemDataRole.AccessibleTextRole):
+            return self.row(index.row()).text
+        return None
+
+
+def _row_height(widget: QWidget) -> int:
+    return 2 * widget.fontMetrics().height() + 4 * _GAP + 2
+
+
+class _MoveDelegate(QStyledItemDelegate):
+    def __init__(self, model: _MoveModel, view: QListView) -> None:
+        super().__init__(view)
+        self._model = model
+        self._view = view
+        self._style: CardStyle | None = None
+
+    def sizeHint(self, _option: QStyleOptionViewItem, _index: Index) -> QSize:
+        return QSize(0, _row_height(self._view))
+
+    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        inks = self._style = current_style(self._style, self._view.font())
+        row = self._model.row(index.row())
+        card = QRectF(option.rect).adjusted(0, 0, -2, -_GAP)
+        painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        ink, quiet = inks.text, inks.muted
+        if option.state & QStyle.StateFlag.State_Selected:
+            box(painter, card, 5, QColor(inks.scheme.selected), inks.accent, 1 + self._view.hasFocus())
+            ink = quiet = QColor(inks.scheme.on_selected)
+        else:
+            has_focus = option.state & QStyle.StateFlag.State_HasFocus
+            box(painter, card, 5, QColor(inks.scheme.base), inks.accent if has_focus else inks.border)
+        first = card.adjusted(2 * _PADDING + _ICON_PIXELS - 2, _GAP, -_PADDING, -card.height() / 2)
+        second = first.translated(0, first.height())
+        icon, tone = _SIGNS[row.rating]
+        corner = QPointF(card.left() + _PADDING, round(first.center().y() - _ICON_PIXELS / 2))
+        painter.drawPixmap(corner, pixmap(icon, tone, _ICON_PIXELS))
+        status_ink = inks.tone(tone) if row.rating.is_trouble else quiet
+        first = _write_at_right(painter, first, row.status, inks, status_ink)
+        write(painter, first, row.name, inks.bold, ink, LEFT)
+        if row.done_share is None:
+            second = _write_at_right(painter, second, row.figures, inks, quiet)
+        else:
+            second = _paint_bar(painter, second, row.done_share, inks)
+        write(painter, second, row.route, inks.small, quiet, LEFT)
+        painter.restore()
+
+
+def _write_at_right(painter: QPainter, line: QRectF, text: str, inks: CardStyle, ink: QColor) -> QRectF:
+    """Return what is left of the line. The text at its start keeps at least a third."""
+    width = min(text_width(inks.small, text) + 2, 2 * line.width() / 3)
+    write(painter, line.adjusted(line.width() - width, 0, 0, 0), text, inks.small, ink, RIGHT)
+    return line.adjusted(0, 0, -width - _GAP, 0)
+
+
+def _paint_bar(painter: QPainter, line: QRectF, done_share: float, inks: CardStyle) -> QRectF:
+    """Return what is left of the line."""
+    width = _BAR_SHARE * line.width()
+    bar = QRectF(line.right() - width, round(line.center().y() - _BAR_PIXELS / 2), width, _BAR_PIXELS)
+    box(painter, bar, 3, None if inks.is_contrast else inks.border, inks.border)
+    bar.setWidth(max(_BAR_PIXELS, done_share * width))
+    box(painter, bar, 3, inks.accent)
+    return line.adjusted(0, 0, -width - _GAP, 0)

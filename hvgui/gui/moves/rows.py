@@ -1,0 +1,117 @@
+"""What the list of migrations says about each VM."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text, format_time_range
+from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.moves.move import MoveCourse, VmMove
+from hvgui.gui.style.translate import counted, tr
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+
+class MoveRow(NamedTuple):
+    """Two lines: the name with the status, and the route with the figures or a bar."""
+
+    name: str
+    status: str
+    route: str
+    rating: Rating = Rating.UNKNOWN
+    figures: str = ""
+    done_share: float | None = None
+    note: str = ""
+
+    @property
+    def text(self) -> str:
+        """All of it, for the tooltip and for screen readers."""
+        parts = (self.name, self.status, self.route, self.figures, self.note)
+        return "\n".join(dict.fromkeys(filter(None, parts)))
+
+
+def row_of(move: VmMove, bridge: Bridge, *, is_sent: bool) -> MoveRow:
+    """Return the row of a move. Before the job is sent, there is no countdown."""
+    cluster = bridge.cluster
+    if move.status is not None:
+        return MoveRow(move.name, move.status.text, move.note or format_bytes(move.size_bytes), move.status.rating)
+    row = MoveRow(move.name, "", _route(move, cluster), note=move.note)
+    if move.task is not None and move.has_ended:
+        return _as_ended(row, move.task, move.expected, knows_clients=bridge.following is None)
+    if move.task is not None and move.is_running:
+        return _as_running(row, move, move.task, bridge.time_ns)
+    if move.expected is None:
+        return row._replace(status=tr("Waiting") if is_sent else tr("Ready"))
+    row = _as_expected(row, move.expected, cluster)
+    return _as_waiting(row, move, move.expected, bridge.time_ns if is_sent else None)
+
+
+def _as_waiting(row: MoveRow, move: VmMove, expected: MoveCourse, now_ns: int | None) -> MoveRow:
+    if row.rating.is_trouble:
+        return row
+    if now_ns is None:
+        return row._replace(status=format_bytes(move.size_bytes))
+    wait_seconds = in_seconds(expected.start_ns - now_ns)
+    if wait_seconds < 1.0:
+        return row._replace(status=tr("Next"))
+    return row._replace(status=tr("In {span}", span=format_time_left(wait_seconds)))
+
+
+def _route(move: VmMove, cluster: Cluster) -> str:
+    if move.target is None:
+        return format_bytes(move.size_bytes)
+    node = node_name(cluster, move.target)
+    work = move.task or move.expected
+    if work is None or work.kind is TaskKind.LIVE_MIGRATION:
+        return tr("To {node}", node=node)
+    return tr("{kind} to {node}", kind=tr(TASK_KINDS[work.kind]), node=node)
+
+
+def _as_expected(row: MoveRow, course: MoveCourse, cluster: Cluster) -> MoveRow:
+    if course.failure:
+        return row._replace(status=tr("Will fail"), rating=Rating.BAD, note=course.failure)
+    duration = format_seconds(course.seconds)
+    if ends := migration_range_seconds(cluster, course.seconds):
+        duration = format_time_range(*ends)
+    blackout = blackout_text(course.blackout_seconds or 0.0, is_real=is_imported(cluster))
+    return _with_figures(row, course, duration, blackout)
+
+
+def _as_running(row: MoveRow, move: VmMove, task: Task, now_ns: int) -> MoveRow:
+    status = tr(PHASES[task.phase])
+    if move.expected is not None and move.expected.end_ns > now_ns:
+        status = tr("{span} left", span=format_time_left(in_seconds(move.expected.end_ns - now_ns)))
+    return row._replace(status=status, rating=Rating.IN_PROGRESS, done_share=move.done_share)
+
+
+def _as_ended(row: MoveRow, task: Task, expected: MoveCourse | None, *, knows_clients: bool) -> MoveRow:
+    course = MoveCourse.of_task(task)
+    if course.failure:
+        rating = Rating.BAD if task.state is TaskState.FAILED else Rating.WARNING
+        return row._replace(status=tr(TASK_STATES[task.state]), rating=rating, note=task.message)
+    row = row._replace(status=tr("Moved"), rating=Rating.GOOD)
+    if knows_clients:
+        row = row._replace(status=tr("Nobody noticed"))
+    elif expected is not None:
+        row = row._replace(status=tr("Moved, forecast {span}", span=format_seconds(expected.seconds)))
+    return _with_figures(row, course, format_seconds(course.seconds), format_seconds(course.blackout_seconds or 0.0))
+
+
+def _with_figures(row: MoveRow, course: MoveCourse, duration: str, blackout: str) -> MoveRow:
+    if course.is_noticed:
+        row = row._replace(status=tr("Blackout of {span}", span=blackout), rating=Rating.WARNING)
+    if course.connections_lost:
+        lost = counted(course.connections_lost, "{count} connection lost", "{count} connections lost")
+        return row._replace(figures=f"{duration}, {lost}")
+    if course.is_noticed or not course.blackout_seconds:
+        return row._replace(figures=duration)
+    return row._replace(figures=tr("{duration}, blackout {blackout}", duration=duration, blackout=blackout))

@@ -1,0 +1,179 @@
+"""Drain as a job: the forecast of each VM, the run in its dialog, stopping, shutting down, and failing back."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.nodes.drain.dialog import DrainDialog
+from hvgui.gui.features.nodes.drain.job import Goal
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from small_cluster import small_record, small_vm
+from user_actions import cluster_of, run_command, select_object, visible_widget
+
+FIRST = NodeId(0)
+
+
+def three_on_first_node(**changes_of_first):
+    vms = [small_vm(number, 0, gigabytes=2) for number in range(3)]
+    vms[0] = replace(vms[0], **changes_of_first)
+    return small_record(tuple(vms), nodes=3)
+
+
+def opened(qtbot, app, command="node.drain"):
+    select_object(app, node_ref(FIRST))
+    run_command(app, command)
+    dialog = visible_widget(app, DrainDialog)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
+    dialog.redraw()
+    return dialog
+
+
+def send(qtbot, app, dialog):
+    app.session.set_speed(1.0)
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.began_ns + 6 * NANOSECONDS)
+    app.session.pause()
+    qtbot.waitUntil(lambda: dialog.job.question() is None)
+    dialog.redraw()
+
+
+def finish(qtbot, dialog):
+    dialog.buttons.skip.click()
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
+    dialog.redraw()
+
+
+def outlines(dialog):
+    cards = dialog.view.picture.cards.placed.picture.cards
+    return {tile.vm: card.node for card in cards for tile in card.tiles if tile.is_outline}
+
+
+def test_a_drain_goes_as_forecast(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    cluster = cluster_of(app)
+    dialog = opened(qtbot, app)
+    assert "NODE1 will be drained in about" in dialog.answer.text
+    assert cluster.nodes[FIRST].state is NodeState.UP, "a forecast changes nothing"
+    targets = outlines(dialog)
+    assert targets.keys() == {0, 1, 2}
+    figures = [row.figures for row in dialog.list.rows()]
+    _, forecast_bytes = dialog.view.chart.curves[0].forecast
+    assert (forecast_bytes[0], forecast_bytes[-1]) == pytest.approx((6 * GIB, 0), abs=1000)
+
+    send(qtbot, app, dialog)
+    assert "0 of 3 VMs have moved." in dialog.answer.text
+    assert [row.status.split()[-1] for row in dialog.list.rows()] == ["left", "s", "s"]
+    assert 4 * GIB < dialog.view.chart.curves[0].measured[1][-1] < 6 * GIB
+
+    finish(qtbot, dialog)
+    assert {vm.id: vm.owner for vm in cluster.vms.values()} == targets
+    assert [row.figures for row in dialog.list.rows()] == figures
+    assert dialog.answer.brief.rating is Rating.GOOD
+    assert dialog.view.chart.curves[0].measured[1][-1] == pytest.approx(0, abs=1000)
+    assert not outlines(dialog)
+
+
+@pytest.mark.thorough
+def test_vms_are_listed_before_the_forecast_arrives(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    select_object(app, node_ref(FIRST))
+    assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
+    run_command(app, "node.drain")
+    dialog = visible_widget(app, DrainDialog)
+    assert [row.status for row in dialog.list.rows()] == ["Calculating..."] * 3
+    assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To be drained"
+
+
+@pytest.mark.thorough
+def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
+    app = furnished(three_on_first_node(possible_owners=(FIRST,)))
+    dialog = opened(qtbot, app)
+    assert "VM00 can't leave" in dialog.answer.text
+    assert dialog.list.rows()[-1][:2] == ("VM00", "Stays")
+    assert dialog.buttons.main.text() == "&Drain anyway"
+    send(qtbot, app, dialog)
+    assert "1 VM can't move." in dialog.answer.text
+    finish(qtbot, dialog)
+    assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.FAILED, Rating.BAD)
+    assert dialog.list.rows()[-1][:2] == ("VM00", "Stayed")
+    assert dialog.view.chart.curves[0].measured[1][-1] == pytest.approx(2 * GIB)
+
+
+@pytest.mark.thorough
+def test_a_change_during_the_drain_is_forecast_anew(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    dialog = opened(qtbot, app)
+    send(qtbot, app, dialog)
+    end_ns = dialog.job.forecast_end_ns()
+    app.bridge.submit(TurnOffVm(VmId(2)))
+    qtbot.waitUntil(lambda: dialog.job.forecast_end_ns() < end_ns - NANOSECONDS)
+
+
+@pytest.mark.thorough
+def test_a_drain_that_was_begun_elsewhere_opens_with_its_migrations(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    cluster = cluster_of(app)
+    app.bridge.submit(DrainNode(FIRST))
+    qtbot.waitUntil(lambda: bool(cluster.tasks))
+    app.window.panes.tasks.opened.emit(Ref(Kind.TASK, cluster.operations.running[0].id))
+    dialog = visible_widget(app, DrainDialog)
+    qtbot.waitUntil(lambda: len(outlines(dialog)) == 3)
+    dialog.list.choose(VmId(0))
+    qtbot.keyClick(dialog.list, Qt.Key.Key_Return)
+    assert visible_widget(app, MigrateDialog).job.vms == (0,)
+    dialog.buttons.stop.click()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.CANCELED)
+    assert (cluster.nodes[FIRST].state, cluster.nodes[FIRST].drain) == (NodeState.UP, DrainState.NONE)
+
+
+@pytest.mark.thorough
+def test_drained_vms_fail_back(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    dialog = opened(qtbot, app)
+    send(qtbot, app, dialog)
+    finish(qtbot, dialog)
+    dialog.close()
+    dialog = opened(qtbot, app, "node.fail-back")
+    assert "The VMs will be back on NODE1 in about" in dialog.answer.text
+    assert outlines(dialog) == dict.fromkeys(range(3), FIRST)
+    send(qtbot, app, dialog)
+    finish(qtbot, dialog)
+    assert "3 of 3 VMs have moved." in dialog.answer.text
+    assert len(cluster_of(app).vms_on(FIRST)) == 3
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("command", "goal"), [("node.stop-service", Goal.STOP_SERVICE), ("node.shut-down", Goal.SHUT_DOWN)]
+)
+def test_stopping_a_node_is_a_drain(qtbot, furnished, command, goal):
+    app = furnished(three_on_first_node())
+    dialog = opened(qtbot, app, command)
+    assert dialog.form.goal.value is goal
+    assert len(outlines(dialog)) == 3
+    send(qtbot, app, dialog)
+    assert not dialog.buttons.stop.isEnabled()
+    finish(qtbot, dialog)
+    node = cluster_of(app).nodes[FIRST]
+    assert (dialog.job.phase, node.is_up, node.has_power) == (JobPhase.DONE, False, goal is Goal.STOP_SERVICE)
+
+
+@pytest.mark.thorough
+def test_another_node_is_chosen_in_the_picture(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    dialog = opened(qtbot, app)
+    cards = dialog.view.picture.cards
+    cards.go_to(node_ref(NodeId(1)))
+    qtbot.keyClick(cards, Qt.Key.Key_Space)
+    qtbot.waitUntil(lambda: "No VM has to move" in dialog.answer.text)
+    assert (dialog.windowTitle(), dialog.list.rows()) == ("Drain NODE2", [])
