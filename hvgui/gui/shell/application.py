@@ -16,9 +16,9 @@ from types import FrameType
 from typing import TYPE_CHECKING
 
 from PySide6 import QtCore, QtGui, QtWidgets
-from PySide6.QtCore import QEvent, QObject, QSocketNotifier, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QSocketNotifier, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
-from PySide6.QtWidgets import QApplication, QMessageBox
+from PySide6.QtWidgets import QApplication, QDialog
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing
@@ -645,12 +645,12 @@ class ClosingGuard(QObject):
         if steps := [step for step in bridge.steps if step.is_open]:
             from hvgui.gui.shell.following.allowing import ask_before_leaving  # noqa: PLC0415  a lab doesn't need it
 
-            if self._app.window.findChild(QMessageBox, "leaving steps") is None:
+            if self._app.window.findChild(QDialog, "leaving steps") is None:
                 ask_before_leaving(self._app.window, bridge, steps, partial(self._lose, go_on))
             return True
         if not session.why_lost:
             return False
-        if self._app.window.findChild(QMessageBox, "unsaved lab") is None:
+        if self._app.window.findChild(QDialog, "unsaved lab") is None:
             self._ask(session.name, session.why_lost, go_on)
         return True
 
@@ -662,27 +662,22 @@ class ClosingGuard(QObject):
         return super().eventFilter(watched, event)
 
     def _ask(self, name: str, why: str, go_on: Callable[[], object]) -> None:
-        box = QMessageBox(self._app.window)
-        box.setObjectName("unsaved lab")
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.setIcon(QMessageBox.Icon.Warning)
-        box.setWindowTitle(tr("Unsaved lab"))
-        box.setTextFormat(Qt.TextFormat.PlainText)
-        box.setText(tr("Do you want to save {lab} before you close it?", lab=name))
-        box.setInformativeText(
-            tr("The file can't be written because {why}. The latest changes are only in memory.", why=why)
-        )
-        save = box.addButton(tr("Save lab as..."), QMessageBox.ButtonRole.AcceptRole)
-        lose = box.addButton(tr("Close without saving"), QMessageBox.ButtonRole.DestructiveRole)
-        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
-        box.setDefaultButton(save)
-        save.setObjectName("save unsaved")
-        lose.setObjectName("lose unsaved")
-        save.clicked.connect(self._app.window.services.save_as_dialog)
-        lose.clicked.connect(partial(self._lose, go_on))
-        box.open()
+        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
 
-    def _lose(self, go_on: Callable[[], object], _is_checked: bool = False) -> None:
+        question = Question(
+            self._app.window,
+            tr("Do you want to save {lab} before you close it?", lab=name),
+            name="unsaved lab",
+            verb=tr("Save lab as..."),
+            title=tr("Unsaved lab"),
+            note=tr("The file can't be written because {why}. The latest changes are only in memory.", why=why),
+        )
+        question.buttons.main.setObjectName("save unsaved")
+        question.accepted.connect(self._app.window.services.save_as_dialog)
+        question.add_alternative(tr("Close without saving"), "lose unsaved", partial(self._lose, go_on))
+        question.open()
+
+    def _lose(self, go_on: Callable[[], object]) -> None:
         self._may_be_lost = True
         go_on()
         self._may_be_lost = False

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QRect
+from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import SideQuestion, SideSubject
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
@@ -19,10 +20,9 @@ from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.graphs.history import last_migration
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Label, hbox, vbox, with_name
-from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
+from hvgui.gui.widgets.controls import hbox, vbox, with_name
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, choices_of
 from hvgui.gui.widgets.forms.paged_form import RowList
 
@@ -31,7 +31,9 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.opens import Steps
     from hvgui.gui.model.bridge import Bridge
 
-_SIZE = (1220, 680)
+_SIZE = QSize(1280, 680)
+_FORM_WIDTH = 340
+_AROUND_ROWS = 12
 _VM, _NODE = "&Virtual machine", "&Node"
 
 
@@ -52,12 +54,15 @@ _ROWS = {
 }
 
 
-class CompareWindow(SecondaryWindow):
+class CompareWindow(FormDialog):
     """Builds the selected comparison anew whenever its object, or the moment that the lab shows, changes."""
 
     def __init__(self, parent: QWidget, bridge: Bridge) -> None:
-        super().__init__(parent, "compare", can_maximize=True)
-        self.setWindowTitle(tr("Compare"))
+        header = QWidget()
+        page = AnswerPage(tr("Compare"), "no comparison")
+        page.form_width = _FORM_WIDTH
+        super().__init__(page, parent, header)
+        self.setObjectName("compare")
         self._bridge, self._shown = bridge, ""
         self._vm: VmId | None = None
         self._node: NodeId | None = None
@@ -65,28 +70,31 @@ class CompareWindow(SecondaryWindow):
         self._ended: Task | None = None
         self._listed: dict[str, tuple[dict[int, str], tuple[Choice[int], ...]]] = {}
         """The names and the sorted choices for each caption, because sorting 8,000 VMs would hold the window."""
-        self.page: Page | None = None
         self._titles = {page.id: tr(page.title) for page in COMPARISONS if not page.why_missing(bridge.cluster)}
         self.rows = RowList(self)
         self.rows.setAccessibleName(tr("Comparisons"))
-        for page, title in self._titles.items():
-            self.rows.add_page(page, title, _ROWS[page].icon)
-            self.rows.show_message(page, tr(_ROWS[page].line), is_changed=False)
-        self._title, self._caption = Label(parent=self, role="title"), QLabel(self)
+        for key, title in self._titles.items():
+            self.rows.add_page(key, title, _ROWS[key].icon)
+            self.rows.show_message(key, tr(_ROWS[key].line), is_changed=False)
+        self._caption = QLabel(self)
         self.subject: ChoiceBox[int] = with_name(ChoiceBox((), 0), "compared object")
         self._caption.setBuddy(self.subject)
-        head = hbox((self._title, 1), self._caption, self.subject, spacing=12)
-        self._column = vbox(head, margins=(20, 14, 20, 10), spacing=10)
-        buttons = BottomRow(self, only_close=True)
-        buttons.setProperty("role", "bottom row")
-        buttons.add(tr("&Refresh forecast"), "forecast again", self._build_page, left=True)
-        self.setLayout(vbox((hbox(self.rows, (self._column, 1), spacing=0), 1), buttons, margins=0, spacing=0))
+        self.rows.setFixedWidth(self.min_form_width)
+        self.rows.setFixedHeight(sum(map(self.rows.sizeHintForRow, range(self.rows.count()))) + _AROUND_ROWS)
+        header.setFixedWidth(self.min_form_width)
+        subject = hbox(self._caption, (self.subject, 1), margins=(24, 14, 24, 0), spacing=12)
+        header.setLayout(vbox(self.rows, subject, margins=0, spacing=0))
+        self.buttons.add(tr("&Refresh forecast"), "forecast again", self._build_page, left=True)
         self.rows.chosen.connect(self._turn_to)
         self.subject.currentIndexChanged.connect(self._take_subject)
         bridge.world_replaced.connect(self._take_world)
         bridge.destroyed.connect(self.reject)
-        self.resize(*_SIZE)
-        fit_on_screen(self)
+        self.rows.setFocus()
+
+    @property
+    def opening_size(self) -> QSize:
+        """The same for all comparisons."""
+        return _SIZE
 
     def compare(
         self, page: str, vm: VmId | None, node: NodeId | None, target: NodeId | None = None, ended: Task | None = None
@@ -116,18 +124,17 @@ class CompareWindow(SecondaryWindow):
             self._build_page()
 
     def _build_page(self) -> None:
-        if self.page is not None:
-            self.page.rest()
-            self.page.hide()
-            self.page.deleteLater()
-        self._title.setText(self._titles[self._shown])
+        previous = self.page
+        previous.rest()
         self._offer_subjects()
-        why = self._why_not()
-        self.page = Page("", "", "no comparison") if why else self._comparison()
-        if why:
-            self.page.column.addWidget(Explanation(why, name="reason"))
-            self.page.column.addStretch(1)
-        self._column.addWidget(self.page, 1)
+        if reason := self._why_not():
+            page = AnswerPage("", "no comparison")
+            page.answer.show_sentence(reason, Rating.WARNING)
+        else:
+            page = self._comparison()
+        self.show_page(page)
+        previous.answer.deleteLater()
+        previous.deleteLater()
 
     def _offer_subjects(self) -> None:
         """List the VMs or the nodes. Without a selection, take one that runs."""
@@ -160,11 +167,6 @@ class CompareWindow(SecondaryWindow):
         self.subject.offer(choices)
         yield
 
-    def fill_in(self) -> Iterator[None]:
-        """Lay out all widgets, so that the turn that shows the window has only that to do."""
-        self.grab(QRect(0, 0, 1, 1))
-        yield
-
     def _why_not(self) -> str:
         cluster, subject = self._bridge.cluster, _ROWS[self._shown].subject
         if not subject:
@@ -180,7 +182,7 @@ class CompareWindow(SecondaryWindow):
             return tr("No VMs are running on {node}. Select another node.", node=node.name)
         return ""
 
-    def _comparison(self) -> Page:
+    def _comparison(self) -> AnswerPage:
         bridge, vm, node = self._bridge, self._vm, self._node
         if self._shown == "patch-night" or vm is None or node is None:
             return LastNightComparison(bridge)
@@ -193,12 +195,6 @@ class CompareWindow(SecondaryWindow):
         if self._shown == "slat":
             return ProcessorComparison(bridge, SideQuestion(SideSubject.SLAT, node, None))
         return ProcessorComparison(bridge, SideQuestion(SideSubject.DRIVERS, bridge.cluster.vms[vm].owner, vm))
-
-    def done(self, result: int) -> None:
-        """Cancel pending forecasts when the window closes."""
-        if self.page is not None:
-            self.page.rest()
-        super().done(result)
 
 
 def _open_window(parent: QWidget) -> CompareWindow | None:

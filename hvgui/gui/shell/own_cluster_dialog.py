@@ -5,53 +5,37 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QDialog, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.shell.start_page import OfferCard
 from hvgui.gui.shell.window_services import WindowServices
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import options
+from hvgui.gui.widgets.question import Question
 
-_WIDTH_IN_LINES = 40
+_WAYS = (
+    ("read", "&Read a cluster", "Copies it into a lab, with PowerShell or from a file. Nothing is changed."),
+    ("connect", "&Connect to a cluster (Preview)", "Follows it as it runs. It's read only until you allow changes."),
+    ("practice", "&Practice cluster", "Follows a simulated one, which needs neither Windows nor PowerShell."),
+)
 
 
-class OwnClusterDialog(QDialog):
-    """Each card closes the dialog and goes on."""
+class OwnClusterDialog(Question):
+    """Closes, and goes on in the selected way."""
 
     def __init__(self, services: WindowServices, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("own cluster")
-        self.setWindowTitle(tr("Your own cluster"))
-        self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        self.setMinimumWidth(_WIDTH_IN_LINES * self.fontMetrics().height())
-        read = self._card(
-            tr("Read a cluster"),
-            tr("Copies it into a lab, with PowerShell or from a file. Nothing is changed."),
-            "read",
-            "download",
-            services.read_cluster,
-        )
-        connect = self._card(
-            tr("Connect to a cluster (Preview)"),
-            tr("Follows it as it runs. It's read only until you allow changes."),
-            "connect",
-            "plug-connected",
-            services.connect_dialog,
-        )
-        practice = self._card(
-            tr("Practice cluster"),
-            tr("Follows a simulated one, which needs neither Windows nor PowerShell."),
-            "practice",
-            "activity",
-            partial(services.open_requested.emit, WhatToOpen(is_practice=True)),
-        )
-        cancel = push_button(tr("Cancel"), "cancel", self.reject, self)
-        self.setLayout(vbox(read, connect, practice, hbox(spring(), cancel), margins=16, spacing=10))
+        choices = [Choice(way, tr(title), tr(explanation)) for way, title, explanation in _WAYS]
+        self.way = options("own cluster way", "", "read", choices)
+        sentence = tr("How do you want to begin?")
+        title = tr("Your own cluster")
+        super().__init__(parent, sentence, name="own cluster", verb=tr("Continue"), title=title, field=self.way)
+        self._actions: dict[str, Callable[[], object]] = {
+            "read": services.read_cluster,
+            "connect": services.connect_dialog,
+            "practice": partial(services.open_requested.emit, WhatToOpen(is_practice=True)),
+        }
+        self.accepted.connect(self._go_on)
 
-    def _card(self, title: str, about: str, name: str, drawing: str, go_on: Callable[[], object]) -> OfferCard:
-        card = OfferCard(title, about, f"welcome {name}", drawing, self)
-        card.clicked.connect(self.accept)
-        card.clicked.connect(lambda _is_checked: go_on())
-        return card
+    def _go_on(self) -> None:
+        self._actions[self.way.value]()

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QMessageBox, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.exchange.building.sample_editions import released_name
 from hvgui.gui.shell.opening import WhatToOpen, last_saved_text
@@ -40,21 +40,16 @@ def open_or_continue(wanted: WhatToOpen, open_lab: Callable[[WhatToOpen], None],
     if earlier is None:
         open_lab(wanted)
         return
-    box = QMessageBox(QMessageBox.Icon.Question, wanted.title, "", parent=parent)
-    box.setObjectName("continue sample")
-    box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    box.setText(tr("Continue where you left {lab}?", lab=wanted.title))
+    from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+
+    sentence = tr("Continue where you left {lab}?", lab=wanted.title)
     when = last_saved_text(str(earlier))
-    box.setInformativeText(tr("You worked on it {when}. If you start over, that lab stays in its file.", when=when))
-    go_on = box.addButton(tr("Continue"), QMessageBox.ButtonRole.AcceptRole)
-    go_on.setObjectName("continue the sample")
-    go_on.clicked.connect(lambda: open_lab(WhatToOpen(path=earlier)))
-    again = box.addButton(tr("Start over"), QMessageBox.ButtonRole.ActionRole)
-    again.setObjectName("start the sample over")
-    again.clicked.connect(lambda: open_lab(wanted))
-    box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
-    box.setDefaultButton(go_on)
-    box.open()
+    note = tr("You worked on it {when}. If you start over, that lab stays in its file.", when=when)
+    question = Question(parent, sentence, name="continue sample", verb=tr("Continue"), title=wanted.title, note=note)
+    question.buttons.main.setObjectName("continue the sample")
+    question.accepted.connect(partial(open_lab, WhatToOpen(path=earlier)))
+    question.add_alternative(tr("Start over"), "start the sample over", partial(open_lab, wanted))
+    question.open()
 
 
 def _newest_with_work(sample: str) -> Path | None:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QPoint, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
-from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
+from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.time_range import TimeRange
@@ -123,18 +123,14 @@ class WindowServices(QObject):
         if bridge.timeline is not None and not bridge.timeline.commands:
             self._create_again()
             return
-        box = QMessageBox(QMessageBox.Icon.Question, tr("Start over"), "", parent=self._window)
-        box.setObjectName("start over")
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.setTextFormat(Qt.TextFormat.PlainText)
-        box.setText(tr("Start over with {lab} as it began?", lab=bridge.name))
-        box.setInformativeText(tr("The lab with your changes stays in its file, under File > Open recent."))
-        again = box.addButton(tr("Start over"), QMessageBox.ButtonRole.AcceptRole)
-        again.setObjectName("confirm start over")
-        again.clicked.connect(self._create_again)
-        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
-        box.setDefaultButton(again)
-        box.open()
+        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+
+        sentence = tr("Start over with {lab} as it began?", lab=bridge.name)
+        note = tr("The lab with your changes stays in its file, under File > Open recent.")
+        question = Question(self._window, sentence, name="start over", verb=tr("Start over"), note=note)
+        question.buttons.main.setObjectName("confirm start over")
+        question.accepted.connect(self._create_again)
+        question.open()
 
     def _create_again(self) -> None:
         if self.origin is not None and self._close_dialogs():
@@ -143,11 +139,7 @@ class WindowServices(QObject):
     def _close_dialogs(self) -> bool:
         """Close the lab's dialogs as their own buttons would. Return False if one stays to ask about unsaved input."""
         dialogs = self._window.findChildren(QDialog, options=Qt.FindChildOption.FindDirectChildrenOnly)
-        return all(
-            dialog.close()
-            for dialog in dialogs
-            if dialog.isVisible() and not isinstance(dialog, QMessageBox) and not dialog.inherits("GuideWindow")
-        )
+        return all(dialog.close() for dialog in dialogs if dialog.isVisible() and not dialog.inherits("GuideWindow"))
 
     def show_tour(self) -> None:
         """Show the tour in its test lab. Ask first if that takes the place of another lab."""
@@ -161,21 +153,17 @@ class WindowServices(QObject):
             self._ask_about_tour(is_lab_open=bridge.following is None, name=bridge.name)
 
     def _ask_about_tour(self, *, is_lab_open: bool, name: str) -> None:
-        box = QMessageBox(QMessageBox.Icon.Question, tr("Tour of Hyper-V"), "", parent=self._window)
-        box.setObjectName("open tour")
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.setTextFormat(Qt.TextFormat.PlainText)
-        box.setText(tr("The tour opens another lab, with two nodes and Windows Server 2008 R2."))
+        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+
         about = tr("It teaches live migration, shared volumes, adding disks and failover, one topic at a time.")
         if is_lab_open:
             about += " " + tr("{lab} stays in its file, under File > Open recent.", lab=name)
-        box.setInformativeText(about)
-        begin = box.addButton(tr("Open the tour"), QMessageBox.ButtonRole.AcceptRole)
-        begin.setObjectName("confirm tour")
-        begin.clicked.connect(self._open_tour)
-        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
-        box.setDefaultButton(begin)
-        box.open()
+        sentence = tr("Open the tour's lab, with two nodes and Windows Server 2008 R2?")
+        title = tr("Tour of Hyper-V")
+        question = Question(self._window, sentence, name="open tour", verb=tr("Open the tour"), title=title, note=about)
+        question.buttons.main.setObjectName("confirm tour")
+        question.accepted.connect(self._open_tour)
+        question.open()
 
     def _open_tour(self) -> None:
         self._window.controls.tour.is_wanted = True
@@ -211,12 +199,12 @@ class WindowServices(QObject):
         self.open_requested.emit(WhatToOpen(path=Path(path), as_table=True))
 
     def plan_for_table(self, table: OpenedTable) -> None:
-        """Open the wizard that plans a cluster for the VMs in a table."""
-        from hvgui.gui.features.new_lab.import_table import TableWizard  # noqa: PLC0415  not before it is wanted
+        """Open the dialog that plans a cluster for the VMs in a table."""
+        from hvgui.gui.features.new_lab.import_table import TableDialog  # noqa: PLC0415  not before it is wanted
 
-        wizard = TableWizard(table, self._window)
-        wizard.planned.connect(self._create_planned)
-        wizard.show()
+        dialog = TableDialog(table, self._window)
+        dialog.planned.connect(self._create_planned)
+        dialog.show()
 
     def _create_planned(self, listed: ListedInventory, plan: SizingPlan) -> None:
         self.open_requested.emit(WhatToOpen(sizing=(listed, plan)))

@@ -11,7 +11,7 @@ from typing import Any
 
 import platformdirs
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QFileDialog, QMessageBox, QWidget
+from PySide6.QtWidgets import QFileDialog, QWidget
 
 from hvgui.exchange.files import atomic_write
 from hvgui.gui.style.screen_fit import keep_on_screen
@@ -119,23 +119,15 @@ def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) 
     if path == typed or not Path(path).exists():
         use(path)
         return
-    parent = dialog.parent()
-    question = QMessageBox(parent if isinstance(parent, QWidget) else None)
-    question.setObjectName("replace file")
-    question.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    question.setIcon(QMessageBox.Icon.Warning)
-    question.setWindowTitle(dialog.windowTitle())
-    question.setTextFormat(Qt.TextFormat.PlainText)
-    question.setText(tr("{file} already exists. Do you want to replace it?", file=Path(path).name))
-    replace = question.addButton(tr("Replace"), QMessageBox.ButtonRole.AcceptRole)
-    replace.setObjectName("replace")
-    question.setDefaultButton(question.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole))
-    replace.clicked.connect(partial(_use, use, path))
+    from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+
+    sentence = tr("{file} already exists. Do you want to replace it?", file=Path(path).name)
+    title = dialog.windowTitle()
+    question = Question(dialog.parentWidget(), sentence, name="replace file", verb=tr("Replace"), title=title)
+    question.buttons.main.setObjectName("replace")
+    question.accepted.connect(partial(use, path))
+    question.prefer_cancel()
     question.open()
-
-
-def _use(use: Callable[[str], object], path: str, _is_checked: bool = False) -> None:
-    use(path)
 
 
 def _endings(filters: list[str]) -> list[str]:

@@ -1,4 +1,4 @@
-"""The frame of a dialog with real-time graphs: a page at the left, and an answer around its picture at the right."""
+"""The job's layout: a page at the left, and an answer around its picture at the right."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from PySide6.QtCore import QEvent, QRect, QSize, Qt
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from shiboken6 import isValid
 
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
@@ -47,7 +48,16 @@ class PictureArea(QScrollArea):
 class GraphDialog(SecondaryWindow):
     """Opens beside the window, so that the clock can be paused or sped up."""
 
-    def __init__(self, parent: QWidget | None, page: Page, picture: QWidget, form_width: int = FORM_WIDTH) -> None:
+    def __init__(
+        self,
+        parent: QWidget | None,
+        page: Page,
+        picture: QWidget | None,
+        form_width: int = FORM_WIDTH,
+        *,
+        answer: AnswerView | None = None,
+    ) -> None:
+        """`answer`: one that the page has made around its own picture."""
         super().__init__(parent, f"{page.objectName()} dialog", can_maximize=True)
         self.setWindowTitle(page.title)
         self.page = page
@@ -58,21 +68,41 @@ class GraphDialog(SecondaryWindow):
         page.setParent(self.form_area.viewport())
         self._right_side = QFrame(self)
         self._right_side.setProperty("role", "aside")
-        self.answer = AnswerView(self._right_side, "verdict", picture)
+        self.answer = answer or AnswerView(self._right_side, "verdict", picture)
+        self._answer_column = vbox(self.answer, margins=(20, 12, 20, 6))
+        self._right_side.setLayout(self._answer_column)
         self.answer.keep_steady()
         self.verdict = self.answer.banner
 
-    def lay_out(self, buttons: BottomRow) -> None:
-        """Put both sides above a row of buttons."""
+    def lay_out(self, buttons: BottomRow, header: QWidget | None = None) -> None:
+        """Put both sides above a row of buttons. `header` stands above the form, and doesn't scroll with it."""
         self.form_area.verticalScrollBar().rangeChanged.connect(self._keep_form_width)
         self._keep_form_width()
         self.form_area.setFixedWidth(self.min_form_width)
-        self._right_side.setLayout(vbox(self.answer, margins=(20, 12, 20, 6)))
         buttons.setProperty("role", "bottom row")
-        sides = hbox(self.form_area, (self._right_side, 1), margins=0, spacing=0)
+        left_side = vbox((self.form_area, 1), margins=0, spacing=0)
+        if header is not None:
+            left_side.insertWidget(0, header)
+        sides = hbox(left_side, (self._right_side, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), buttons, margins=0, spacing=0))
         self.resize(self.opening_size)
         fit_on_screen(self)
+
+    def replace_contents(self, page: Page, answer: AnswerView) -> None:
+        """Show another page with its answer. The previous ones stay hidden children of the dialog."""
+        self.form_area.takeWidget()
+        self.page.setParent(self)
+        self.page.hide()
+        self.page = page
+        self.form_area.setWidget(page)
+        self._keep_form_width()
+        self.answer.hide()
+        self._answer_column.removeWidget(self.answer)
+        self.answer = answer
+        self.verdict = answer.banner
+        self._answer_column.addWidget(answer)
+        answer.keep_steady()
+        answer.show()
 
     @property
     def opening_size(self) -> QSize:
@@ -125,7 +155,8 @@ class GraphDialog(SecondaryWindow):
 
     def fill_in(self) -> Iterator[None]:
         """Style, fill and measure the contents in steps, so that the turn that shows the dialog has only that to do."""
-        self.prepare()
+        if self.form_area.widget() is None:
+            self.prepare()
         yield
         self.redraw()
         yield
@@ -145,7 +176,8 @@ class GraphDialog(SecondaryWindow):
 
     def reject(self) -> None:
         """Close the dialog, unless the page has to complete something first."""
-        if self.page.left():
+        # When the program ends, the page may be deleted before its dialog is closed.
+        if not isValid(self.page) or self.page.left():
             super().reject()
 
     def close_at_once(self) -> None:
@@ -155,5 +187,6 @@ class GraphDialog(SecondaryWindow):
     def done(self, result: int) -> None:
         """Stop all background work of the dialog."""
         self._redraw_timer.stop()
-        self.page.rest()
+        if isValid(self.page):
+            self.page.rest()
         super().done(result)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from msgspec.structs import replace
@@ -68,7 +68,7 @@ class Question(SecondaryWindow):
             field.take_keyboard()
 
     def _lay_out(self) -> None:
-        column = vbox(self.sentence, self.note, margins=(24, 18, 24, 14), spacing=12)
+        column = self.column = vbox(self.sentence, self.note, margins=(24, 18, 24, 14), spacing=12)
         if self.field is not None:
             column.addWidget(form_of((self.field,)))
             self.field.refresh()
@@ -83,6 +83,16 @@ class Question(SecondaryWindow):
         if self.field is not None:
             self.setTabOrder(self.field.control, self.buttons.cancel)
 
+    def add_alternative(self, verb: str, name: str, run: Callable[[], object]) -> None:
+        """Add a command at the left that closes the question too."""
+        button = self.buttons.add(verb, name, self.reject, left=True)
+        button.clicked.connect(lambda _is_checked: run())
+
+    def prefer_cancel(self) -> None:
+        """Let Enter cancel, because what is asked can't be undone."""
+        self.is_final = True
+        self.buttons.cancel.setFocus()
+
     def _hide_empty_answer(self) -> None:
         self.answer.setVisible(bool(self.answer.text))
 
@@ -90,9 +100,13 @@ class Question(SecondaryWindow):
         """Keep the size that the buttons and the text need. Wrapped labels only know theirs once they have a width."""
         is_handled = super().event(event)
         if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
-            width = max(self.width(), self.buttons.sizeHint().width())
-            self.resize(width, self.heightForWidth(width))
+            self.fit_to_text()
         return is_handled
+
+    def fit_to_text(self) -> None:
+        """Grow or shrink."""
+        width = max(self.width(), self.buttons.sizeHint().width())
+        self.resize(width, self.heightForWidth(width))
 
 
 class RequestQuestion(Question):

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
 import platformdirs
+from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
@@ -16,22 +18,29 @@ from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.validation import view_report
-from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    push_button,
+    vbox,
+)
 from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
-from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.file_page import FilePage, WrittenFile
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, FormDialog
+from hvgui.gui.widgets.forms.fields import Field
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
-from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.batch.runbook_making.replay import Watcher
 from hvgui.lab.messages.errors import LabError
 
 
-class RunbookPage(WorkPage):
+class RunbookPage(FilePage):
     """Finds the steps first, with `read` on a worker thread, and can then write the runbook."""
+
+    form_width = 340
+    opening_size = WIDE_SIZE
 
     def __init__(
         self, lab: Path, cluster: str, read: Callable[[Watcher], Runbook], about: str, folder: Path | None = None
@@ -45,80 +54,84 @@ class RunbookPage(WorkPage):
         self.file = path_field(
             "runbook file", tr("&File"), str(_free_name(lab, cluster, folder)), asks=PathKind.NEW_FILE, kinds=kinds
         )
-        super().__init__(
-            tr("Save runbook"), (Explanation(about), self.file), self._writing, name="runbook", verb=tr("&Save")
-        )
-        self.min_width = 720
-        self.view = push_button(tr("&View steps"), "view report", self._view_report, self)
-        self.view.hide()
-        add_layout(self.column, hbox(self.view, spring()), index=self.column.count() - 1)
-        self.file.changed.connect(self._show_replaced_files)
+        self.steps: Field[tuple[int, ...]] | None = None
+        picture = QWidget()
+        self._picture_column = vbox(margins=0)
+        picture.setLayout(self._picture_column)
+        rows = (self.file, Explanation(about))
+        super().__init__(tr("Save runbook"), "runbook", rows, verb=tr("&Save"), about="", picture=picture)
+        self.view = push_button(tr("&View steps"), "view report", self._view_report)
+        self.view.setEnabled(False)
+        self.view.setToolTip(tr("Save the runbook first."))
+        self.own_buttons.append(self.view)
 
     def entered(self) -> None:
         """Simulate the steps to find out how long each takes."""
-        self.bar.show()
-        self.work.begin(self._reading)
-        self.recheck()
+        self.begin(self._reading, tr("Simulating the steps..."))
 
     def _reading(self, watch: Watch) -> str:
         """Find the steps. Runs on the worker thread."""
         try:
             self._found = self._read(lambda now, until, _: watch(int(now), int(until)))
         except LabError as error:
-            raise ValueError(str(error).rstrip(".")) from None
+            self._nothing = str(error).rstrip(".")
         return ""
 
-    def _ended(self, sentence: str, went_well: bool) -> None:
-        if self._found is not None and len(self.fields) == 1:
-            titles = (tr("Step"), tr("Needs step"), tr("Duration"), tr("Interruption"))
-            rows = {step.number: _row(self._found, step) for step in self._found.steps}
-            self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
-            self.missing_steps = MessageBanner(self, "object band", "missing steps")
-            self.add_rows((self.steps, self.missing_steps))
-            self.steps.changed.connect(self._warn_of_missing_steps)
-            self._warn_of_missing_steps()
-            self._warn_of_unfinished(self._found.unfinished)
-        elif self._found is None and not went_well:
-            # The reason is shown beside the disabled button.
-            self._nothing, sentence = sentence.rstrip("."), ""
-        self.view.setVisible(self._report is not None)
-        if self._report is not None:
-            remember_folder(self._report)
-        super()._ended(sentence, went_well)
-
-    def _warn_of_missing_steps(self) -> None:
-        warnings = () if self._found is None else self._found.only(self.steps.value).missing_steps
-        self.missing_steps.setVisible(bool(warnings))
-        if not warnings:
+    def on_success(self, sentence: str) -> None:
+        if self._report is None:
+            self._list_steps()
             return
-        text = warnings[0]
+        super().on_success(sentence)
+        remember_folder(self._report)
+        self.view.setEnabled(True)
+        self.view.setToolTip(tr("Opens the list of steps in the browser."))
+
+    def _list_steps(self) -> None:
+        if self._found is None:
+            return
+        titles = (tr("Step"), tr("Needs step"), tr("Duration"), tr("Interruption"))
+        rows = {step.number: _row(self._found, step) for step in self._found.steps}
+        self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
+        self.steps.changed.connect(self.recheck)
+        self._picture_column.addWidget(self.steps, 1)
+        self.about = tr("Clear the steps that the runbook should leave out.")
+        self.recheck()
+
+    def written_files(self) -> Sequence[WrittenFile]:
+        if self.file.value is None or self.steps is None:
+            return ()
+        script, report = _files(self.file.value)
+        return (
+            WrittenFile(script, tr("The script for the real cluster")),
+            WrittenFile(report, tr("The list of its steps, for printing")),
+        )
+
+    def warning(self) -> str:
+        warnings = (self._missing_steps(), self._unfinished_steps(), super().warning())
+        return " ".join(filter(None, warnings))
+
+    def _missing_steps(self) -> str:
+        if self._found is None or self.steps is None:
+            return ""
+        warnings = self._found.only(self.steps.value).missing_steps
         if len(warnings) > 1:
-            text += " " + tr("The list of steps names all {count} such cases.", count=len(warnings))
-        self.missing_steps.show_message(text, "warning")
+            return f"{warnings[0]} " + tr("The list of steps names all {count} such cases.", count=len(warnings))
+        return "".join(warnings)
 
-    def _warn_of_unfinished(self, titles: tuple[str, ...]) -> None:
+    def _unfinished_steps(self) -> str:
         """Without them, the script could shut down a VM and never start it."""
-        if not titles:
-            return
+        if self._found is None or not self._found.unfinished:
+            return ""
         words = "Still in progress, and left out: {steps}. Let the clock run, and then open this dialog again."
-        banner = MessageBanner(self, "object band", "unfinished steps")
-        banner.show_message(tr(words, steps=list_names(titles, 3)), "warning")
-        self.add_rows((banner,))
+        return tr(words, steps=list_names(self._found.unfinished, 3))
 
     def _view_report(self) -> None:
-        wrong = view_report(self._report) if self._report is not None else ""
-        if wrong:
-            self.told.setText(wrong)
+        if self._report is not None and (failure := view_report(self._report)):
+            self.answer.show_sentence(failure, Rating.WARNING)
 
-    def _show_replaced_files(self) -> None:
-        path = self.file.value
-        there = next((one.name for one in (_files(path) if path is not None else ()) if one.exists()), "")
-        is_replaced = path is not None and there and not is_another_page(_files(path)[1])
-        self.told.setText(tr("{file} will be replaced.", file=there) if is_replaced else "")
-
-    def _writing(self) -> FileJob:
+    def planned_work(self) -> FileJob:
         found, path = self._found, self.file.value
-        if found is None:
+        if found is None or self.steps is None:
             raise ValueError(self._nothing)
         chosen = found.only(self.steps.value)
         if not chosen.steps:
@@ -166,14 +179,14 @@ def _row(runbook: Runbook, step: RunbookStep) -> ListedRow:
     return ListedRow((f"{step.number}. {step.title}", needs, step.duration, interruption_cell(runbook, step)))
 
 
-def open_runbook(context: CommandContext) -> PageDialog | None:
+def open_runbook(context: CommandContext) -> FormDialog | None:
     """Show the dialog over the window."""
     bridge = context.bridge
     if bridge is None:
         return None
     read = partial(runbook_of, bridge.session.path, until_ns=bridge.time_ns)
     about = tr("Saves the steps of this lab as a script for the real cluster, with a printable list of its steps.")
-    dialog = PageDialog(RunbookPage(bridge.session.path, bridge.cluster.name, read, about), context.parent)
+    dialog = FormDialog(RunbookPage(bridge.session.path, bridge.cluster.name, read, about), context.parent)
     bridge.destroyed.connect(dialog.reject)
     dialog.open()
     return dialog

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from PySide6.QtCore import QObject, Qt
-from PySide6.QtWidgets import QApplication, QCheckBox, QLabel, QLineEdit, QMessageBox, QPushButton
+from PySide6.QtWidgets import QApplication, QCheckBox, QLabel, QLineEdit, QPushButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.nodes import NodeState
@@ -480,7 +480,7 @@ def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindo
     qtbot.keyClicks(line, "new lab")
     qtbot.keyClick(line, Qt.Key.Key_Return)
     assert wishes == []
-    box = window.findChild(QMessageBox, "replace lab")
+    box = window.findChild(Question, "replace lab")
     assert box is not None
     assert box.text().endswith("instead of OFFICE?")
     go = box.findChild(QPushButton, "open the other lab")

@@ -6,10 +6,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from PySide6.QtWidgets import QFileDialog, QMessageBox, QPushButton, QWidget
+from PySide6.QtWidgets import QFileDialog, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.widgets.file_dialogs import on_name_accepted
+from hvgui.gui.widgets.question import Question
 
 
 class SaveDialog:
@@ -24,9 +25,9 @@ class SaveDialog:
         on_name_accepted(self.dialog, self.paths.append)
 
     @property
-    def question(self) -> QMessageBox | None:
+    def question(self) -> Question | None:
         """The question that the user is asked."""
-        return self.window.findChild(QMessageBox, "replace file")
+        return self.window.findChild(Question, "replace file")
 
 
 @pytest.mark.parametrize(

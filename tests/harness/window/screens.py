@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from PySide6.QtCore import QRect, QSize
-from PySide6.QtWidgets import QApplication, QDialog, QMainWindow, QMessageBox, QWidget
+from PySide6.QtWidgets import QApplication, QDialog, QMainWindow, QWidget
 
 from hvgui.gui.style import screen_fit
 
@@ -21,7 +21,7 @@ def use_screen(monkeypatch: pytest.MonkeyPatch, size: QSize) -> None:
 
 def assert_on_screen(window: QWidget, screen: QSize) -> None:
     """Assert that a window fits the screen, and that its layout isn't squeezed for that."""
-    if not isinstance(window, QDialog | QMainWindow) or isinstance(window, QMessageBox):
+    if not isinstance(window, QDialog | QMainWindow):
         return
     for _ in range(3):  # A window that has grown is fitted in the next turn of the event loop.
         QApplication.processEvents()

@@ -21,10 +21,9 @@ from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QApplication, QDialog, QTabWidget, QWidget
 from shiboken6 import isValid
 
+from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.quorum import places
-from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import Command, plan, verdict
 from hvgui.gui.commands.opens import is_assembling
@@ -32,6 +31,7 @@ from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
+from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
@@ -47,7 +47,6 @@ from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forms.paged_form import PagedForm
-from hvgui.gui.widgets.wizard import Wizard
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.workers.pacing import DutyCycle
 from strictness.wrappers import wrapped_items
@@ -154,24 +153,7 @@ class Tour:
 
     def _objects(self) -> list[list[Ref]]:
         """Return all objects by kind, each kind in a random order."""
-        cluster = self.cluster
-        refs = [Ref(kind) for kind in Kind if objects.is_branch(kind)]
-        refs += [vm_ref(vm) for vm in cluster.vms]
-        refs += [objects.disk_ref(vm.id, disk.slot) for vm in cluster.vms.values() for disk in vm.disks]
-        for kind, records in (
-            (Kind.NODE, cluster.nodes),
-            (Kind.LUN, cluster.luns),
-            (Kind.VOLUME, cluster.volumes),
-            (Kind.NETWORK, cluster.networks),
-            (Kind.TASK, cluster.tasks),
-        ):
-            refs += [Ref(kind, number) for number in records]
-        refs += [objects.san_ref(cluster, san) for san in cluster.sans]
-        refs += [objects.link_ref(*link) for link in cluster.links]
-        refs += [objects.switch_ref(switch.name) for switch in every_switch(cluster)]
-        refs += [objects.place_ref(place) for place in places(cluster)]
-        refs += [objects.drive_ref(drive.key) for drive in cluster.pool.drives]
-        refs += [objects.file_ref(key) for key in cluster.detached_disks]
+        refs = every_object(self.cluster)
         self._chance.shuffle(refs)
         return [alike for kind in Kind if (alike := [ref for ref in refs if ref.kind is kind])]
 
@@ -303,9 +285,9 @@ class Tour:
             for number in range(1, tabs.count()):
                 tabs.setCurrentIndex(number)
                 yield
-        while isinstance(window, Wizard) and window.next.isEnabled():
+        while isinstance(window, TableDialog) and window.buttons.main.isEnabled():
             before = window.page
-            window.next.click()
+            window.buttons.main.click()
             if not isValid(window) or not window.isVisible() or window.page is before:
                 return
             yield

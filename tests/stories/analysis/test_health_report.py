@@ -12,7 +12,7 @@ from ailing_cluster import ailing_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.features.analysis import health_report_dialog
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.form_dialog import FormDialog
 from user_actions import press, run_command
 
 
@@ -23,7 +23,7 @@ def test_report_is_saved_where_the_user_says_and_opens(
     monkeypatch.setattr(health_report_dialog, "view_report", lambda path: viewed.append(path) or "")
     app = furnished(ailing_record())
     run_command(app, "cluster.status-report")
-    (dialog,) = (one for one in app.window.findChildren(PageDialog) if one.isVisible())
+    (dialog,) = (one for one in app.window.findChildren(FormDialog) if one.isVisible())
     page = dialog.page
     assert isinstance(page, health_report_dialog.HealthReportPage)
     page.file.value = tmp_path / "missing" / "ours"

@@ -12,7 +12,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
@@ -33,14 +33,14 @@ def test_completed_steps_are_saved_as_a_runbook(
     bridge.submit_all((SetNotes(VmId(0), "Ask first."), SetNotes(VmId(0), "Ask the accountants first.")))
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].notes.endswith("accountants first."))
     run_command(app, "file.save-runbook")
-    (dialog,) = (one for one in app.window.findChildren(PageDialog) if one.isVisible())
+    (dialog,) = (one for one in app.window.findChildren(FormDialog) if one.isVisible())
     page = dialog.page
     assert isinstance(page, RunbookPage)
     qtbot.waitUntil(lambda: not page.why_not())
     page.steps.value = (2,)
     page.file.value = tmp_path / "night"
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text())
+    qtbot.waitUntil(lambda: "The runbook was saved as" in page.answer.text)
     script = (tmp_path / "night.ps1").read_text("utf-8-sig")
     assert "Set-VM -Notes 'Ask the accountants first.'" in script and "'Ask first.'" not in script
     assert "<h2>Plan</h2>" in (tmp_path / "night.html").read_text("utf-8")
@@ -57,14 +57,13 @@ def test_clearing_a_step_that_another_one_needs_shows_a_warning(
     bridge.submit_all((TurnOffVm(VmId(0)), SetProcessors(VmId(0), 3)))
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].vcpus == 3)
     run_command(app, "file.save-runbook")
-    (dialog,) = (each for each in app.window.findChildren(PageDialog) if each.isVisible())
+    (dialog,) = (each for each in app.window.findChildren(FormDialog) if each.isVisible())
     page = dialog.page
     assert isinstance(page, RunbookPage)
     qtbot.waitUntil(lambda: not page.why_not())
-    assert not page.missing_steps.isVisible()
+    assert not page.warning()
     page.steps.value = (2,)
-    assert page.missing_steps.isVisible()
-    assert page.missing_steps.words.text().startswith("Step 2 depends on step 1 (Turn off ")
+    assert page.answer.text.startswith("Step 2 depends on step 1 (Turn off ")
     dialog.reject()
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QApplication, QMessageBox, QPushButton
+from PySide6.QtWidgets import QApplication, QPushButton
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -25,11 +25,12 @@ from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
-from hvgui.gui.shell.following.allowing import AllowChangesPage
+from hvgui.gui.shell.following.allowing import AllowChanges
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.widgets.following_band import FollowingBand
+from hvgui.gui.widgets.question import Question
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.real_cluster.steps.gate import NOT_ALLOWED
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -70,8 +71,8 @@ class Administrator:
 
     def allow(self):
         self.followed.controls.allow_button.click()
-        page = visible_widget(self.app, AllowChangesPage)
-        page.name.setText(self.followed.bridge.name.lower())
+        page = visible_widget(self.app, AllowChanges)
+        page.name.control.setText(self.followed.bridge.name.lower())
         main_button(page).click()
 
     def menu(self, ref):
@@ -143,13 +144,13 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert f"-VMId '{followed.cluster.vms[vm.vm].guid}'" in dialog.buttons.powershell.commands
 
     followed.controls.allow_button.click()
-    page = visible_widget(admin.app, AllowChangesPage)
-    page.name.setText("HV01")
+    page = visible_widget(admin.app, AllowChanges)
+    page.name.control.setText("HV01")
     assert main_button(page).toolTip() == f"Type {name} to allow changes."
-    qtbot.keyClick(page.name, Qt.Key.Key_Return)
+    qtbot.keyClick(page.name.control, Qt.Key.Key_Return)
     assert not followed.gate.is_allowed
-    page.name.setText(name)
-    qtbot.keyClick(page.name, Qt.Key.Key_Return)
+    page.name.control.setText(name)
+    qtbot.keyClick(page.name.control, Qt.Key.Key_Return)
     for band in (followed.controls.band, dialog.findChild(FollowingBand)):
         assert f"{name}, changes allowed." in band.text
     assert dialog.buttons.real_step.text() == f"&Migrate on {name}..."
@@ -158,7 +159,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     height = visible_widget(admin.app, ConfirmStep).height()
     confirmation = admin.confirmation()
     target = confirmation.proposal.goal.target
-    assert confirmation.heading.text() == f"Live migrate SQL01 to {target} on the real cluster?"
+    assert confirmation.sentence.text() == f"Live migrate SQL01 to {target} on the real cluster?"
     assert confirmation.answer.text.startswith("SQL01 will have a blackout of ")
     assert confirmation.checked.line.text.startswith("Checked 0 s ago: SQL01 is running on ")
     assert confirmation.afterward.line.rating is confirmation.proposal.afterward.rating is Rating.GOOD
@@ -183,7 +184,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     qtbot.waitUntil(lambda: dialog.job.has_measurements)
 
     followed.window.close()
-    question = followed.window.findChild(QMessageBox, "leaving steps")
+    question = followed.window.findChild(Question, "leaving steps")
     assert f"Live migrate SQL01 to {target}" in question.text()
     question.defaultButton().click()
     assert followed.window.isVisible()
@@ -216,7 +217,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     tab.buttons["take"].click()
     overtaken = visible_widget(admin.app, ConfirmStep)._preparing
     confirmation = admin.confirmation()
-    admin.qtbot.keyClicks(confirmation.field, "Before 'it'")
+    admin.qtbot.keyClicks(confirmation.line.control, "Before 'it'")
     confirmation._take_proposal(overtaken)  # as if the answer for the old name came late
     assert confirmation.proposal is None
     admin.send()
@@ -338,7 +339,7 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
     dialog.buttons.stop.click()
-    assert admin.confirmation().heading.text() == "Stop the drain of HV01 on the real cluster?"
+    assert admin.confirmation().sentence.text() == "Stop the drain of HV01 on the real cluster?"
     admin.send()
     assert (admin.settle().state, followed.bridge.steps[0].is_canceled) == (RealStepState.DONE, True)
     followed.read(120, every=20)
@@ -362,8 +363,8 @@ def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, r
     confirmation.buttons.main.setFocus()
     confirmation.buttons.main.click()
     assert confirmation.focusWidget() is confirmation.buttons.cancel, "A second press must not confirm it unseen."
-    page = visible_widget(admin.app, AllowChangesPage)
-    page.name.setText(followed.bridge.name)
+    page = visible_widget(admin.app, AllowChanges)
+    page.name.control.setText(followed.bridge.name)
     main_button(page).click()
     assert confirmation.proposal is None
     assert admin.confirmation().proposal is not None
@@ -428,7 +429,7 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     dialog = visible_widget(admin.app, JobDialog)
     admin.press_real(dialog)
     confirmation = admin.confirmation()
-    assert confirmation.heading.text() == "Live migrate 3 VMs on the real cluster?"
+    assert confirmation.sentence.text() == "Live migrate 3 VMs on the real cluster?"
     assert confirmation.code.toPlainText().count("Move-Cluster") == 3
     assert confirmation.change.line.text.count("Live migrate ") == 3
     admin.send(confirmation)
@@ -439,7 +440,7 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     admin.settle()
     assert [steps.list.topLevelItem(row).text(0) for row in range(3)] == ["Unknown", "Done", "Done"]
     assert (len(admin.applied), steps.stop_button.isEnabled()) == (3, False)
-    steps.commands.copy()
+    steps.powershell.copy()
     assert "Get-ClusterGroup -Cluster" in QApplication.clipboard().text()
     qtbot.waitUntil(lambda: "2 of 3 VMs have moved." in dialog.answer.text)
     assert dialog.answer.brief.rating is Rating.WARNING

@@ -11,7 +11,7 @@ from hvgui.gui.graphs.node_memory import HostMemoryPanel
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.following.notifications import Notifier
-from hvgui.gui.shell.following.rehearsing import RehearsalPage
+from hvgui.gui.shell.following.rehearsing import RehearsalQuestion
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
@@ -42,8 +42,8 @@ def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follo
     qtbot.waitUntil(lambda: "Partly old" in drawn_text(followed.window))
 
     run_command(followed.app, "time.go-on")
-    page = visible_widget(followed.app, RehearsalPage)
-    page.fate.buttons[NodeFate.CUT_OFF].click()
+    page = visible_widget(followed.app, RehearsalQuestion)
+    page.fate.control.buttons[NodeFate.CUT_OFF].click()
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: bool(followed.rehearsals))
     lab = Lab.open(followed.rehearsals[0])

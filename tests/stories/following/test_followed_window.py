@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QDesktopServices
-from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QMessageBox, QPushButton, QSystemTrayIcon, QWidget
+from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QPushButton, QSystemTrayIcon, QWidget
 from pytestqt.qtbot import QtBot
 from shiboken6 import delete, isValid
 
@@ -259,7 +259,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview
         assert dialogs or has_moved or browsed or window.notice.text or followed.bridge.is_in_past, command.id
         for dialog in dialogs:
-            if not isinstance(dialog, QFileDialog | QMessageBox) and command.id != "file.connect":
+            if not isinstance(dialog, QFileDialog) and command.id != "file.connect":
                 assert "Practice cluster (simulated)" in dialog.findChild(FollowingBand).text, command.id
                 pressed[command.id] = [] if command.id in _LEAVES_BY_BUTTON else _press_every_button(qtbot, dialog)
             if isValid(dialog):
@@ -335,9 +335,11 @@ def test_failed_connection_says_why_and_can_be_tried_again(
     assert "isn't a valid cluster name" in main_button(page).toolTip()
     page.name.setEditText("office")
     main_button(page).click()
-    qtbot.waitUntil(lambda: any(page.failure.isVisible() for page in app.window.findChildren(ConnectPage)))
+    qtbot.waitUntil(
+        lambda: any(page.isVisible() and "denied" in page.answer.text for page in app.window.findChildren(ConnectPage))
+    )
     page = visible_widget(app, ConnectPage)
-    assert (page.failure.words.text(), main_button(page).text()) == ("Access is denied.", "Try again")
+    assert (page.answer.text, main_button(page).text()) == ("Access is denied.", "Try again")
     assert not recent_clusters()
     main_button(page).click()
     qtbot.waitUntil(lambda: app.window.panes is not None)
@@ -348,5 +350,5 @@ def test_failed_connection_says_why_and_can_be_tried_again(
     dialog = visible_widget(app, QDialog)
     dialog.page.file.value = tmp_path / "shared"
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: "The copy was saved" in dialog.page.told.text())
+    qtbot.waitUntil(lambda: "The copy was saved" in dialog.page.answer.text)
     assert (tmp_path / "shared.hvrec").is_file()

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from PySide6.QtCore import QMimeData, QPointF, Qt, QUrl
 from PySide6.QtGui import QDropEvent
-from PySide6.QtWidgets import QApplication, QMessageBox, QPushButton
+from PySide6.QtWidgets import QApplication, QPushButton
 from pytestqt.qtbot import QtBot
 
 from followed_window import FollowedWindow
@@ -20,6 +20,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import remember_file
+from hvgui.gui.widgets.question import Question
 from hvgui.lab.running.session import Session
 from user_actions import trigger
 
@@ -65,8 +66,8 @@ def lab(tmp_path: Path) -> Path:
     return tmp_path / "other.hvlab"
 
 
-def _question(window: MainWindow) -> QMessageBox:
-    (box,) = (box for box in window.findChildren(QMessageBox, "leaving cluster") if box.isVisible())
+def _question(window: MainWindow) -> Question:
+    (box,) = (box for box in window.findChildren(Question, "leaving cluster") if box.isVisible())
     return box
 
 

@@ -22,7 +22,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
@@ -161,7 +161,7 @@ def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) ->
     reveal(panes, vm_ref(FS))
     panes.tasks.setCurrentIndex(panes.task_model.index(0, 0))
     context.qtbot.keyClick(panes.tasks, Qt.Key.Key_Return)
-    (dialog,) = (one for one in context.app.window.findChildren(PageDialog) if one.isVisible())
+    (dialog,) = (one for one in context.app.window.findChildren(FormDialog) if one.isVisible())
     told = {label.accessibleName(): label for label in dialog.findChildren(WrappedLabel)}
     log = dialog.findChild(QTreeWidget, "task events")
     events_at_first = log.topLevelItemCount()

@@ -5,13 +5,13 @@ from concurrent.futures import Future
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QMessageBox
 
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell import replaying
 from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
+from hvgui.gui.widgets.question import Question
 from hvgui.real_cluster.practice.practice_setup import practice_record
 from hvgui.requests.nodes.failures import CrashNode
 from replayed_outages import cluster_with, vm_on
@@ -46,7 +46,7 @@ def watch_replay(qtbot, monkeypatch, app, path, _speed, end_ns):
     monkeypatch.setenv(SPEED_VARIABLE, "240")
     monkeypatch.setenv(REPLAY_END_VARIABLE, str(end_ns))
     app.window.services.open_path(str(path))
-    if question := app.window.findChild(QMessageBox, "leaving cluster"):
+    if question := app.window.findChild(Question, "leaving cluster"):
         next(button for button in question.buttons() if button.text().startswith("Disconnect")).click()
     qtbot.waitUntil(lambda: app.session is not None and app.session.path == path)
     assert not down_seconds(app)

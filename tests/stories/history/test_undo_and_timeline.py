@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtGui import QAction, QContextMenuEvent
-from PySide6.QtWidgets import QApplication, QLabel, QMenu, QMessageBox, QPushButton
+from PySide6.QtWidgets import QApplication, QLabel, QMenu, QPushButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.tasks import TaskKind
@@ -22,7 +22,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.commands.command import verdict
-from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchNameDialog, DeleteBranchDialog
+from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchNameDialog
 from hvgui.gui.features.history.recover_dialog import RecoverDialog
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -34,6 +34,7 @@ from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import Timeline
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -303,12 +304,12 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     story.give("time.go-on")
     dialog = story.window.findChild(BranchNameDialog)
     assert dialog is not None
-    assert dialog.line.text() == "From 00:00:05.0"
-    accept = dialog.findChild(QPushButton, "branch name accept")
+    assert dialog.name.control.text() == "From 00:00:05.0"
+    accept = dialog.findChild(QPushButton, "apply")
     assert accept is not None
-    dialog.line.setText("Main")
+    dialog.name.control.setText("Main")
     assert not accept.isEnabled()
-    dialog.line.setText("What if")
+    dialog.name.control.setText("What if")
     accept.click()
     story.until(lambda: story.timeline.branch_name == "What if")
     assert story.is_present()
@@ -338,7 +339,7 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches.rename_button.click()
     naming = branches.findChild(BranchNameDialog)
     assert naming is not None
-    naming.line.setText("Second thoughts")
+    naming.name.control.setText("Second thoughts")
     naming.accept()
     story.until(lambda: any(one.name == "Second thoughts" for one in story.timeline.branches))
     branches.choose(main)
@@ -349,12 +350,12 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches.choose(what_if)
     story.until(branches.delete_button.isEnabled)
     branches.delete_button.click()
-    asking = branches.findChild(DeleteBranchDialog)
+    asking = branches.findChild(Question, "delete branch dialog")
     assert asking is not None
-    label = asking.findChild(QLabel, "delete branch words")
+    label = asking.findChild(QLabel, "consequences")
     assert label is not None
     assert "1 command" in label.text()
-    delete = asking.findChild(QPushButton, "delete branch")
+    delete = asking.findChild(QPushButton, "apply")
     assert delete is not None
     delete.click()
     story.until(lambda: len(story.timeline.branches) == 1)
@@ -444,7 +445,7 @@ def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     story.until(lambda: story.window.findChild(RecoverDialog) is not None)
     dialog = story.window.findChild(RecoverDialog)
     assert dialog is not None
-    assert "damaged.hvlab is damaged" in dialog.words
+    assert "damaged.hvlab is damaged" in dialog.findChild(QLabel, "damage").text()
     dialog.recover_button.click()
     story.until(lambda: "were recovered to" in dialog.words)
     assert "At least 1 command" in dialog.words
@@ -494,11 +495,11 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     assert story.window.band.isVisible()
     for close in (story.window.close, partial(story.app.open, WhatToOpen(sample="small-business"))):
         close()
-        question = story.window.findChild(QMessageBox, "unsaved lab")
+        question = story.window.findChild(Question, "unsaved lab")
         assert question is not None
         assert "moved, deleted, or replaced" in question.informativeText()
         question.reject()
-        story.until(lambda: story.window.findChild(QMessageBox, "unsaved lab") is None)
+        story.until(lambda: story.window.findChild(Question, "unsaved lab") is None)
         assert story.window.isVisible()
         assert story.vm(vm).state is VmState.PAUSED
     story.app._save_as(tmp_path / "saved.hvlab")

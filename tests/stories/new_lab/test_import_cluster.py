@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtWidgets import QDialog, QLabel, QPlainTextEdit
+from PySide6.QtWidgets import QDialog
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy, ReadClusterPage
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.form_dialog import FormDialog
 from small_cluster import small_record
 from user_actions import cluster_of, press, run_command, visible_page, visible_widget
 
@@ -41,9 +41,7 @@ def set_script(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[...,
 
 
 def shown_text(page: ReadClusterPage) -> str:
-    label = page.findChild(QLabel, "told")
-    assert label is not None
-    return label.text()
+    return page.answer.text
 
 
 def test_cluster_is_read_again_and_lab_notes_are_kept(
@@ -56,7 +54,7 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
     page = visible_page(app, "read cluster")
     assert isinstance(page, ReadClusterPage)
     dialog = page.window()
-    assert isinstance(dialog, PageDialog)
+    assert isinstance(dialog, FormDialog)
     assert page["cluster"].value == record.name
     page["kept file"].value = tmp_path / "newer.json"
 
@@ -86,7 +84,7 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
     assert view is not None
     view.folders.add_folder("Shop")
     bridge, window = app.bridge, changes.window()
-    assert isinstance(window, PageDialog)
+    assert isinstance(window, FormDialog)
     press(qtbot, window)
     qtbot.waitUntil(lambda: app.bridge is not bridge and app.bridge is not None)
     vm = cluster_of(app).vms[first.id]
@@ -101,15 +99,13 @@ def test_dialog_shows_the_command_and_accepts_a_file_without_powershell(
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     page = ReadClusterPage()
-    qtbot.addWidget(page)
-    page.show()
+    dialog = FormDialog(page, None)
+    dialog.show()
     assert page.source.value is ReadBy.FILE
     page.cluster.value = "OFFICE"
-    line = page.findChild(QPlainTextEdit)
-    assert line is not None
-    assert line.toPlainText().endswith("-File Collect-HvguiInventory.ps1 -Cluster OFFICE")
+    assert page.copy_line.commands.endswith("-File Collect-HvguiInventory.ps1 -Cluster OFFICE")
     page.sample.value, page.history.value = 300, False
-    assert line.toPlainText().endswith("-Cluster OFFICE -SampleSeconds 300 -WithoutHistory")
+    assert page.copy_line.commands.endswith("-Cluster OFFICE -SampleSeconds 300 -WithoutHistory")
     assert page.why_not() == "Select the file that the collector wrote."
     (tmp_path / "office.json").write_text(json.dumps(inventory_of(small_record())), encoding="utf-8")
     page.file.value = tmp_path / "office.json"
@@ -120,4 +116,4 @@ def test_dialog_shows_the_command_and_accepts_a_file_without_powershell(
         page.pressed()
     assert small_record().vms[0].name not in (tmp_path / "shared.json").read_text(encoding="utf-8")
     assert small_record().vms[0].name in (tmp_path / "shared.key.json").read_text(encoding="utf-8")
-    page.rest()
+    dialog.close()

@@ -14,7 +14,7 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.tables.headings import ColumnMeaning
 from hvgui.exchange.vhd.errors import StoppedError
-from hvgui.gui.features.new_lab.import_table import TableWizard
+from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.opening import TableFound, WhatToOpen, open_lab
 from hvgui.gui.shell.window_services import describes_vms
@@ -37,45 +37,45 @@ def app_without_lab(qtbot: QtBot, styled_application: QApplication) -> Iterator[
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
-def opened(qtbot: QtBot, app: Application, path: Path) -> TableWizard:
+def opened(qtbot: QtBot, app: Application, path: Path) -> TableDialog:
     app.window.services.open_path(str(path))
-    qtbot.waitUntil(lambda: app.window.findChild(TableWizard) is not None)
-    wizard = app.window.findChild(TableWizard)
-    assert wizard is not None
-    return wizard
+    qtbot.waitUntil(lambda: app.window.findChild(TableDialog) is not None)
+    dialog = app.window.findChild(TableDialog)
+    assert dialog is not None
+    return dialog
 
 
-def click_next(qtbot: QtBot, wizard: TableWizard) -> None:
-    assert wizard.next.isEnabled(), wizard.why.text()
-    qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
+def click_next(qtbot: QtBot, dialog: TableDialog) -> None:
+    assert dialog.buttons.main.isEnabled(), dialog.why.text()
+    qtbot.mouseClick(dialog.buttons.main, Qt.MouseButton.LeftButton)
 
 
 def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
-    wizard = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(60, 2)))
-    machines, target = wizard.machines, wizard.target
-    assert wizard.page is machines  # an export names its columns itself
+    dialog = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(60, 2)))
+    machines, target = dialog.machines, dialog.target
+    assert dialog.page is machines  # an export names its columns itself
     group = machines.tree.topLevelItem(0)
     assert group is not None
     assert [group.child(row).isHidden() for row in (0, 7, 50)] == [False, True, True]  # on, off, a template
     qtbot.mouseClick(machines.with_off.control, Qt.MouseButton.LeftButton)
     assert not group.child(7).isHidden()
     group.child(0).setCheckState(0, Qt.CheckState.Unchecked)
-    click_next(qtbot, wizard)
+    click_next(qtbot, dialog)
     assert target.source.value == "hosts"
-    assert "58 VMs on 2 nodes" in target.answer.figures.text()
+    assert "58 VMs on 2 nodes" in target.panel.figures.text()
     target.source.value = "new"
     target.count.value, target.memory.value = 3, 200 * GIB
-    qtbot.waitUntil(lambda: "58 VMs on 3 nodes" in target.answer.figures.text())
-    assert target.answer.n_minus_1.text() == "N-1 capacity: No. See which VMs don't fit"
-    qtbot.mouseClick(target.answer.n_minus_1, Qt.MouseButton.LeftButton)
-    failed = target.answer.losses.topLevelItem(0)
+    qtbot.waitUntil(lambda: "58 VMs on 3 nodes" in target.panel.figures.text())
+    assert target.panel.n_minus_1.text() == "N-1 capacity: No. See which VMs don't fit"
+    qtbot.mouseClick(target.panel.n_minus_1, Qt.MouseButton.LeftButton)
+    failed = target.panel.losses.topLevelItem(0)
     assert failed is not None
     assert failed.text(0) == "NODE1"
     assert failed.child(0).text(0).startswith("vm000")
-    assert target.answer.take.text() == "&Use 4 nodes"
+    assert target.panel.take.text() == "&Use 4 nodes"
     target.memory.value = 512 * GIB
-    qtbot.waitUntil(lambda: target.answer.n_minus_1.text() == "N-1 capacity: Yes")
-    click_next(qtbot, wizard)
+    qtbot.waitUntil(lambda: target.panel.n_minus_1.text() == "N-1 capacity: Yes")
+    click_next(qtbot, dialog)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None)
     assert app_without_lab.bridge is not None
     cluster = app_without_lab.bridge.cluster
@@ -87,24 +87,24 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
 def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
-    wizard = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(20, 2)))
-    target = wizard.target
-    click_next(qtbot, wizard)
+    dialog = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(20, 2)))
+    target = dialog.target
+    click_next(qtbot, dialog)
     target.source.value, target.kind.value = "new", "direct"
-    qtbot.waitUntil(lambda: "Pool: 12 drives sold as 3.84 TB" in target.answer.figures.text())
+    qtbot.waitUntil(lambda: "Pool: 12 drives sold as 3.84 TB" in target.panel.figures.text())
     assert (target.storage.control.isVisible(), target.drives.control.isVisible()) == (False, True)
     assert not target.years.isVisible()
     target.growth.value, target.years.value = 20, 3
     assert (target.years.isVisible(), target.plan.growth) == (True, pytest.approx(1.2**3))
     target.growth.value = 0
     target.resiliency.value = Resiliency.DUAL_PARITY
-    qtbot.waitUntil(lambda: "as dual parity" in target.answer.figures.text())
-    assert (target.count.value, target.answer.n_minus_1.text()) == (4, "N-1 capacity: Yes")
+    qtbot.waitUntil(lambda: "as dual parity" in target.panel.figures.text())
+    assert (target.count.value, target.panel.n_minus_1.text()) == (4, "N-1 capacity: Yes")
     target.count.value = 3
-    qtbot.waitUntil(target.answer.take.isVisible)
-    assert wizard.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
-    qtbot.mouseClick(target.answer.take, Qt.MouseButton.LeftButton)
-    click_next(qtbot, wizard)
+    qtbot.waitUntil(target.panel.take.isVisible)
+    assert dialog.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
+    qtbot.mouseClick(target.panel.take, Qt.MouseButton.LeftButton)
+    click_next(qtbot, dialog)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None)
     assert app_without_lab.bridge is not None
     pool = app_without_lab.bridge.cluster.pool
@@ -115,17 +115,17 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
 def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Maschine;Kerne;Speicher GB\nA;2;4,5\nB;4;16\n")
-    wizard = opened(qtbot, app_without_lab, path)
-    columns = wizard.columns
-    assert wizard.page is columns
-    assert "no column with the names of the VMs" in wizard.why.text()
+    dialog = opened(qtbot, app_without_lab, path)
+    columns = dialog.columns
+    assert dialog.page is columns
+    assert "no column with the names of the VMs" in dialog.why.text()
     columns.meanings[ColumnMeaning.NAME].value = "Maschine"
     columns.meanings[ColumnMeaning.VCPUS].value = "Kerne"
     columns.meanings[ColumnMeaning.MEMORY].value = "Speicher GB"
     assert "A: 2 processors, 4.5 GB of memory" in columns.reading.understood.text()
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None)
     again = opened(qtbot, app_without_lab, path)
     assert again.columns.columns[ColumnMeaning.MEMORY] == "Speicher GB"
@@ -138,9 +138,9 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
 ) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name;CPUs;Memory;Owner\n" + "".join(f"V{number};2;204.800;Ann\n" for number in range(9)))
-    wizard = opened(qtbot, app_without_lab, path)
-    reading, target = wizard.columns.reading, wizard.target
-    assert (wizard.why.text(), wizard.next.isEnabled()) == ("Answer the question about the numbers.", False)
+    dialog = opened(qtbot, app_without_lab, path)
+    reading, target = dialog.columns.reading, dialog.target
+    assert (dialog.why.text(), dialog.buttons.main.isEnabled()) == ("Answer the question about the numbers.", False)
     reading.questions["numbers"].value = "thousands"
     assert "V0: 2 processors, 200 GB of memory" in reading.understood.text()
     reading.questions["Memory"].value = "KB"
@@ -149,15 +149,15 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     unused = reading.uses.topLevelItem(0)
     assert unused is not None
     assert (unused.text(0), unused.child(0).text(0)) == ("Not used (1)", "Owner")
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
-    assert (target.count.value, target.answer.n_minus_1.text()) == (6, "N-1 capacity: Yes")
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
+    assert (target.count.value, target.panel.n_minus_1.text()) == (6, "N-1 capacity: Yes")
     target.count.value = 5
-    qtbot.waitUntil(target.answer.take.isVisible)
-    assert target.answer.n_minus_1.text().startswith("N-1 capacity: No")
-    qtbot.mouseClick(target.answer.take, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(target.panel.take.isVisible)
+    assert target.panel.n_minus_1.text().startswith("N-1 capacity: No")
+    qtbot.mouseClick(target.panel.take, Qt.MouseButton.LeftButton)
     assert target.count.value == 6
-    wizard.reject()
+    dialog.reject()
 
 
 @pytest.mark.thorough
@@ -166,29 +166,29 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
 ) -> None:
     headings = ("Name", "vCPU", "Memory GB", "Disk GB")
     sheets = {"North": [headings, ("web", 2, 40, 50), ("web", 2, 40, 50)], "South": [headings, ("sql", 8, 64, 900)]}
-    wizard = opened(qtbot, app_without_lab, write_workbook(tmp_path / "sites.xlsx", sheets))
-    reading, answer = wizard.columns.reading, wizard.target.answer
+    dialog = opened(qtbot, app_without_lab, write_workbook(tmp_path / "sites.xlsx", sheets))
+    reading, answer = dialog.columns.reading, dialog.target.panel
     assert reading.found.text().startswith("2 VMs with 10 virtual processors, 104 GB of memory")
     assert reading.understood.text().splitlines()[1].startswith("sql: 8 processors, 64 GB")
     south = reading.sheets.topLevelItem(1)
     assert south is not None
     south.setCheckState(0, Qt.CheckState.Unchecked)
     assert reading.found.text().startswith("1 VM with 2 virtual processors")
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
     assert answer.n_minus_1.text() == "N-1 capacity: Unknown"
     assert "Are they the disks of one VM, or separate VMs?" in answer.verdict.text()
     qtbot.mouseClick(answer.ask, Qt.MouseButton.LeftButton)
-    assert wizard.page is wizard.columns
+    assert dialog.page is dialog.columns
     reading.questions["same name"].value = "vms"
     assert not reading.waiting.isVisible()
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
     assert (answer.n_minus_1.text(), answer.ask.isVisible()) == ("N-1 capacity: Yes", False)
     assert "2 VMs on 2 nodes" in answer.figures.text()
-    wizard.target.host_reserve.value = 480 * GIB
+    dialog.target.host_reserve.value = 480 * GIB
     qtbot.waitUntil(lambda: "too large for a node" in answer.proposal.text())
-    wizard.reject()
+    dialog.reject()
 
 
 @pytest.mark.thorough
@@ -196,12 +196,12 @@ def test_answer_that_refuses_the_table_can_be_taken_back(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
     (tmp_path / "a.csv").write_text("Name,Cores,RAM GB\nesx01,8,32\n")
-    wizard = opened(qtbot, app_without_lab, tmp_path / "a.csv")
-    wizard.columns.reading.questions["rows"].value = "hosts"
-    assert ("is a list of hosts" in wizard.why.text(), wizard.next.isEnabled()) == (True, False)
-    wizard.columns.reading.questions["rows"].value = "vms"
-    assert wizard.next.isEnabled()
-    wizard.reject()
+    dialog = opened(qtbot, app_without_lab, tmp_path / "a.csv")
+    dialog.columns.reading.questions["rows"].value = "hosts"
+    assert ("is a list of hosts" in dialog.why.text(), dialog.buttons.main.isEnabled()) == (True, False)
+    dialog.columns.reading.questions["rows"].value = "vms"
+    assert dialog.buttons.main.isEnabled()
+    dialog.reject()
 
 
 def test_json_of_get_vm_is_a_table_when_a_cluster_is_to_be_planned() -> None:
@@ -232,15 +232,15 @@ def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) 
 def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB\nA,2,4\nB,2,8\n")
-    wizard = opened(qtbot, app_without_lab, path)
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
-    answer = wizard.target.answer
-    wizard.target.storage.value = 1024 * GIB
+    dialog = opened(qtbot, app_without_lab, path)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
+    answer = dialog.target.panel
+    dialog.target.storage.value = 1024 * GIB
     qtbot.waitUntil(lambda: "wasn't checked, because the table contains no disk sizes" in answer.verdict.text())
     assert "All VMs fit" not in answer.verdict.text()
     assert "Storage: disk sizes aren't known" in answer.figures.text()
-    wizard.reject()
+    dialog.reject()
 
 
 @pytest.mark.thorough
@@ -249,19 +249,19 @@ def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
 ) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB,Disk GB,Backup LUN GB\nA,2,4,50,900\nB,2,8,50,900\n")
-    wizard = opened(qtbot, app_without_lab, path)
-    verdict, question = wizard.target.answer.verdict, wizard.columns.reading.questions["Backup LUN GB"].control
+    dialog = opened(qtbot, app_without_lab, path)
+    verdict, question = dialog.target.panel.verdict, dialog.columns.reading.questions["Backup LUN GB"].control
     assert isinstance(question, QComboBox)
     assert question.currentText() == "leave it out (assumed)"
-    assert wizard.columns.listed is not None
-    assert wizard.columns.listed.possible_disks == ("Backup LUN GB",)
+    assert dialog.columns.listed is not None
+    assert dialog.columns.listed.possible_disks == ("Backup LUN GB",)
     qtbot.keyClick(question, Qt.Key.Key_End)
     assert question.currentText() == "leave it out"
-    click_next(qtbot, wizard)
-    click_next(qtbot, wizard)
+    click_next(qtbot, dialog)
+    click_next(qtbot, dialog)
     assert "The storage wasn't checked, because its capacity isn't specified." in verdict.text()
     assert ("All VMs fit" in verdict.text(), verdict.property("tone")) == (False, "warning")
-    wizard.target.storage.value = 200 * GIB
+    dialog.target.storage.value = 200 * GIB
     qtbot.waitUntil(lambda: verdict.text() == "All VMs fit, even if any one node fails.")
     assert verdict.property("tone") == "good"
-    wizard.reject()
+    dialog.reject()

@@ -33,7 +33,7 @@ def test_sample_opens_with_its_findings_and_its_files_can_be_saved(
     page["source"].value = ReadBy.FILE
     page.copy_examples(str(tmp_path))
     assert page["inventory file"].value == tmp_path / "inherited-september.json"
-    assert "were saved in" in page.told.text()
+    assert "were saved in" in page.answer.text
     assert main_button(page).isEnabled()
     page.window().close()
     app.window.close()

@@ -37,7 +37,7 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: bool(app.window.findChildren(ChangesPage)))
     changes = visible_widget(app, ChangesPage)
-    assert label_text(changes, "changes heading") == "11 changes since 2026-11-25 08:00"
+    assert label_text(changes, "verdict") == "11 changes since 2026-11-25 08:00."
     press(qtbot, changes.window(), "cancel")
     qtbot.waitUntil(lambda: len(cluster_of(app).readings.by_date) == 2)
     assert len(cluster_of(app).vms) == 120
@@ -47,7 +47,7 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
 
     run_command(app, "file.readings")
     readings = visible_widget(app, ReadingsPage)
-    assert readings.heading.text().startswith("This is the first reading.")
+    assert readings.answer.text.startswith("This is the first reading.")
     press(qtbot, readings.window(), "show findings")
     findings = readings.window().findChild(QListWidget, "findings list")
     assert findings is not None
@@ -56,13 +56,13 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
 
     readings.add_files([str(INVENTORIES / name) for name in ("full-hosts.json", "december.json", "november.json")])
     qtbot.waitUntil(lambda: readings.list.topLevelItemCount() == 2)
-    added, other, repeated = readings.told.text().splitlines()
+    added, other, repeated = readings.result.text().splitlines()
     assert added == "1 reading was added."
     assert other.startswith("full-hosts.json can't be a reading of HVCL01")
     assert repeated.startswith("The lab already has the reading of november.json")
-    assert (readings.heading.text(), readings.changes.topLevelItemCount()) == ("11 changes since 2026-11-25 08:00", 11)
+    assert (readings.answer.text, readings.changes.topLevelItemCount()) == ("11 changes since 2026-11-25 08:00.", 11)
     readings.list.setCurrentIndex(readings.list.model().index(1, 0))
-    assert readings.heading.text() == "This is the first reading. Select a later one to see what has changed."
+    assert readings.answer.text == "This is the first reading. Select a later one to see what has changed."
     long = "Dynamic Memory of 512 MB to 1,024 GB"
     readings.changes.show_changes([InventoryChange(ChangeKind.CHANGED, "VM", "SQL1", long, "static memory")])
     assert readings.changes.columnWidth(2) > readings.changes.fontMetrics().horizontalAdvance(long) > 200

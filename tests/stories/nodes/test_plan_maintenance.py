@@ -103,7 +103,7 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert "would replace plan.html" in page.why_not()
     page.file.value = tmp_path / "night"
     press(qtbot, page.window())
-    qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text())
+    qtbot.waitUntil(lambda: "The runbook was saved as" in page.answer.text)
     assert "Suspend-ClusterNode" in (tmp_path / "night.ps1").read_text("utf-8-sig")
     assert not is_another_page(tmp_path / "night.html"), "a runbook may replace its own list of steps"
     page.window().close()

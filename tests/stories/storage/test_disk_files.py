@@ -25,7 +25,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
-from hvgui.gui.widgets.forms.file_forms import WorkPage
+from hvgui.gui.widgets.file_page import FilePage
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.worker_thread import Channel
 from lockstep import PATIENCE_SECONDS
@@ -52,16 +52,16 @@ def _open(window: MainWindow, command: str, kind: type[P]) -> P:
     return next(one for one in window.findChildren(kind) if one.isVisible())
 
 
-def _do(qtbot: QtBot, page: WorkPage, what: object) -> str:
+def _do(qtbot: QtBot, page: FilePage, what: object) -> str:
     page["type" if isinstance(what, VhdType) else "doing"].value = what
     press(qtbot, page)
     qtbot.waitUntil(lambda: not page.work.is_busy)
-    return page.told.text()
+    return page.answer.text
 
 
 def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
-    new = _open(window, "disk-file.new", WorkPage)
+    new = _open(window, "disk-file.new", FilePage)
     new["disk file"].value = base
     assert not main_button(new).isEnabled()
     new["size"].value = 100 * GIB
@@ -70,13 +70,13 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
     new["parent file"].value = base
     assert "was created with 100 GB" in _do(qtbot, new, VhdType.DIFFERENCING)
     press(qtbot, new, "cancel")
-    look = _open(window, "disk-file.edit", WorkPage)
+    look = _open(window, "disk-file.edit", FilePage)
     look["disk file"].value = child
     names = [look.findChild(DiskInspection).chain.topLevelItem(row).text(0) for row in range(2)]  # type: ignore[union-attr]
     assert names == ["child.avhd", "base.vhd"]
-    assert "No errors were found." in look.findChild(DiskInspection).told.toPlainText()
+    assert "No errors were found." in look.inspection.findings.toPlainText()
     press(qtbot, look, "cancel")
-    edit = _open(window, "disk-file.edit", WorkPage)
+    edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = child
     edit["doing"].value = "expand"
     assert "has the size of its parent" in label_text(edit, "problems")
@@ -92,23 +92,23 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
 
 
 def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
-    new = _open(window, "disk-file.new", WorkPage)
+    new = _open(window, "disk-file.new", FilePage)
     new["disk file"].value = tmp_path / "disk"
     new["size"].value = GIB
     assert "disk.vhdx was created" in _do(qtbot, new, VhdType.DYNAMIC)
     press(qtbot, new, "cancel")
-    edit = _open(window, "disk-file.edit", WorkPage)
+    edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = tmp_path / "disk.vhdx"
     edit["new file"].value = tmp_path / "old.vhd"
     assert _do(qtbot, edit, "convert-dynamic") == "Done."
     press(qtbot, edit, "cancel")
-    look = _open(window, "disk-file.edit", WorkPage)
+    look = _open(window, "disk-file.edit", FilePage)
     look["disk file"].value = tmp_path / "disk.vhdx"
-    told = look.findChild(DiskInspection).told.toPlainText()
+    told = look.inspection.findings.toPlainText()
     assert "VHDX, unique ID" in told
     assert "No errors were found." in told
     look["disk file"].value = tmp_path / "old.vhd"
-    assert "VHD, unique ID" in look.findChild(DiskInspection).told.toPlainText()
+    assert "VHD, unique ID" in look.inspection.findings.toPlainText()
     press(qtbot, look, "cancel")
 
 
@@ -129,7 +129,7 @@ def test_long_conversion_is_canceled(
         for number in range(4):
             writer.write(number * 64 * MIB, b"\1" * 2 * MIB)
         writer.finish()
-    edit = _open(window, "disk-file.edit", WorkPage)
+    edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = path
     edit["new file"].value = tmp_path / "fixed.vhd"
     edit["doing"].value = "convert-fixed"
@@ -138,7 +138,7 @@ def test_long_conversion_is_canceled(
     press(qtbot, edit, "cancel")
     may_go_on.set()
     qtbot.waitUntil(lambda: not edit.work.is_busy)
-    assert edit.told.text() == "Canceled. Nothing was changed."
+    assert edit.answer.text == "Canceled. Nothing was changed."
     assert [one.name for one in tmp_path.iterdir()] == ["big.vhd"]
     press(qtbot, edit, "cancel")
 
@@ -149,11 +149,11 @@ def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: 
     create_disk(child, VhdType.DIFFERENCING, parent=base)
     (tmp_path / "away").mkdir()
     moved = base.rename(tmp_path / "away" / "moved.vhd")
-    look = _open(window, "disk-file.edit", WorkPage)
+    look = _open(window, "disk-file.edit", FilePage)
     look["disk file"].value = child
-    assert "its parent base.vhd is missing" in look.findChild(DiskInspection).told.toPlainText()
+    assert "its parent base.vhd is missing" in look.inspection.findings.toPlainText()
     press(qtbot, look, "cancel")
-    edit = _open(window, "disk-file.edit", WorkPage)
+    edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = child
     assert "is missing" in label_text(edit, "problems")
     edit["parent file"].value = moved

@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QCheckBox, QDialog, QLabel, QMenu, QMessageBox, QWidget
+from PySide6.QtWidgets import QCheckBox, QDialog, QLabel, QMenu, QWidget
 
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.tasks import MigrationResult
@@ -41,6 +41,7 @@ from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.vm_settings.window import SettingsWindow, UnsavedSettings
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.settings import RenameVm
@@ -451,7 +452,7 @@ def test_tour_says_that_it_opens_another_lab(newcomer: Newcomer) -> None:
     newcomer.until(lambda: window.panes is not None)
     name = newcomer.app.bridge.name
     trigger(window.registry.actions["help.tour"])
-    question = window.findChild(QMessageBox, "open tour")
+    question = window.findChild(Question, "open tour")
     assert "opens another lab" in question.text()
     assert "live migration" in question.informativeText()
     assert newcomer.app.bridge.name == name

@@ -9,6 +9,7 @@ from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.command_palette import CommandPalette
+from hvgui.gui.shell.own_cluster_dialog import OwnClusterDialog
 from hvgui.gui.style.settings import recent_files
 from hvgui.requests.vms.lifecycle import PauseVm
 from newcomer import Newcomer
@@ -84,14 +85,16 @@ def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newco
 @pytest.mark.thorough
 def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer) -> None:
     user = newcomer
-    for card, word in (("welcome read", "Read"), ("welcome connect", "Connect")):
+    for way, word in (("read", "Read"), ("connect", "Connect")):
         user.clicks("welcome own")
-        user.clicks(card)
+        user.sees(OwnClusterDialog).way.value = way
+        user.clicks("apply")
         dialog = user.sees(QDialog)
         assert word in dialog.windowTitle()
         dialog.close()
     user.clicks("welcome own")
-    user.clicks("welcome practice")
+    user.sees(OwnClusterDialog).way.value = "practice"
+    user.clicks("apply")
     user.until(lambda: user.app.bridge)
     assert user.bridge.following.is_practice
 

@@ -110,7 +110,7 @@ def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished
     qtbot.waitUntil(lambda: "Still in progress, and left out: Start SPARE." in _words_in(page))
     page.file.value = tmp_path / "Runbook GROVE.ps1"
     press(qtbot, page.window())
-    qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text())
+    qtbot.waitUntil(lambda: "The runbook was saved as" in page.answer.text)
     assert '-File "Runbook GROVE.ps1" -WhatIf' in page.file.value.read_text("utf-8-sig")
     page.window().reject()
 

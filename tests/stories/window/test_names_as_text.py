@@ -29,11 +29,11 @@ from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, link_ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.vm_settings.window import SettingsWindow
-from hvgui.gui.widgets.wizard import Wizard
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from lockstep import finish_deferred_work
@@ -166,9 +166,9 @@ def _pages(window: QWidget) -> Iterator[None]:
         window.show_page(name)
         _show()
         yield
-    while isinstance(window, Wizard) and window.next.isEnabled():
+    while isinstance(window, TableDialog) and window.buttons.main.isEnabled():
         before = window.page
-        window.next.click()
+        window.buttons.main.click()
         _show()
         if not isValid(window) or not window.isVisible() or window.page is before:
             return

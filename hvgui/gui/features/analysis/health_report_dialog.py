@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-import os
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.files.atomic_write import with_extension, write_files_atomically
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.validation import view_report
-from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
+from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
+from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.forms.fields import check_box
-from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.messages.errors import LabError
 
@@ -27,10 +27,9 @@ if TYPE_CHECKING:
     from hvgui.lab.running.cluster_session import ClusterSession
 
 _LOOK_SECONDS = 0.1
-_WIDTH = 600
 
 
-class HealthReportPage(WorkPage):
+class HealthReportPage(FilePage):
     """The report describes the moment at which it is saved."""
 
     def __init__(self, bridge: Bridge) -> None:
@@ -41,27 +40,24 @@ class HealthReportPage(WorkPage):
         self.file = path_field("report file", tr("&File"), str(proposed), asks=PathKind.NEW_FILE, kinds=kinds)
         self.opens = check_box("open report", tr("&Open it in the browser"), True)
         words = tr("One page with the findings, their fixes and what has changed. Your browser can print it as a PDF.")
-        title, rows = tr("Health report on {cluster}", cluster=name), (Explanation(words), self.file, self.opens)
-        super().__init__(title, rows, self._saving, name="health report", verb=tr("Save report"))
-        self.min_width = _WIDTH
-        self.file.changed.connect(self._show_replaced_file)
-        self._show_replaced_file()
+        title = tr("Health report on {cluster}", cluster=name)
+        super().__init__(title, "health report", (self.file, self.opens), verb=tr("Save report"), about=words)
+        self.recheck()
 
     @property
     def _path(self) -> Path | None:
         typed = self.file.value
         return None if typed is None else with_extension(typed, ".html", ".htm")
 
-    def _show_replaced_file(self) -> None:
-        path = self._path
-        is_there = path is not None and os.path.isfile(path)  # noqa: PTH113  it never raises
-        set_tone(self.told, "")
-        self.told.setText(tr("{file} will be replaced.", file=path.name) if path is not None and is_there else "")
+    def written_files(self) -> Sequence[WrittenFile]:
+        if self._path is None:
+            return ()
+        return (WrittenFile(self._path, tr("The report, as a web page that needs no other files")),)
 
-    def _saving(self) -> FileJob:
+    def planned_work(self) -> FileJob:
         path, session = self._path, self._session
         if path is None or path.is_dir():
-            raise ValueError(tr("enter the name of a file"))
+            raise IncompleteError(tr("enter the name of a file"))
         if not path.parent.is_dir():
             raise ValueError(tr("the folder doesn't exist"))
 
@@ -72,11 +68,11 @@ class HealthReportPage(WorkPage):
 
         return work
 
-    def _ended(self, sentence: str, went_well: bool) -> None:
-        if went_well:
-            remember_folder(self._saved)
-        wrong = view_report(self._saved) if went_well and self.opens.value else ""
-        super()._ended(wrong or sentence, went_well and not wrong)
+    def on_success(self, sentence: str) -> None:
+        super().on_success(sentence)
+        remember_folder(self._saved)
+        if self.opens.value and (failure := view_report(self._saved)):
+            self.answer.show_sentence(failure, Rating.WARNING)
 
 
 def _proposed_path(cluster: str) -> Path:
@@ -102,6 +98,6 @@ def _checked_page(session: ClusterSession, watch: Watch) -> str:
 def open_health_report(context: CommandContext) -> None:
     """Open the dialog over the window."""
     if context.bridge is not None:
-        dialog = PageDialog(HealthReportPage(context.bridge), context.parent)
+        dialog = FormDialog(HealthReportPage(context.bridge), context.parent)
         context.bridge.destroyed.connect(dialog.reject)
         dialog.open()

@@ -5,10 +5,11 @@ from __future__ import annotations
 from concurrent.futures import Future
 
 from PySide6.QtCore import QTimer
-from PySide6.QtWidgets import QLabel, QProgressBar
+from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
 
 from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.releases.profiles import TEST_LAB
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
@@ -16,10 +17,14 @@ from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.terms import clock_text
-from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
-from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.controls import (
+    WrappedLabel,
+    spring,
+    vbox,
+    with_name,
+)
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 
 _LOOK_MS = 200
@@ -27,18 +32,19 @@ _LOOK_MS = 200
 _BARS = BarStyle(34, 16, label_width=110, min_width=480, min_height=7 * 34)
 
 
-class ReleaseComparison(Page):
+class ReleaseComparison(AnswerPage):
     """Simulates again whenever a different scenario is selected."""
 
     def __init__(self, bridge: Bridge, node: NodeId) -> None:
-        super().__init__("", "", "release comparison")
+        picture = QWidget()
+        super().__init__("", "release comparison", (), picture)
         self._bridge, self._node = bridge, node
         name = bridge.cluster.nodes[node].name
         self.choice = with_name(ChoiceBox(_choices(name), Mishap.NODE_FAILS), "mishap", tr("What happens"))
         own = bridge.cluster.profile
         self._own = "2008 R2" if own.name == TEST_LAB else own.title
         self.bars = BarChart("release bars", tr("Interruption by release"), _BARS, self)
-        self.reason = WrappedLabel("", self, name="release reason", role="muted")
+        self.reason = WrappedLabel("", picture, name="release reason", role="muted")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.bar.setRange(0, 0)
         self.bar.setTextVisible(False)
@@ -58,10 +64,10 @@ class ReleaseComparison(Page):
             self,
             role="muted",
         )
-        label = QLabel(tr("&What happens:"), self)
+        label = QLabel(tr("&What happens"), self)
         label.setBuddy(self.choice)
-        row = hbox(label, (self.choice, 1), spacing=12)
-        add_layout(self.column, vbox(about, row, self.bar, self.bars, self.reason, spring(), spacing=12))
+        self.add_rows((label, self.choice, about))
+        picture.setLayout(vbox(self.bar, self.bars, self.reason, spring(), margins=0, spacing=12))
         self.ask()
 
     def ask(self) -> None:
@@ -72,6 +78,7 @@ class ReleaseComparison(Page):
         # Results for another failure would be mistaken for this one's.
         self.bars.show_bars(())
         self.reason.setText("")
+        self.answer.show_sentence(tr("Simulating it on each release..."))
         self.asker.ask_once()
 
     def _ask(self) -> Future[tuple[ReleaseCourse, ...]]:
@@ -95,12 +102,13 @@ class ReleaseComparison(Page):
         others = ""
         if self._bridge.cluster.resiliency != ResiliencySettings():
             others = tr("This cluster has custom compute resiliency settings.")
-        self.reason.setText(" ".join(filter(None, (_reason(self.choice.chosen), others, moment))))
+        self.answer.show_sentence(_reason(self.choice.chosen), Rating.IN_PROGRESS)
+        self.reason.setText(f"{others} {moment}".strip())
 
     def _failed(self, why: str) -> None:
         self._ended()
         self.bars.hide()
-        self.reason.setText(no_answer(why))
+        self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
     def rest(self) -> None:
         self._look.stop()

@@ -6,18 +6,19 @@ from collections.abc import Callable, Iterable, Sequence
 from datetime import date
 from typing import Generic, TypeVar
 
+from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import CapacityReport, NewVmSize
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_month
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity
-from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.lab.capacity.report import CapacityError, check_like
@@ -35,16 +36,34 @@ _USUAL_SIZE = NewVmSize(8 * GIB, 2, 100 * GIB)
 _MONTHS_AHEAD, _MAX_DRIVES, _MAX_SOCKETS = 36, 24, 8
 
 
-class ValuePage(FormPage, Generic[T]):
+class ValuePage(AnswerPage, Generic[T]):
     """A form whose result is one value. `read` raises CapacityError if the value makes no sense."""
 
+    form_width = 440
+    opening_size = QSize(860, 420)
+
     def __init__(
-        self, title: str, name: str, rows: Sequence[QWidget], read: Callable[[], T], use: Callable[[T], object]
+        self,
+        title: str,
+        name: str,
+        about: str,
+        rows: Sequence[QWidget],
+        read: Callable[[], T],
+        use: Callable[[T], object],
     ) -> None:
-        super().__init__(title, "", name, rows)
+        super().__init__(title, name, rows)
+        self.about = about
+        self.cancel_text = tr("Cancel")
         self._read, self._use = read, use
         self.next_text = tr("Calculate")
-        self.column.addStretch()
+        self.changed.connect(self._show_answer)
+        self._show_answer()
+
+    def _show_answer(self) -> None:
+        if reason := self.why_not():
+            self.answer.show_sentence(reason, Rating.BAD)
+        else:
+            self.answer.show_sentence(self.about, Rating.IN_PROGRESS)
 
     def why_not(self) -> str:
         if unread := next((why for field in self.fields if (why := field.why_unread())), ""):
@@ -80,13 +99,14 @@ def _size_fields(
     return (memory, vcpus, disks), read
 
 
-def size_page(cluster: Cluster, report: CapacityReport | None, use: Callable[[NewVmSize], object]) -> FormPage:
+def size_page(cluster: Cluster, report: CapacityReport | None, use: Callable[[NewVmSize], object]) -> AnswerPage:
     """Return the page that asks for the size in which the room is counted."""
     rows, read = _size_fields(cluster, report)
-    return ValuePage(tr("Size of new VMs"), "new vm size", rows, read, use)
+    about = tr("Capacity will count how many more VMs of this size fit.")
+    return ValuePage(tr("Size of new VMs"), "new vm size", about, rows, read, use)
 
 
-def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionWish], object]) -> FormPage:
+def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionWish], object]) -> AnswerPage:
     """Return the page that asks for one more option."""
     kinds = {"vms": "Planned new VMs", "memory": "More memory", "nodes": "More nodes", "drives": "More drives"}
     kinds["model"] = "Replace all nodes with another model"
@@ -128,9 +148,9 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
             return MemoryOption(_node_bytes(memory))
         return ReplacementOption(processor.value, _node_bytes(memory), sockets.value, nodes.value)
 
-    note = Explanation(tr("It's tried on a copy, so the lab isn't changed."))
-    rows: list[QWidget] = [kind, vms, day, like, *size_rows, nodes, node, processor, sockets, memory, drives, note]
-    return ValuePage(tr("Add an option"), "capacity option", rows, read, use)
+    about = tr("The option is tried on a copy, so the lab isn't changed. Capacity then lists it with the others.")
+    rows: list[QWidget] = [kind, vms, day, like, *size_rows, nodes, node, processor, sockets, memory, drives]
+    return ValuePage(tr("Add an option"), "capacity option", about, rows, read, use)
 
 
 def _newest_processor(cluster: Cluster, like: Node, keys: Iterable[str]) -> str:

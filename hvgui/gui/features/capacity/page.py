@@ -28,9 +28,9 @@ from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import hbox, link_button, vbox, with_name
-from hvgui.gui.widgets.dialogs import Page, PageDialog
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.finding_list import AT_FIRST
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.lab.capacity.report import MORE_HISTORY, TOO_LITTLE_HISTORY
 from hvgui.lab.messages.errors import REHEARSAL_CANCELED
 
@@ -189,8 +189,8 @@ class CapacityPage(QWidget):
         if self.answers.report is not None:
             self._open(option_page(self._bridge.cluster, self.answers.report, self._add_option))
 
-    def _open(self, page: Page) -> None:
-        dialog = PageDialog(page, self._context.parent)
+    def _open(self, page: AnswerPage) -> None:
+        dialog = FormDialog(page, self._context.parent)
         self.destroyed.connect(dialog.reject)
         dialog.open()
 

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.basis import capitalized
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import text
-from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import LONGEST_NOTE, accept
 
@@ -32,16 +34,17 @@ def accept_risk(finding: HealthFinding, context: CommandContext) -> RequestPage:
     )
 
 
-def basis_dialog(report: HealthReport, parent: QWidget) -> PageDialog:
+def basis_dialog(report: HealthReport, parent: QWidget) -> FormDialog:
     """Return the dialog that lists what the check assumes, leaves out and covers."""
     rows: list[QWidget] = []
     for title, phrases in (("Assumed", report.assumed), ("Not checked", report.not_checked)):
         if phrases:
             lines = "\n".join(f"• {capitalized(phrase)}" for phrase in phrases)
             rows += (Explanation(tr(title), role="strong"), Explanation(lines, role="", name=title.lower()))
+    checked: list[QWidget] = []
     if report.checked:
-        checked = f"{capitalized('; '.join(report.checked))}."
-        rows += (Explanation(tr("Checked"), role="strong"), Explanation(checked, role="", name="checked"))
-    page = FormPage(tr("Data sources"), "", "health basis", rows)
-    page.next_text, page.cancel_text = "", tr("Close")
-    return PageDialog(page, parent)
+        sentence = f"{capitalized('; '.join(report.checked))}."
+        checked += (Explanation(tr("Checked"), role="strong"), Explanation(sentence, name="checked"))
+    page = AnswerPage(tr("Data sources"), "health basis", checked, PictureArea(form_of(rows)))
+    page.answer.show_sentence(tr("Health can only judge what is known about this cluster."), Rating.IN_PROGRESS)
+    return FormDialog(page, parent)

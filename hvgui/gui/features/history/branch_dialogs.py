@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any
+from functools import partial
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QSize, Qt, Signal
 from PySide6.QtGui import QFont, QGuiApplication
 from PySide6.QtWidgets import (
     QAbstractItemView,
-    QDialog,
     QLabel,
-    QLineEdit,
     QPushButton,
     QSplitter,
     QTreeWidget,
@@ -21,18 +18,26 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.undo import branch_of
-from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import hbox, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    hbox,
+    push_button,
+    vbox,
+)
 from hvgui.gui.widgets.finding_list import FindingList, lines_of
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
+from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.lists import listing, tree_listing
+from hvgui.gui.widgets.question import Question
 
 if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
@@ -57,40 +62,30 @@ _ICONS = {
 _LONGEST = 80
 
 
-class BranchesDialog(QDialog):
+class BranchesDialog(FormDialog):
     """Opens beside the window and follows the timeline."""
 
     def __init__(self, past: UndoController, context: CommandContext) -> None:
-        super().__init__(context.parent)
-        self.setObjectName("branches dialog")
-        self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        self.setWindowTitle(tr("Branches"))
+        about = "A branch is a separate history of the lab. To create one, go to a moment on the timeline and select "
+        about += "Create branch from here."
+        picture = QSplitter(Qt.Orientation.Vertical)
+        page = AnswerPage(tr("Branches"), "branches", (Explanation(tr(about)),), picture)
+        page.form_width = 260
+        page.opening_size = QSize(1080, 600)
+        super().__init__(page, context.parent)
         self._past = past
-        self._compared: Future[Any] | None = None
         self._shown: Timeline | None = None
-        self._asked_about = -1
-        self._heading = QLabel(
-            tr(
-                "A branch is a separate history of the lab. To create one, go to a moment on the timeline and select "
-                "Create branch from here."
-            ),
-            self,
-        )
-        self._heading.setProperty("role", "muted")
-        self._heading.setWordWrap(True)
+        self._query = LiveQuery("compare branches", past.bridge, self)
         self.tree = self._made_tree()
         self.comparison = ComparisonView(self)
+        self._query.answered.connect(self.comparison.show_comparison)
+        self._query.failed.connect(self.comparison.show_message)
         self.comparison.hide()
-        self.live_button = self._button("branch live", tr("Switch to branch"), self.live)
-        self.rename_button = self._button("branch rename", tr("Rename..."), self.rename)
-        self.compare_button = self._button("branch compare", tr("Compare"), self.compare)
-        self.delete_button = self._button("branch delete", tr("Delete..."), self.delete)
-        self.close_button = self._button("branch close", tr("Close"), self.reject)
-        self._why = QLabel(self)
-        self._why.setObjectName("branch reason")
-        self._why.setProperty("role", "muted")
-        self._why.setWordWrap(True)
-        self._lay_out()
+        self.live_button = push_button(tr("Switch to branch"), "branch live", self.live)
+        self.rename_button = push_button(tr("Rename..."), "branch rename", self.rename)
+        self.compare_button = push_button(tr("Compare"), "branch compare", self.compare)
+        self.delete_button = push_button(tr("Delete..."), "branch delete", self.delete)
+        self._lay_out(picture)
         self.tree.itemSelectionChanged.connect(self._update_buttons)
         self.tree.itemActivated.connect(self._activated)
         past.changed.connect(self.refresh)
@@ -124,10 +119,9 @@ class BranchesDialog(QDialog):
             return
         for mark in self.chosen()[:1]:
             taken = tuple(one.name for one in timeline.branches if one.id != mark.id)
-            about = tr("New name for {name}:", name=mark.name)
-            dialog = BranchNameDialog(tr("Rename branch"), about, tr("Rename"), mark.name, taken, self)
-            dialog.named.connect(self._take_name)
-            self._asked_about = mark.id
+            sentence = tr("Rename the branch {name}?", name=mark.name)
+            dialog = BranchNameDialog(self, sentence, tr("Rename"), mark.name, taken)
+            dialog.named.connect(partial(self._past.rename, mark.id))
             dialog.open()
 
     def compare(self) -> None:
@@ -135,26 +129,26 @@ class BranchesDialog(QDialog):
         pair = self._pair()
         if pair is None:
             return
-        self._compared = self._past.bridge.session.compare(pair[0].id, pair[1].id)
-        self._past.bridge.follow(self._compared, self._show_comparison)
+        self._query.ask_once(partial(self._past.bridge.session.compare, pair[0].id, pair[1].id), at_once=True)
         self.comparison.begin(pair[0].name, pair[1].name)
         self.comparison.show()
-        self.resize(self.size().expandedTo(QSize(960, 640)))
-        fit_on_screen(self)
+
+    def done(self, result: int) -> None:
+        """Cancel a comparison."""
+        self._query.cancel()
+        super().done(result)
 
     def delete(self) -> None:
         """Ask before deleting a branch, and show what will be lost."""
         for mark in self.chosen()[:1]:
-            dialog = DeleteBranchDialog(mark.name, lost_text(mark), self)
-            dialog.confirmed.connect(self._take_deletion)
-            self._asked_about = mark.id
-            dialog.open()
-
-    def _take_name(self, name: str) -> None:
-        self._past.rename(self._asked_about, name)
-
-    def _take_deletion(self) -> None:
-        self._past.delete(self._asked_about)
+            sentence = tr("Do you want to permanently delete the branch {name}?", name=mark.name)
+            question = Question(
+                self, sentence, name="delete branch dialog", verb=tr("Delete"), title=tr("Delete branch")
+            )
+            question.answer.show_sentence(tr("This will delete {what}", what=lost_text(mark)), Rating.WARNING)
+            question.accepted.connect(partial(self._past.delete, mark.id))
+            question.prefer_cancel()
+            question.open()
 
     def _pair(self) -> tuple[BranchMark, BranchMark] | None:
         marks, timeline = self.chosen(), self._past.timeline
@@ -164,15 +158,6 @@ class BranchesDialog(QDialog):
         if len(marks) == 1 and lived is not None and marks[0].id != lived.id:
             return lived, marks[0]
         return None
-
-    def _show_comparison(self, asked: Future[BranchComparison]) -> None:
-        if asked is not self._compared:
-            return
-        error = None if asked.cancelled() else asked.exception()
-        if error is not None:
-            self.comparison.show_message(str(error) or type(error).__name__)
-        elif not asked.cancelled():
-            self.comparison.show_comparison(asked.result())
 
     # Contents
 
@@ -236,12 +221,11 @@ class BranchesDialog(QDialog):
         self.compare_button.setText(
             tr("Compare with {name}", name=escape_mnemonic(pair[0].name)) if pair and one else tr("Compare")
         )
-        words = (
-            undeleted
-            if one is not None
-            else counted(len(marks), "{count} branch selected", "{count} branches selected")
-        )
-        self._why.setText(self._past.busy or words)
+        if one is None:
+            words = counted(len(marks), "{count} branch is selected.", "{count} branches are selected.")
+        else:
+            words = undeleted or tr("{name} has {commands}.", name=one.name, commands=commands_text(one.commands))
+        self.answer.show_sentence(self._past.busy or words, Rating.IN_PROGRESS)
 
     def _allow(self, button: QPushButton, reason: str) -> None:
         button.setEnabled(not reason)
@@ -263,13 +247,6 @@ class BranchesDialog(QDialog):
 
     # Layout
 
-    def _button(self, name: str, words: str, slot: Callable[[], None]) -> QPushButton:
-        button = QPushButton(words, self)
-        button.setObjectName(name)
-        button.setAutoDefault(False)
-        button.clicked.connect(slot)
-        return button
-
     def _made_tree(self) -> QTreeWidget:
         titles = [tr(title) if title else "" for title in _TITLES]
         tree = tree_listing("branches", tr("Branches"), titles, self, widths=(230, 230, 110, 90))
@@ -277,18 +254,14 @@ class BranchesDialog(QDialog):
         tree.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
         return tree
 
-    def _lay_out(self) -> None:
-        buttons = hbox(
-            self.live_button, self.rename_button, self.compare_button, self.delete_button, spring(0), self.close_button
-        )
-        split = QSplitter(Qt.Orientation.Vertical, self)
+    def _lay_out(self, split: QSplitter) -> None:
+        self.page.add_rows((self.live_button, self.rename_button, self.compare_button, self.delete_button))
         split.addWidget(self.tree)
         split.addWidget(self.comparison)
         split.setStretchFactor(0, 2)
         split.setStretchFactor(1, 3)
         split.setChildrenCollapsible(False)
-        self.setLayout(vbox(self._heading, (split, 1), self._why, buttons, margins=(16, 14, 16, 14), spacing=10))
-        self.resize(800, 380)
+        self.tree.setFocus()
 
 
 class ComparisonView(QWidget):
@@ -381,46 +354,34 @@ def _command_row(mark: CommandMark, *, in_first: bool) -> QTreeWidgetItem:
     return row
 
 
-class BranchNameDialog(SecondaryWindow):
+class BranchNameDialog(Question):
     """Emits the name when it is accepted."""
 
     named = Signal(str)
     """Emitted with a name that isn't empty or used by another branch."""
 
     def __init__(
-        self, title: str, about: str, button: str, default: str, taken: tuple[str, ...], parent: QWidget
+        self, parent: QWidget, sentence: str, verb: str, default: str, taken: tuple[str, ...], note: str = ""
     ) -> None:
-        super().__init__(parent, "branch name dialog")
-        self.setWindowTitle(title)
-        self._taken = {one.casefold() for one in taken}
-        words = QLabel(about, self)
-        words.setWordWrap(True)
-        self.line = QLineEdit(default, self)
-        self.line.setObjectName("branch name")
-        self.line.setAccessibleName(tr("Branch name"))
-        self.line.setMaxLength(_LONGEST)
-        self.line.selectAll()
-        self._verb, self._buttons = button, BottomRow(self)
-        self._buttons.main.setObjectName("branch name accept")
-        self._buttons.main.clicked.connect(self.accept)
-        column = vbox(words, self.line, margins=(20, 16, 20, 4), spacing=10)
-        self.setLayout(vbox((column, 1), self._buttons, margins=0, spacing=0))
-        self.setMinimumWidth(460)
-        self.line.textChanged.connect(self._check)
+        self.name = text("branch name", tr("&Name"), default, most=_LONGEST)
+        super().__init__(parent, sentence, name="branch name dialog", verb=verb, note=note, field=self.name)
+        self._verb = verb
+        self._taken = {name.casefold() for name in taken}
+        self.name.changed.connect(self._check)
         self.accepted.connect(self._emit_name)
-        self._check(default)
+        self._check()
 
-    def _check(self, text: str) -> None:
-        name = text.strip()
-        why = ""
-        if not name:
-            why = tr("Enter a name.")
-        elif name.casefold() in self._taken:
-            why = tr("A branch with this name already exists.")
-        self._buttons.set_main_button(self._verb, why)
+    def _check(self) -> None:
+        reason = ""
+        if not self.name.value:
+            reason = tr("Enter a name.")
+        elif self.name.value.casefold() in self._taken:
+            reason = tr("A branch with this name already exists.")
+        self.answer.show_sentence(reason, Rating.BAD)
+        self.buttons.offer(self._verb, is_enabled=not reason, why_not=reason)
 
     def _emit_name(self) -> None:
-        self.named.emit(self.line.text().strip())
+        self.named.emit(self.name.value)
 
 
 def open_create_branch(context: CommandContext) -> None:
@@ -437,38 +398,11 @@ def open_create_branch(context: CommandContext) -> None:
     )
     default = free_name(timeline, tr("From {moment}", moment=moment))
     taken = tuple(one.name for one in timeline.branches)
-    dialog = BranchNameDialog(tr("Create branch from here"), about, tr("Create branch"), default, taken, context.parent)
+    dialog = BranchNameDialog(
+        context.parent, tr("Create a branch from here?"), tr("Create branch"), default, taken, about
+    )
     dialog.named.connect(past.go_on)
     dialog.open()
-
-
-class DeleteBranchDialog(SecondaryWindow):
-    """Cancel is the default button."""
-
-    confirmed = Signal()
-    """Emitted when the user confirms."""
-
-    def __init__(self, name: str, lost: str, parent: QWidget) -> None:
-        super().__init__(parent, "delete branch dialog")
-        self.setWindowTitle(tr("Delete branch"))
-        sign = QLabel(self)
-        sign.setPixmap(pixmap("alert-triangle", "warning", 32))
-        heading = QLabel(tr("Do you want to permanently delete the branch {name}?", name=name), self)
-        heading.setProperty("role", "section")
-        heading.setWordWrap(True)
-        words = QLabel(tr("This will delete {what}", what=lost), self)
-        words.setObjectName("delete branch words")
-        words.setWordWrap(True)
-        buttons = BottomRow(self)
-        buttons.main.setText(tr("Delete"))
-        buttons.main.setObjectName("delete branch")
-        buttons.main.clicked.connect(self.accept)
-        self.is_final = True
-        self.accepted.connect(self.confirmed)
-        sign.setAlignment(Qt.AlignmentFlag.AlignTop)
-        top = hbox(sign, (vbox(heading, words), 1), margins=(20, 18, 20, 14), spacing=14)
-        self.setLayout(vbox((top, 1), buttons, margins=0, spacing=0))
-        self.setMinimumWidth(460)
 
 
 def parted_text(timeline: Timeline, mark: BranchMark) -> str:

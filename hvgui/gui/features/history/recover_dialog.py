@@ -6,15 +6,22 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QElapsedTimer, Qt, Signal
+from PySide6.QtCore import QElapsedTimer, Signal
 from PySide6.QtGui import QGuiApplication
-from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
+from PySide6.QtWidgets import QProgressBar, QWidget
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    WrappedLabel,
+    spring,
+    vbox,
+)
+from hvgui.gui.widgets.file_page import FileCard, WrittenFile
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 
@@ -33,22 +40,20 @@ def recovered_path(damaged: Path) -> Path:
         number += 1
 
 
-class RecoverDialog(SecondaryWindow):
+class RecoverDialog(FormDialog):
     """Explains the problem, recovers the data, shows the report, and opens the new lab."""
 
     wanted = Signal(str)
     """Emitted with the path of the new lab to open it."""
 
     def __init__(self, damaged: Path, why: str, parent: QWidget) -> None:
-        super().__init__(parent, "recover dialog")
-        self.setWindowTitle(tr("Recover damaged lab"))
+        picture = QWidget()
+        page = AnswerPage(tr("Recover damaged lab"), "recover", (), picture)
+        page.next_text = tr("Recover")
+        page.opening_size = SMALL_SIZE
+        super().__init__(page, parent)
         self.damaged, self.to = damaged, recovered_path(damaged)
         self._spent = QElapsedTimer()
-        self._words = QLabel(self)
-        self._words.setObjectName("recover words")
-        self._words.setWordWrap(True)
-        self._words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self._words.setText(self._offer(why))
         self._bar = QProgressBar(self)
         self._bar.setRange(0, 1)
         self._bar.setTextVisible(False)
@@ -61,14 +66,14 @@ class RecoverDialog(SecondaryWindow):
         self._work.ticked.connect(self._show_time)
         self._work.succeeded.connect(self._report)
         self._work.raised.connect(self._show_error)
-        self._lay_out()
+        self._lay_out(picture, why)
 
     @property
     def words(self) -> str:
         """The text in the dialog."""
-        return self._words.text()
+        return self.answer.text
 
-    def begin(self) -> None:
+    def accept(self) -> None:
         """Start recovering."""
         self._work.begin_work(partial(_recover, self.damaged, self.to))
         self._spent.start()
@@ -77,12 +82,12 @@ class RecoverDialog(SecondaryWindow):
         self._bar.setValue(0)
         self._bar.show()
         self.close_button.setText(tr("Cancel"))
-        self._words.setText(tr("Reading {file}...", file=self.damaged.name))
+        self.answer.show_sentence(tr("Reading {file}...", file=self.damaged.name))
 
     def open_it(self) -> None:
         """Open the new lab."""
         self.wanted.emit(str(self.to))
-        self.accept()
+        self.done(self.DialogCode.Accepted)
 
     def copy(self) -> None:
         """Copy the report to the clipboard."""
@@ -96,20 +101,12 @@ class RecoverDialog(SecondaryWindow):
         else:
             super().done(result)
 
-    def _offer(self, why: str) -> str:
-        offer = tr(
-            "hvgui can copy the readable part of {file} to a new lab, {new}. The damaged file isn't changed.",
-            file=self.damaged.name,
-            new=self.to.name,
-        )
-        return f"{why}\n\n{offer}" if why else offer
-
     def _show_progress(self, fraction: float) -> None:
         self._bar.setValue(round(1000 * fraction))
 
     def _show_time(self) -> None:
         if spent := self._spent.elapsed() // 1000:
-            self._words.setText(f"{tr('Reading {file}...', file=self.damaged.name)} {format_seconds(spent)}")
+            self.answer.show_sentence(f"{tr('Reading {file}...', file=self.damaged.name)} {format_seconds(spent)}")
 
     def _show_ended(self) -> None:
         self._bar.hide()
@@ -119,12 +116,13 @@ class RecoverDialog(SecondaryWindow):
         from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `_recover`
 
         self._show_ended()
-        self._words.setText(str(error) or type(error).__name__)
+        self.answer.show_sentence(str(error) or type(error).__name__, Rating.BAD)
         self.recover_button.setEnabled(isinstance(error, RestoreCanceledError))
 
     def _report(self, salvage: Salvage) -> None:
         self._show_ended()
-        self._words.setText(_summary(salvage))
+        self.answer.show_sentence(_summary(salvage), Rating.WARNING if salvage.sentences else Rating.GOOD)
+        self._card.show_file(self._new_lab, is_saved=True)
         for sentence in salvage.sentences:
             self._lost.addItem(sentence)
         self._lost.setVisible(bool(salvage.sentences))
@@ -134,19 +132,25 @@ class RecoverDialog(SecondaryWindow):
         self.open_button.setDefault(True)
         self.open_button.setFocus()
 
-    def _lay_out(self) -> None:
-        row = BottomRow(self)
+    def _lay_out(self, picture: QWidget, why: str) -> None:
+        offer = tr(
+            "hvgui can copy the readable part of {file} to a new lab, {new}. The damaged file isn't changed.",
+            file=self.damaged.name,
+            new=self.to.name,
+        )
+        self.answer.show_sentence(offer, Rating.IN_PROGRESS)
+        damage = Explanation(why, role="", name="damage")
+        self.page.add_rows((WrappedLabel(self.damaged.name, role="strong"), damage))
+        self._new_lab = WrittenFile(self.to, tr("A lab with all that can be read"))
+        self._card = FileCard(picture)
+        self._card.show_file(self._new_lab, is_saved=False)
+        picture.setLayout(vbox(self._bar, self._card, (self._lost, 1), spring(0), margins=0, spacing=10))
+        row = self.buttons
         self.recover_button, self.close_button = row.main, row.cancel
-        self.recover_button.setText(tr("Recover"))
-        self.recover_button.clicked.connect(self.begin)
-        self.close_button.setText(tr("Close"))
         self.open_button = row.add(tr("Open recovered lab"), "open recovered", self.open_it)
         self.copy_button = row.add(tr("Copy report"), "copy report", self.copy, left=True)
         self.open_button.hide()
         self.copy_button.hide()
-        column = vbox(self._words, self._bar, self._lost, spring(), margins=(20, 16, 20, 4), spacing=12)
-        self.setLayout(vbox((column, 1), row, margins=0, spacing=0))
-        self.resize(620, 220)
 
 
 def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:

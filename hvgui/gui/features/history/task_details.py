@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QTreeWidget, QTreeWidgetItem
+from PySide6.QtWidgets import QTreeWidgetItem
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.history.task_list import TaskRow, ref_of_operation, status_of, task_values, what_of
@@ -20,11 +21,10 @@ from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.dialogs import PageDialog
-from hvgui.gui.widgets.forms.form_page import ReadingPage
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 
-_WIDTH, _MAX_ROWS = 680, 8
+_RATINGS = {TaskState.FAILED: Rating.BAD, TaskState.SUCCEEDED: Rating.GOOD}
 _CAPTIONS = (
     "Task",
     "State",
@@ -68,12 +68,14 @@ def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
     return tuple((caption, words) for caption, words in lines if words)
 
 
-class TaskDetails(ReadingPage):
+class TaskDetails(AnswerPage):
     """Keeps up with its task."""
 
+    opening_size = SMALL_SIZE
+
     def __init__(self, view: ClusterView, row: TaskRow, events: Iterable[Event]) -> None:
-        super().__init__(row.name, "", "task details")
-        self.min_width = _WIDTH
+        self._log = listing("task events", tr("Events"), (tr("Time"), tr("Event")))
+        super().__init__(row.name, "task details", (), self._log)
         self._view = view
         self._row = row
         self._values: dict[str, WrappedLabel] = {}
@@ -83,9 +85,6 @@ class TaskDetails(ReadingPage):
             label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
             label.setAccessibleName(caption)
             self.form.addRow(caption, label)
-        self._log = listing("task events", tr("Events"), (tr("Time"), tr("Event")))
-        self.add_rows((self._log,))
-        self._log.hide()
         self._add_events(events)
         self._show_task()
         view.refreshed.connect(self._show_task)
@@ -102,21 +101,20 @@ class TaskDetails(ReadingPage):
         for caption, label in self._values.items():
             label.setText(lines.get(caption, ""))
             self.form.setRowVisible(label, caption in lines)
+        sentence = f"{lines[tr('Task')]}: {lines[tr('State')]}. {lines.get(tr('Reason'), '')}"
+        self.answer.show_sentence(sentence.strip(), _RATINGS.get(self._row.task.state, Rating.IN_PROGRESS))
 
     def _add_events(self, events: Iterable[Event]) -> None:
         for event in events:
             if event.task == self._row.task.id:
                 item = QTreeWidgetItem(self._log, [clock_text(event.time_ns), event.message])
                 item.setToolTip(1, event.message)
-        if self._log.topLevelItemCount():
-            _as_high_as_its_rows(self._log)
-            self._log.show()
 
 
-def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], context: CommandContext) -> PageDialog:
+def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], context: CommandContext) -> FormDialog:
     """Open the details, with a button that shows the task's object."""
     page = TaskDetails(view, row, events)
-    dialog = PageDialog(page, context.parent)
+    dialog = FormDialog(page, context.parent)
     about = _about(view, row.task)
     if about is not None:
         words = tr("Show {name}", name=escape_mnemonic(row.name))
@@ -128,12 +126,6 @@ def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], 
         dialog.buttons.add(words, "show object", show, left=True)
     dialog.open()
     return dialog
-
-
-def _as_high_as_its_rows(tree: QTreeWidget) -> None:
-    """Fit the table's height to its rows, up to a maximum above which it scrolls."""
-    rows = min(_MAX_ROWS, tree.topLevelItemCount())
-    tree.setFixedHeight(tree.header().sizeHint().height() + rows * tree.sizeHintForRow(0) + 8)
 
 
 def _about(view: ClusterView, task: Task | Operation) -> Ref | None:

@@ -14,6 +14,7 @@ from PySide6.QtCore import QSignalBlocker, Signal
 from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
 
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds
@@ -34,12 +35,11 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import MigrationChoices, cpu_shares, request_for, suits
 from hvgui.gui.model.terms import clock_text
-from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
-from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forecast_panel import no_forecast
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.progress import Spinner
 from hvgui.lab.messages.frames import Forecast, Frame
@@ -56,11 +56,12 @@ ROOM_BEHIND = 1.08
 """The time scale extends this far beyond the longer of the two migrations."""
 
 
-class MigrationComparison(Page):
+class MigrationComparison(AnswerPage):
     """Requests both forecasts in turn. Each side can show a real migration instead."""
 
     def __init__(self, bridge: Bridge, vm: VmId, target: NodeId | None = None, ended: Task | None = None) -> None:
-        super().__init__("", "", "migration comparison")
+        picture = QWidget()
+        super().__init__("", "migration comparison", (), picture)
         self._bridge, self._vm = bridge, vm
         self._target = target if ended is None else ended.target
         self._ended = ended
@@ -69,7 +70,7 @@ class MigrationComparison(Page):
         self.asker = LiveQuery("compare migrations", bridge, self, self._send)
         self._asked: list[tuple[ComparisonSide, Request, NodeId | None]] = []
         """The sides whose forecasts are pending, each with its request and the node on which the VM is imagined."""
-        self._build()
+        self._build(picture)
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
         bridge.frame_arrived.connect(self._frame_arrived)
@@ -79,11 +80,10 @@ class MigrationComparison(Page):
             side.source_chosen.connect(self.redraw)
         self.ask()
 
-    def _build(self) -> None:
-        self.answer = MessageBanner(self, "object band", "comparison verdict")
+    def _build(self, picture: QWidget) -> None:
         self.subtitle = WrappedLabel(parent=self, role="muted")
-        columns = hbox(*((side, 1) for side in self.sides), spacing=12)
-        add_layout(self.column, vbox(self.answer, (columns, 1), self.subtitle, spacing=10))
+        self.add_rows((self.subtitle,))
+        picture.setLayout(hbox(*((side, 1) for side in self.sides), margins=0, spacing=12))
 
     def _best_target(self) -> NodeId | None:
         cluster = self._bridge.cluster
@@ -182,8 +182,12 @@ class MigrationComparison(Page):
             side.draw(one, until)
         known = [found.series for found in shown if found is not None]
         sentence = compared(vm_name(self._bridge.cluster, self._vm), known)
-        self.answer.show_message(sentence or tr("Calculating the forecasts..."), "accent" if sentence else "muted")
-        self.answer.setVisible(bool(sentence or self._asked))
+        if sentence:
+            self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
+        elif self._asked:
+            self.answer.show_sentence(tr("Calculating the forecasts..."))
+        else:
+            self.answer.show_sentence(tr("The two kinds can't be compared for this VM."), Rating.WARNING)
 
     def rest(self) -> None:
         self.asker.cancel()

@@ -13,6 +13,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_migrations import MIN_TO_CALIBRATE, PastMigration
 from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.calibration import accuracy_line, why_uncalibrated
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import VmId
@@ -22,9 +23,10 @@ from hvgui.gui.graphs.painted_chart import PaintedChart, write
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.dialogs import PageDialog
-from hvgui.gui.widgets.forms.form_page import ReadingPage
+from hvgui.gui.widgets.controls import (
+    Explanation,
+)
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 
 _TICK_SECONDS = (0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 21600, 86400)
 _MAX_TICKS = 8
@@ -38,18 +40,17 @@ def open_past_migrations(
     transport: Transport | None = None,
     *,
     is_followed: bool = False,
-) -> PageDialog:
+) -> FormDialog:
     """Open the dialog. The migrations of `vms` are marked; `transport` is the one that is planned, if another."""
-    page = ReadingPage(tr("Past migrations"), "", "past migrations")
-    page.column.addWidget(WrappedLabel(accuracy_line(cluster, transport), role="section", name="accuracy"))
-    page.column.addWidget(
-        WrappedLabel(_meaning(cluster, transport, is_followed=is_followed), role="muted", name="meaning")
-    )
-    has_chart = cluster.past_migrations.within_share is not None
-    if has_chart:
-        page.column.addWidget(AccuracyChart(cluster, vms), 1)
-    page.column.addStretch(int(not has_chart))
-    dialog = PageDialog(page, parent)
+    chart = None
+    if cluster.past_migrations.within_share is not None:
+        chart = AccuracyChart(cluster, vms)
+    meaning = Explanation(_meaning(cluster, transport, is_followed=is_followed), role="", name="meaning")
+    page = AnswerPage(tr("Past migrations"), "past migrations", (meaning,), chart)
+    page.answer.show_sentence(accuracy_line(cluster, transport), Rating.IN_PROGRESS)
+    if chart is None:
+        page.opening_size = SMALL_SIZE
+    dialog = FormDialog(page, parent)
     dialog.open()
     return dialog
 

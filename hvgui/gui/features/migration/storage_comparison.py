@@ -21,11 +21,10 @@ from hvgui.gui.model.migration import MigrationChoices, request_for
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import hbox, vbox
 from hvgui.gui.widgets.forecast_panel import no_forecast
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import choice
-from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.lab.forecasts.storage import Variant, variant_of
 from hvgui.lab.messages.frames import Forecast
 
@@ -37,7 +36,7 @@ _WAYS = tuple(
 _BARS = BarStyle(28, 16, label_width=170, min_width=480, min_height=7 * 28)
 
 
-class StorageComparison(FormPage):
+class StorageComparison(AnswerPage):
     """Requests the four forecasts in turn. The bars show the downtime, and the VM's own kind of storage is bold."""
 
     def __init__(self, bridge: Bridge, vm: VmId) -> None:
@@ -46,7 +45,8 @@ class StorageComparison(FormPage):
             node.id: node.name for node in cluster.nodes.values() if node.id != cluster.vms[vm].owner
         }
         self.target = choice("four ways target", tr("&To node"), next(iter(others), None), others)
-        super().__init__("", "", "storage comparison", (FieldRow(self.target),))
+        pictures = QWidget()
+        super().__init__("", "storage comparison", (self.target,), pictures)
         self._vm, self._own = vm, variant_of(cluster.record(), cluster.vms[vm])
         self.forecasts: list[Forecast] = []
         """Those that have arrived, in the order of the bars."""
@@ -54,11 +54,8 @@ class StorageComparison(FormPage):
         self._owner = cluster.nodes[cluster.vms[vm].owner].name
         self._node_names = others
         self.with_csv, self.without_csv = ReachPicture(self), ReachPicture(self)
-        pictures = QWidget(self)
         side_by_side = hbox((self.with_csv, 1), (self.without_csv, 1), spacing=40)
         pictures.setLayout(vbox((side_by_side, 1), self.bars, margins=0, spacing=10))
-        self.answer = AnswerView(self, "gain", pictures)
-        self.column.addWidget(self.answer, 1)
         self._bridge = bridge
         self.asker = LiveQuery("compare storage", bridge, self)
         self.asker.answered.connect(self._answered)

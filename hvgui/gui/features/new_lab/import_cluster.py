@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import enum
 import shutil
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
-from PySide6.QtCore import Signal
+from PySide6.QtCore import QSize, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.results.brief import Remark, brief_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import unique_name
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.files.atomic_write import write_files_atomically
@@ -36,14 +39,21 @@ from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.features.new_lab.readings import ChangesList, changes_text
 from hvgui.gui.style.settings import remembered_text
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    hbox,
+    push_button,
+    spring,
+    vbox,
+)
 from hvgui.gui.widgets.file_dialogs import ask_folder, ask_new_file
+from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, number, options, text
-from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
-from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
+from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
+from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.importing.inventory import import_inventory
@@ -53,10 +63,6 @@ from hvgui.shipped import shipped_file
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-
-_WIDTH = 700
-"""Wide enough to show the usual command line without wrapping."""
-_CHANGES_WIDTH, _CHANGES_HEIGHT = 800, 320
 
 
 class ReadBy(enum.Enum):
@@ -80,11 +86,14 @@ def _source_field() -> Field[ReadBy]:
     )
 
 
-class ReadClusterPage(WorkPage):
+class ReadClusterPage(FilePage):
     """With `lab`, it reads the cluster again and shows what has changed before creating a new lab."""
 
     was_read = Signal(object)
     """Emitted with a ClusterReading."""
+
+    form_width = 440
+    opening_size = QSize(1000, 560)
 
     def __init__(self, lab: ClusterRecord | None = None, lab_path: Path | None = None) -> None:
         self._lab, self._lab_path, self._reading = lab, lab_path, ClusterReading(Path())
@@ -106,10 +115,12 @@ class ReadClusterPage(WorkPage):
             tip=tr("If the cluster has no performance history, measure for some minutes at a busy time."),
         )
         self.history = check_box(
-            "read history", tr("Read the performance &history, past migrations and patch nights"), True
+            "read history", tr("Read the &history too"), True, tip=tr("Performance, past migrations and patch nights.")
         )
-        self._line = PowerShellBox(None, tr("&Run on a node, in the folder of the collector"), wraps=True)
-        line = Field("line", "", self._line, (lambda: self._line.text, lambda _: None), (), shown=self._is_file)
+        self.copy_line = CopyPowerShellButton()
+        self.steps = StepList()
+        picture = QWidget()
+        picture.setLayout(vbox(self.steps, spring(), margins=0))
         kinds = (tr("Inventories (*.json)"),)
         self.file = path_field("inventory file", tr("&Inventory file"), kinds=kinds, shown=self._is_file)
         self.kept = path_field(
@@ -117,20 +128,52 @@ class ReadClusterPage(WorkPage):
         )
         self.replaces = check_box(
             "replace names",
-            tr("Replace &names, addresses and notes, so that you can share the inventory"),
+            tr("Replace &names, addresses and notes"),
             False,
             shown=lambda: lab is None,
-            tip=tr("The key to the original names is saved next to the inventory. Don't share the key."),
+            tip=tr("You can then share the inventory. Don't share the key, which is saved next to it."),
         )
         self._proposed = ""
         about = tr("hvgui only reads the cluster and doesn't change it.")
         asked = (self.source, self.cluster, self.sample, self.history)
-        rows = (Explanation(about), *asked, line, self._save_row(), self.file, self.kept, self.replaces)
+        rows = (*asked, self._save_row(), self.file, self.kept, self.replaces)
         title = tr("Read a cluster") if lab is None else tr("Read {cluster} again", cluster=lab.name)
         verb = tr("Read cluster") if lab is None else tr("Read and compare")
-        super().__init__(title, rows, self._meant_work, name="read cluster", verb=verb)
-        self.min_width = _WIDTH
-        self.work.progressed.connect(lambda _: self.told.setText(self._reading.step))
+        super().__init__(title, "read cluster", rows, verb=verb, about=about, picture=picture)
+        self.own_buttons.append(self.copy_line)
+        self.recheck()
+
+    def on_progress(self, done_share: float) -> None:
+        super().on_progress(done_share)
+        self.answer.show_sentence(self._reading.step or tr("Reading..."))
+
+    def written_files(self) -> Sequence[WrittenFile]:
+        path = self.kept.value
+        if path is None or not self._keeps_a_file():
+            return ()
+        if not self.replaces.value:
+            return (WrittenFile(path, tr("The inventory: what was read")),)
+        return (
+            WrittenFile(path, tr("The inventory with other names. You can share it.")),
+            WrittenFile(default_key_path(path), tr("The key to the original names. Keep it to yourself.")),
+        )
+
+    def warning(self) -> str:
+        """Nothing is replaced: a key that exists is extended."""
+        return ""
+
+    def _listed_steps(self) -> tuple[ListedStep, ...]:
+        last = ListedStep(tr("Open it as a lab"), tr("Nothing that you do there reaches the cluster"))
+        if self._lab is not None:
+            last = ListedStep(tr("Compare it with this lab"), tr("You then decide whether to create a new lab"))
+        if not self._is_file():
+            return (ListedStep(tr("Read the cluster"), tr("Windows PowerShell asks each node")), last)
+        return (
+            ListedStep(tr("Save the collector"), tr("Copy {script} to a node", script=SCRIPT_NAME)),
+            ListedStep(tr("Run it there, in its folder"), tr("Copy PowerShell copies the command line")),
+            ListedStep(tr("Select its file"), tr("It writes one inventory file")),
+            last,
+        )
 
     def _save_row(self) -> Field[None]:
         save = push_button(tr("&Save collector..."), "save collector", self._save_collector)
@@ -143,9 +186,10 @@ class ReadClusterPage(WorkPage):
 
     def refresh(self) -> None:
         try:
-            self._line.show_commands((collector_command_line(self.cluster.value, self._options()),))
+            self.copy_line.show_commands((collector_command_line(self.cluster.value, self._options()),))
         except InventoryError:
-            self._line.show_commands(())
+            self.copy_line.show_commands(())
+        self.steps.show_steps(self._listed_steps())
         if self.kept.value is None or str(self.kept.value) == self._proposed:
             self._proposed = str(self._free_path())
             with self.filling():
@@ -173,7 +217,7 @@ class ReadClusterPage(WorkPage):
         )
         return folder / f"{name}.json"
 
-    def _meant_work(self) -> FileJob:
+    def planned_work(self) -> FileJob:
         reading = self._wanted_reading()
         reading.lab_path = self._lab_path
 
@@ -192,19 +236,21 @@ class ReadClusterPage(WorkPage):
         source, kept = self.file.value, self.kept.value
         if self._keeps_a_file():
             if kept is None:
-                raise ValueError(tr("enter a file name for the inventory"))
+                raise IncompleteError(tr("enter a file name for the inventory"))
             if kept.exists():
                 raise ValueError(tr("{file} already exists. Enter another name", file=kept.name))
             if not kept.parent.is_dir():
                 raise ValueError(tr("the folder {folder} doesn't exist", folder=kept.parent))
         if not self._is_file():
+            if not self.cluster.value:
+                raise IncompleteError(tr("enter the name of the cluster"))
             try:
                 name = checked_name(self.cluster.value)
             except InventoryError as error:
                 raise ValueError(str(error).rstrip(".")) from None
             return ClusterReading(kept or Path(), name, None, self.replaces.value, self._lab, options=self._options())
         if source is None:
-            raise ValueError(tr("select the file that the collector wrote"))
+            raise IncompleteError(tr("select the file that the collector wrote"))
         if not source.is_file():
             raise ValueError(tr("{file} wasn't found", file=source))
         return ClusterReading(
@@ -224,30 +270,31 @@ class ReadClusterPage(WorkPage):
         try:
             older, newer, night = save_inherited_inventories(Path(folder))
         except ValueError as error:
-            self.told.setText(str(error))
+            self.answer.show_sentence(str(error), Rating.BAD)
             return
         self.file.value = older if self._lab is None else newer
         words = "{older} and {newer} were saved in {folder}, and {night} with a night of incidents."
-        self.told.setText(tr(words, older=older.name, newer=newer.name, night=night.name, folder=folder))
+        sentence = tr(words, older=older.name, newer=newer.name, night=night.name, folder=folder)
+        self.answer.show_sentence(sentence, Rating.GOOD)
 
     def _copy_collector(self, path: str) -> None:
         try:
             shutil.copyfile(shipped_file(f"collector/{SCRIPT_NAME}"), path)
         except OSError as error:
-            self.told.setText(tr("Can't save the collector: {why}.", why=(error.strerror or str(error)).lower()))
+            why = (error.strerror or str(error)).lower()
+            self.answer.show_sentence(tr("Can't save the collector: {why}.", why=why), Rating.BAD)
         else:
-            self.told.setText(tr("The collector was saved as {path}.", path=path))
+            self.answer.show_sentence(tr("The collector was saved as {path}.", path=path), Rating.GOOD)
 
-    def _ended(self, sentence: str, went_well: bool) -> None:
-        super()._ended(sentence, went_well)
-        if went_well:
-            self.was_read.emit(self._reading)
+    def on_success(self, sentence: str) -> None:
+        super().on_success(sentence)
+        self.was_read.emit(self._reading)
 
 
-def open_read_cluster(context: CommandContext) -> PageDialog:
+def open_read_cluster(context: CommandContext) -> FormDialog:
     """Open the dialog. The cluster that was read becomes a new lab."""
     page = ReadClusterPage()
-    dialog = PageDialog(page, context.parent)
+    dialog = FormDialog(page, context.parent)
 
     def take(reading: ClusterReading) -> None:
         dialog.done(0)
@@ -258,10 +305,10 @@ def open_read_cluster(context: CommandContext) -> PageDialog:
     return dialog
 
 
-def open_read_again(context: CommandContext) -> PageDialog:
+def open_read_again(context: CommandContext) -> FormDialog:
     """Open the dialog that shows what has changed since the cluster was last read, and offers a new lab."""
     page = ReadClusterPage(context.cluster.record(), None if context.bridge is None else context.bridge.session.path)
-    dialog = PageDialog(page, context.parent)
+    dialog = FormDialog(page, context.parent)
 
     def compare(reading: ClusterReading) -> None:
         dialog.done(0)
@@ -281,31 +328,28 @@ class ComparedLab(NamedTuple):
     newer: Readings
 
 
-class ChangesPage(FormPage):
+class ChangesPage(AnswerPage):
     """Shows one row per difference. Its main button creates the new lab."""
 
-    def __init__(self, cluster: str, found: ReadingComparison) -> None:
-        offer = tr(
-            "A new lab contains the cluster as it was read, with your notes but without the fixes that you tried."
-        )
-        kept = tr("Either lab keeps all readings.") if found.is_new else ""
-        rows = (
-            Explanation(changes_text(len(found.changes), found.since), name="changes heading", role="section"),
-            Explanation(lambda: (found.caveat, "warning"), name="caveat"),
-            Explanation(f"{offer} {kept}".strip()),
-        )
-        super().__init__(tr("Changes in {cluster}", cluster=cluster), "", "cluster changes", rows)
-        self.next_text, self.cancel_text = tr("Create new lab"), tr("Keep this lab")
-        self.list = ChangesList(self)
-        self.list.show_changes(found.changes)
-        self.list.setVisible(bool(found.changes))
-        self.column.addWidget(self.list, 1)
-        if found.changes:
-            self.min_width = _CHANGES_WIDTH
-            self.list.setMinimumHeight(_CHANGES_HEIGHT)
+    form_width = 280
+    opening_size = WIDE_SIZE
+
+    def __init__(self, cluster: str, comparison: ReadingComparison) -> None:
+        offer = "A new lab contains the cluster as it was read, with your notes but without the fixes that you tried."
+        rows = [Explanation(tr(offer), role="")]
+        if comparison.is_new:
+            rows.append(Explanation(tr("Either lab keeps all readings.")))
+        self.list = ChangesList(None)
+        self.list.show_changes(comparison.changes)
+        super().__init__(tr("Changes in {cluster}", cluster=cluster), "cluster changes", rows, self.list)
+        self.next_text = tr("Create new lab")
+        self.cancel_text = tr("Keep this lab")
+        sentence = f"{changes_text(len(comparison.changes), comparison.since)}."
+        caveats = [Remark(Rating.WARNING, comparison.caveat)] if comparison.caveat else []
+        self.answer.show_brief(brief_of(sentence, Rating.IN_PROGRESS, caveats))
 
 
-def open_changes(compared: ComparedLab, path: Path, context: CommandContext) -> PageDialog:
+def open_changes(compared: ComparedLab, path: Path, context: CommandContext) -> FormDialog:
     """Open the dialog over the window."""
     lab, bridge = compared.lab, context.bridge
 
@@ -314,7 +358,7 @@ def open_changes(compared: ComparedLab, path: Path, context: CommandContext) -> 
         if compared.comparison.is_new and context.bridge is bridge:
             context.submit((request_to_add(lab.readings, compared.newer),))
 
-    dialog = PageDialog(ChangesPage(lab.name, compared.comparison), context.parent)
+    dialog = FormDialog(ChangesPage(lab.name, compared.comparison), context.parent)
     dialog.accepted.connect(lambda: context.window.open_newer(str(path), lab))
     dialog.rejected.connect(keep)
     dialog.open()

@@ -1,4 +1,4 @@
-"""The wizard that plans a cluster for the VMs of an RVTools export or another table."""
+"""The dialog that plans a cluster for the VMs of an RVTools export or another table."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.capacity import FARTHEST_YEARS
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.building.lab_plan import MAX_DRIVES, MAX_NODES
@@ -31,16 +32,15 @@ from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage, largest_text, totals_text
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.style.icons import icon
-from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, push_button, vbox
+from hvgui.gui.widgets.controls import Explanation, WrappedLabel, push_button, vbox
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, quantity, text
-from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
-from hvgui.gui.widgets.wizard import Wizard
+from hvgui.gui.widgets.step_list import ListedStep, StepList, StepState
 from hvgui.requests.nodes.servers import MAX_SOCKETS
 
 _CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
@@ -50,29 +50,58 @@ _ROW = QSize(0, 20)
 _SOLD_TB = 10**12
 
 
-class TableWizard(Wizard):
-    """Produces a plan, from which the window creates the lab."""
+class TableDialog(FormDialog):
+    """Goes from the columns over the VMs to the new cluster. The window creates the lab from its plan."""
 
     planned = Signal(object, object)
     """Emitted with the MachineList and SizingPlan of the lab to create and open."""
 
     def __init__(self, opened: OpenedTable, parent: QWidget | None) -> None:
-        super().__init__(tr("Plan a cluster for the VMs in {file}", file=opened.title), "table wizard", parent)
         self.columns = ColumnsPage(opened)
         self.machines = VmSelectionPage(self._listed)
         self.target = TargetPage(self._listed, self.machines)
+        self._pages = (self.columns, self.machines, self.target)
+        self.steps = StepList(is_compact=True)
+        header = QWidget()
+        header.setLayout(vbox(self.steps, margins=(14, 12, 14, 0)))
+        super().__init__(self.columns, parent, header)
+        self.setWindowTitle(tr("Plan a cluster for the VMs in {file}", file=opened.title))
+        for page in self._pages[1:]:
+            for part in (page, page.answer):
+                part.setParent(self)
+                part.hide()
+        self.back = self.buttons.add(tr("&Back"), "back", self._go_back, left=True)
         self.accepted.connect(self._emit_plan)
-        self.target.answer.question_wanted.connect(self._show_questions)
-        self.resize(1080, 640)
-        self.begin((self.columns, self.machines, self.target))
-        if not self.columns.needs_a_look:
-            self.go_on()
+        self.target.panel.question_wanted.connect(self._show_questions)
+        self._show_step(self.columns if self.columns.needs_a_look else self.machines)
+
+    def accept(self) -> None:
+        """Go to the next step, or create the lab after the last one."""
+        if self.page.why_not():
+            return
+        if self.page is self.target:
+            super().accept()
+        else:
+            self._show_step(self._pages[self._pages.index(self.page) + 1])
+
+    def _go_back(self) -> None:
+        self._show_step(self._pages[self._pages.index(self.page) - 1])
+
+    def _show_step(self, page: AnswerPage) -> None:
+        self.show_page(page)
+        current = self._pages.index(page)
+        states = [StepState.DONE] * current + [StepState.CURRENT] + [StepState.PENDING] * len(self._pages)
+        steps = (ListedStep(step.title, "", None, state) for step, state in zip(self._pages, states, strict=False))
+        self.steps.show_steps(tuple(steps))
+        self.back.setEnabled(current > 0)
+        self.back.setToolTip("" if current else tr("This is the first step."))
+        self.focus_first_field()
 
     def _listed(self) -> ListedInventory | None:
         return self.columns.listed
 
     def _show_questions(self) -> None:
-        self.skip_to(self.columns)
+        self._show_step(self.columns)
         self.columns.reading.focus_open_question()
 
     def _emit_plan(self) -> None:
@@ -82,7 +111,7 @@ class TableWizard(Wizard):
             self.planned.emit(listed, self.target.plan)
 
 
-class VmSelectionPage(FormPage):
+class VmSelectionPage(AnswerPage):
     """A tree of clusters with their VMs."""
 
     def __init__(self, listed: Callable[[], ListedInventory | None]) -> None:
@@ -95,17 +124,13 @@ class VmSelectionPage(FormPage):
         titles = (tr("Name"), tr("Processors"), tr("Memory"), tr("Disks"), tr("Operating system"))
         self.tree = listing("listed vms", tr("VMs in the table"), titles, widths=(230, 100, 80, 80, 180))
         self.tree.setRootIsDecorated(True)
-        super().__init__(
-            tr("Virtual machines"),
-            tr("Select the VMs to run on the new cluster."),
-            "listed machines",
-            (FieldRow(self.with_off, self.with_templates),),
-        )
-        self.totals = WrappedLabel(role="section", name="listed totals")
         self.largest = WrappedLabel(role="muted", name="largest vms")
-        self.column.insertWidget(0, self.totals)
-        self.column.insertWidget(1, self.largest)
-        self.column.addWidget(self.tree, 1)
+        about = Explanation(tr("Select the VMs to run on the new cluster."), role="")
+        rows = (about, self.with_off, self.with_templates, self.largest)
+        super().__init__(tr("Virtual machines"), "listed machines", rows, self.tree)
+        self.next_text = tr("&Next")
+        self.cancel_text = tr("Cancel")
+        self.changed.connect(self._show_answer)
         self._told = soon("listed vms", self, self.recheck)
         self.tree.itemChanged.connect(lambda *_: self._told.start())
         for field in (self.with_off, self.with_templates):
@@ -116,9 +141,15 @@ class VmSelectionPage(FormPage):
         listed = self._listed()
         if listed is not None and listed is not self._shown:
             self._shown = listed
-            self.totals.setText(totals_text(listed))
             self.largest.setText(largest_text(listed))
             self._fill(listed)
+        self._show_answer()
+
+    def _show_answer(self) -> None:
+        if reason := self.why_not():
+            self.answer.show_sentence(reason, Rating.BAD)
+        elif self._shown is not None:
+            self.answer.show_sentence(totals_text(self._shown), Rating.IN_PROGRESS)
 
     def _fill(self, listed: ListedInventory) -> None:
         self.tree.blockSignals(True)
@@ -192,12 +223,12 @@ def _texts(vm: ListedVm) -> list[str]:
     return [state, f"{vm.vcpus:,}", format_bytes(vm.memory_bytes), disks, vm.system]
 
 
-class TargetPage(FormPage):
+class TargetPage(AnswerPage):
     """The last page: its button creates the lab."""
 
     def __init__(self, listed: Callable[[], ListedInventory | None], machines: VmSelectionPage) -> None:
         self._listed, self._machines = listed, machines
-        self.answer = AnswerPanel()
+        self.panel = SizingPanel()
         usual, new = SizingPlan(), NewNodes()
         self._make_node_fields(new)
         self._make_storage_fields()
@@ -221,24 +252,22 @@ class TargetPage(FormPage):
         self.name = text("cluster name", tr("&Cluster name"), usual.cluster)
         super().__init__(
             tr("New cluster"),
-            "",
             "table target",
             (
                 *(self.source, self.count, self.processor, self.sockets, self.memory, self.host_reserve),
                 *(self.kind, self.storage, self.drives, self.drive_size, self.resiliency, self.reserve),
                 *(self.release, self.ratio, self.growth, self.years, self.name),
             ),
+            self.panel,
         )
-        self.column.addStretch()
-        self.column.setContentsMargins(0, 0, 18, 0)
-        self.put_aside(self.answer, 46)
+        self.cancel_text = tr("Cancel")
         self.next_text = tr("&Create")
         self._work_out = soon("sizing", self, self._answer)
         self.changed.connect(self._work_out.start)
         self._proposal: Proposal | None = None
         self._proposed_count = new.count
         """The number of nodes follows the proposal until the user enters another one."""
-        self.answer.proposal_taken.connect(self._take_proposal)
+        self.panel.proposal_taken.connect(self._take_proposal)
 
     def _make_node_fields(self, new: NewNodes) -> None:
         listed_now = self._listed()
@@ -341,8 +370,12 @@ class TargetPage(FormPage):
                 self.recheck()
             if not plan_problem(listed, self._unnamed_plan()):
                 sizing = calculate_sizing(listed, self._unnamed_plan())
-        self.answer.show_sizing(sizing)
-        self.answer.show_proposal(self._proposal, is_new=self._is_new())
+        self.panel.show_sizing(sizing)
+        self.panel.show_proposal(self._proposal, is_new=self._is_new())
+        if reason := self.why_not():
+            self.answer.show_sentence(reason, Rating.BAD)
+        elif sizing is not None:
+            self.answer.show_sentence(_verdict(sizing), _rating(sizing))
 
     def _unnamed_plan(self) -> SizingPlan:
         """Return the plan without its name, so that a half-typed name doesn't affect the answer."""
@@ -362,7 +395,7 @@ def _sources(hosts: int) -> tuple[Choice[str], ...]:
     return Choice("hosts", today, reason=reason), Choice("new", tr("N&ew nodes"))
 
 
-class AnswerPanel(QWidget):
+class SizingPanel(QWidget):
     """Appears beside the form and updates with it."""
 
     proposal_taken = Signal()
@@ -371,8 +404,7 @@ class AnswerPanel(QWidget):
     def __init__(self) -> None:
         super().__init__()
         self._sizing: Sizing | None = None
-        self.verdict = WrappedLabel(role="section", name="sizing verdict")
-        self.figures = WrappedLabel(role="muted", name="sizing figures")
+        self.figures = WrappedLabel(name="sizing figures")
         self.n_minus_1 = push_button("", "sizing n-1", self.show_losses)
         self.ask = push_button(tr("Answer the &question"), "sizing question", self.question_wanted.emit)
         self.ask.hide()
@@ -385,7 +417,7 @@ class AnswerPanel(QWidget):
         self.take.hide()
         self.assumed = WrappedLabel(role="muted", name="sizing assumptions")
         parts = (self.figures, self.n_minus_1, (self.losses, 1), self.proposal, self.take, self.assumed)
-        self.setLayout(vbox(self.verdict, self.ask, *parts, margins=0, spacing=10))
+        self.setLayout(vbox(self.ask, *parts, margins=0, spacing=10))
         self.layout().addStretch(0)  # type: ignore[union-attr]
 
     def show_sizing(self, sizing: Sizing | None) -> None:
@@ -394,14 +426,9 @@ class AnswerPanel(QWidget):
         self.n_minus_1.setVisible(sizing is not None)
         self.ask.setVisible(sizing is not None and bool(sizing.questions))
         if sizing is None:
-            self.verdict.setText("")
             self.figures.setText("")
             self.losses.hide()
             return
-        self.verdict.setText(_verdict(sizing))
-        is_good = sizing.survives_one and sizing.fits and not sizing.overloads and not sizing.storage_doubt
-        is_good = is_good and not sizing.may_be_too_busy
-        set_tone(self.verdict, "good" if is_good else "warning" if sizing.fits else "bad")
         self.figures.setText("\n".join(_figures(sizing)))
         self.n_minus_1.setText(_answer(sizing))
         self.n_minus_1.setIcon(
@@ -456,6 +483,14 @@ def _storage_doubt(sizing: Sizing) -> str:
     if sizing.is_storage_assumed and sizing.without_disks < len(sizing.vms):
         return f"{said} {tr('Enter it under Shared storage.')}"
     return said
+
+
+def _rating(sizing: Sizing) -> Rating:
+    if not sizing.fits:
+        return Rating.BAD
+    if not sizing.survives_one or sizing.overloads or sizing.storage_doubt or sizing.may_be_too_busy:
+        return Rating.WARNING
+    return Rating.GOOD
 
 
 def _verdict(sizing: Sizing) -> str:

@@ -10,6 +10,7 @@ from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
 from PySide6.QtWidgets import QFrame, QHeaderView, QScrollArea, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import heading_key
 from hvgui.exchange.tables.headings import ColumnMeaning
 from hvgui.exchange.tables.opening import OpenedTable
@@ -20,9 +21,14 @@ from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SheetUse, Ta
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    WrappedLabel,
+    hbox,
+    vbox,
+)
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import Field, choice
-from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.requests.core.problems import capitalized
 
@@ -36,11 +42,14 @@ _MOST = 20
 _Kept = dict[str, dict[str, str]]
 
 
-class ColumnsPage(FormPage):
+class ColumnsPage(AnswerPage):
     """The page for mapping columns and resolving ambiguities, with a preview of the result.
 
     An RVTools export has known column names, so it needs no fields.
     """
+
+    form_width = 500
+    opening_size = QSize(1180, 680)
 
     def __init__(self, opened: OpenedTable) -> None:
         self._opened = opened
@@ -58,20 +67,12 @@ class ColumnsPage(FormPage):
         about = tr(
             "Select the column for each value. hvgui remembers your selection for tables with the same headings."
         )
-        super().__init__(
-            tr("Columns"),
-            about if self.meanings else tr("This export names its columns itself. Check which of them are used."),
-            "table columns",
-            tuple(self.meanings.values()),
-        )
+        if not self.meanings:
+            about = tr("This export names its columns itself. Check which of them are used.")
         self.reading = ReadingPanel()
-        if self.meanings:
-            self.column.addStretch()
-            self.column.setContentsMargins(0, 0, 18, 0)
-            self.put_aside(self.reading, 58)
-            self.min_width = 860
-        else:
-            self.column.addWidget(self.reading, 1)
+        super().__init__(tr("Columns"), "table columns", (Explanation(about), *self.meanings.values()), self.reading)
+        self.next_text = tr("&Next")
+        self.cancel_text = tr("Cancel")
         self.reading.answered.connect(self.recheck)
         self.changed.connect(self._show_reading)
         self._show_reading()
@@ -124,6 +125,10 @@ class ColumnsPage(FormPage):
 
     def _show_reading(self) -> None:
         self.reading.show_list(self.listed, self._questions)
+        if self.listed is None:
+            self.answer.show_sentence(self._problem, Rating.BAD)
+        else:
+            self.answer.show_sentence(totals_text(self.listed), Rating.IN_PROGRESS)
 
 
 def _titles() -> dict[ColumnMeaning, str]:
@@ -159,7 +164,6 @@ class ReadingPanel(QScrollArea):
         """The sentence and the options that each row shows."""
         self._sheet_rows: dict[str, QTreeWidgetItem] = {}
         self._asking = vbox(margins=0, spacing=6)
-        self.found = WrappedLabel(role="section", name="found")
         self.understood = WrappedLabel(role="muted", name="understood")
         self.sheets = listing("table sheets", tr("Sheets that list VMs"), (tr("Sheet"), tr("VMs")), widths=(260, 60))
         self.sheets.setMinimumWidth(0)
@@ -175,10 +179,11 @@ class ReadingPanel(QScrollArea):
         self.uses.header().setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         self.uses.setMinimumSize(0, 150)
         inner = QWidget()
-        parts = (self.found, self.understood, self.sheets, self.waiting, self._asking, self.doubts, (self.uses, 1))
+        parts = (self.understood, self.sheets, self.waiting, self._asking, self.doubts, (self.uses, 1))
         inner.setLayout(vbox(*parts, margins=(0, 0, 6, 0)))
         self.setWidget(inner)
         self.setWidgetResizable(True)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self.setFrameShape(QFrame.Shape.NoFrame)
         inner.setAutoFillBackground(False)
         self.viewport().setAutoFillBackground(False)
@@ -201,7 +206,6 @@ class ReadingPanel(QScrollArea):
             )
         )
         self.uses.clear()
-        self.found.setText(tr("No VMs were read yet.") if listed is None else totals_text(listed))
         self.understood.setText("" if listed is None else largest_text(listed))
         asked = {one.subject for one in questions}
         doubts = [

@@ -12,17 +12,23 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, findings_of
 from hvgui.gui.model.bridge import why_refused
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, push_button, with_name
-from hvgui.gui.widgets.dialogs import Page, PageDialog
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    WrappedLabel,
+    push_button,
+    vbox,
+    with_name,
+)
 from hvgui.gui.widgets.file_dialogs import ask_files
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.file.first_state import readings_of_lab
@@ -45,7 +51,7 @@ _KINDS = {
 }
 _WIDTHS = (110, 190, 200, 200)
 _BEFORE, _NOW = 2, 3
-_WIDTH, _HEIGHT, _APART = 1000, 600, 14
+_APART = 14
 _MAX_TOLD = 4
 """Further sentences about files are only counted."""
 
@@ -53,7 +59,7 @@ _MAX_TOLD = 4
 class ChangesList(QTreeWidget):
     """One row for each change."""
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, parent: QWidget | None) -> None:
         super().__init__(parent)
         titles = (tr("Change"), tr("Object"), tr("Before"), tr("Now"))
         set_up_listing(self, "changes list", tr("Changes"), titles, widths=_WIDTHS)
@@ -97,28 +103,31 @@ def changes_text(count: int, since: Reading) -> str:
     return counted(count, "{count} change since {when}", "{count} changes since {when}", when=when)
 
 
-class ReadingsPage(Page):
+class ReadingsPage(AnswerPage):
     """The readings with their totals, the newest first, and below them the changes that the selected one brought."""
 
+    form_width = 240
+    opening_size = WIDE_SIZE
+
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
-        super().__init__(tr("Readings of {cluster}", cluster=bridge.cluster.name), "", "readings")
+        picture = QWidget()
+        about = tr("The real cluster each time it was read. What you do in the lab doesn't change its readings.")
+        title = tr("Readings of {cluster}", cluster=bridge.cluster.name)
+        super().__init__(title, "readings", (Explanation(about),), picture)
         self._context, self._bridge, self._readings = context, bridge, Readings()
         self._adding: FoundReadings | None = None
-        self.next_text, self.cancel_text, self.min_width = "", tr("Close"), _WIDTH
         self.list = set_up_listing(QTreeWidget(self), "readings list", tr("Readings"), [*map(tr, TOTALS_COLUMNS)])
         self.list.header().setSectionResizeMode(QHeaderView.ResizeMode.Interactive)
         self.list.currentItemChanged.connect(self._show_changes)
-        self.heading = Label(parent=self, role="section", name="changes heading")
         self.changes = ChangesList(self)
-        self.told = WrappedLabel(parent=self, name="told")
-        self.told.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.result = WrappedLabel(parent=self, name="added files")
+        self.result.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.add = push_button(tr("&Add files..."), "add files", self._ask_files)
         self.findings = push_button(tr("&Findings..."), "show findings", self._show_findings)
-        about = tr("The real cluster each time it was read. What you do in the lab doesn't change its readings.")
-        self.column.addWidget(WrappedLabel(about, self, role="muted"))
-        for widget, stretch in ((self.list, 2), (self.heading, 0), (self.changes, 5), (self.told, 0), (self.bar, 0)):
-            self.column.addWidget(widget, stretch)
+        self.add_rows((self.add, self.findings, self.bar, self.result))
+        picture.setLayout(vbox((self.list, 2), (self.changes, 5), margins=0, spacing=10))
+        self.answer.show_sentence(tr("Loading the readings..."))
         self.work = BackgroundWork(self, "readings", max_news=1)
         self.work.heard.connect(self._show_progress)
         self.work.succeeded.connect(self._take)
@@ -174,7 +183,7 @@ class ReadingsPage(Page):
             self._tell(" ".join(why), "bad")
         elif self._adding is not None and self._adding.request is not None:
             added = counted(self._adding.added, "{count} reading was added.", "{count} readings were added.")
-            self.told.setText(f"{added}\n{self.told.text()}".strip())
+            self.result.setText(f"{added}\n{self.result.text()}".strip())
             # The logs aren't listed here, and joining them would hold the window.
             listed = replace(self._readings, packed_logs=b"")
             self._show(listed.plus(replace(self._adding.request.readings, packed_logs=b"")))
@@ -184,8 +193,8 @@ class ReadingsPage(Page):
         self._refresh()
 
     def _tell(self, text: str, tone: str = "") -> None:
-        self.told.setText(text)
-        set_tone(self.told, tone)
+        self.result.setText(text)
+        set_tone(self.result, tone)
 
     def _show(self, readings: Readings) -> None:
         """List the readings, and select the newest of those that weren't listed before."""
@@ -220,13 +229,15 @@ class ReadingsPage(Page):
         heading = tr("This is the first reading. Read again or add files to see what has changed.")
         if len(by_date) > 1:
             heading = tr("This is the first reading. Select a later one to see what has changed.")
+        rating = Rating.IN_PROGRESS
         try:
             if selected:
                 changes = changes_since(by_date[selected - 1], by_date[selected])
-                heading = changes_text(len(changes), by_date[selected - 1])
+                heading = f"{changes_text(len(changes), by_date[selected - 1])}."
         except ValueError as error:
             heading = error_sentence(error)
-        self.heading.setText(heading)
+            rating = Rating.BAD
+        self.answer.show_sentence(heading, rating)
         self.changes.show_changes(changes)
         self._refresh()
 
@@ -270,15 +281,11 @@ class ReadingsPage(Page):
         self.work.close()
 
 
-def open_readings(context: CommandContext) -> PageDialog:
+def open_readings(context: CommandContext) -> FormDialog:
     """Open the dialog over the window."""
     if context.bridge is None:
         raise RuntimeError("no lab is open")
     page = ReadingsPage(context, context.bridge)
-    dialog = PageDialog(page, context.parent)
-    dialog.buttons.put_left(page.add)
-    dialog.buttons.put_left(page.findings)
-    dialog.resize(dialog.width(), _HEIGHT)
-    fit_on_screen(dialog)
+    dialog = FormDialog(page, context.parent)
     dialog.open()
     return dialog

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QProgressBar, QWidget
@@ -10,11 +9,11 @@ from PySide6.QtWidgets import QProgressBar, QWidget
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
+from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.answer_view import AnswerView, FittedArea
-from hvgui.gui.widgets.controls import WrappedLabel, vbox, with_name
-from hvgui.gui.widgets.dialogs import Page
-from hvgui.gui.widgets.worker_thread import error_sentence
+from hvgui.gui.widgets.answer_view import FittedArea
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox, with_name
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.lab.maintenance.last_night import without_night
 
 if TYPE_CHECKING:
@@ -24,13 +23,16 @@ _CHART_LINES = 22
 """A chart that needs more lines of text scrolls."""
 
 
-class LastNightComparison(Page):
+class LastNightComparison(AnswerPage):
     """It rehearses the night on a copy of the lab. Leaving the page cancels that."""
 
     def __init__(self, bridge: Bridge) -> None:
-        super().__init__("", "", "last patch night")
+        picture = QWidget()
+        super().__init__("", "last patch night", (), picture)
         self.comparison: NightComparison | None = None
-        self._asked: Future[NightComparison] | None = None
+        self._query = LiveQuery("compare the last night", bridge, self)
+        self._query.answered.connect(self._show)
+        self._query.failed.connect(self._show_failure)
         self.chart = MaintenanceChart(title=tr("The last patch night and its forecast"))
         self.given = WrappedLabel(role="muted", name="given")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
@@ -39,31 +41,18 @@ class LastNightComparison(Page):
         self.bar.setFixedHeight(8)
         self._area = FittedArea(self.chart, self, _CHART_LINES)
         self.chart.laid_out.connect(self._area.fit)
-        picture = QWidget(self)
-        picture.setLayout(vbox(self.bar, self._area, self.given, margins=0, spacing=8))
-        self.answer = AnswerView(self, "last night", picture)
-        self.answer.column.setStretchFactor(picture, 0)
-        self.answer.column.addStretch(1)
-        self.column.addWidget(self.answer, 1)
+        picture.setLayout(vbox(self.bar, self._area, spring(), margins=0, spacing=8))
+        self.add_rows((self.given,))
         if (nothing := without_night(bridge.cluster)) is not None:
             self._show(nothing)
         else:
             night = bridge.cluster.readings.nights[-1].name
             self.answer.show_sentence(tr("Rehearsing {night} on a copy of the lab...", night=night))
-            self._asked = bridge.session.compare_last_night()
-            bridge.follow(self._asked, self._take)
+            self._query.ask_once(bridge.session.compare_last_night, at_once=True)
 
-    def _take(self, answer: Future[NightComparison]) -> None:
-        if answer is not self._asked:
-            return
-        self._asked = None
+    def _show_failure(self, why: str) -> None:
         self.bar.hide()
-        if answer.cancelled():
-            self.answer.show_sentence(tr("The rehearsal was canceled. Click Refresh forecast to run it again."))
-        elif (error := answer.exception()) is not None:
-            self.answer.show_sentence(error_sentence(error), Rating.BAD)
-        else:
-            self._show(answer.result())
+        self.answer.show_sentence(no_answer(why), Rating.BAD)
 
     def _show(self, comparison: NightComparison) -> None:
         self.comparison = comparison
@@ -76,6 +65,4 @@ class LastNightComparison(Page):
             self.chart.show_comparison(comparison)
 
     def rest(self) -> None:
-        asked, self._asked = self._asked, None
-        if asked is not None:
-            asked.cancel()
+        self._query.cancel()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from PySide6.QtWidgets import QPlainTextEdit, QTreeWidgetItem, QWidget
@@ -17,12 +17,14 @@ from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import Watch, create_disk, is_vhdx_name, note_on_fixed
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, vbox, with_name
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
+from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.forms.fields import Field, choice, quantity
-from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.graph_dialog import SIZE as SIZE_OF_A_JOB
 from hvgui.gui.widgets.worker_thread import FileJob, error_sentence
 from hvgui.requests.checks.disk_plan import extension
 
@@ -35,7 +37,6 @@ _EDITS = {
     "merge-new": "Merge with the parent disks into a new disk",
     "reconnect": "Reconnect to the parent disk",
 }
-_LINES = 7
 _KINDS = {VhdType.DYNAMIC: "Dynamic", VhdType.FIXED: "Fixed", VhdType.DIFFERENCING: "Differencing"}
 
 
@@ -55,29 +56,42 @@ def _usual_ending(context: CommandContext) -> str:
     return f".{extension(context.cluster)}" if context.has_lab else ".vhdx"
 
 
-def new_disk_file(ending: str = ".vhdx") -> WorkPage:
-    """Return the page that creates a disk file."""
-    file = path_field("disk file", tr("&Disk"), asks=PathKind.NEW_FILE, kinds=_new_file_kinds(ending))
-    kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {one: tr(words) for one, words in _KINDS.items()})
+class NewDiskPage(FilePage):
+    """Creates a disk file."""
 
-    def has_parent() -> bool:
-        return kind.value is VhdType.DIFFERENCING
+    def __init__(self, ending: str = ".vhdx") -> None:
+        self._ending = ending
+        self.file = path_field("disk file", tr("&Disk"), asks=PathKind.NEW_FILE, kinds=_new_file_kinds(ending))
+        self.kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {kind: tr(words) for kind, words in _KINDS.items()})
+        self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: not self._has_parent())
+        self.parent_file = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=self._has_parent)
+        rows = (self.file, self.kind, self.disk_size, self.parent_file)
+        about = tr("Creates a real disk file on this computer. The lab isn't changed.")
+        super().__init__(tr("New disk file"), "new disk file", rows, verb=tr("Create"), about=about)
+        self.recheck()
 
-    size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: not has_parent())
-    parent = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=has_parent)
+    def _has_parent(self) -> bool:
+        return self.kind.value is VhdType.DIFFERENCING
 
-    def work() -> FileJob:
-        path = _free(_named(file.value, tr("select a disk"), ending))
-        above = _needed(parent.value, tr("select the parent disk")) if has_parent() else None
-        if above is not None and not above.is_file():
+    def written_files(self) -> Sequence[WrittenFile]:
+        if self.file.value is None:
+            return ()
+        contents = tr("{type} virtual hard disk", type=tr(_KINDS[self.kind.value]))
+        return (WrittenFile(_named(self.file.value, "", self._ending), contents),)
+
+    def planned_work(self) -> FileJob:
+        path = _free(_named(self.file.value, tr("enter a name for the new disk"), self._ending))
+        if not self._has_parent():
+            return _creation(path, self.kind.value, int(self.disk_size.value), None)
+        parent = _needed(self.parent_file.value, tr("select the parent disk"))
+        if not parent.is_file():
             raise VhdError(tr("select the parent disk"))
-        return _creation(path, kind.value, None if above is not None else int(size.value), above)
+        return _creation(path, self.kind.value, None, parent)
 
-    def note() -> str:
-        return note_on_fixed(file.value, int(size.value)) if file.value and kind.value is VhdType.FIXED else ""
-
-    rows = (file, kind, size, parent, Explanation(note, name="space"))
-    return WorkPage(tr("New disk file"), rows, work, name="new disk file", verb=tr("Create"))
+    def warning(self) -> str:
+        if self.file.value is None or self.kind.value is not VhdType.FIXED:
+            return ""
+        return note_on_fixed(self.file.value, int(self.disk_size.value))
 
 
 def _creation(path: Path, kind: VhdType, size_bytes: int | None, parent: Path | None) -> FileJob:
@@ -88,55 +102,74 @@ def _creation(path: Path, kind: VhdType, size_bytes: int | None, parent: Path | 
     return work
 
 
-def edit_disk_file(ending: str = ".vhdx") -> WorkPage:
-    """Return the page that inspects and edits an existing disk file."""
-    file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
-    doing = choice("doing", tr("&Action"), "compact", {one: tr(words) for one, words in _EDITS.items()})
-    size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: doing.value == "expand")
-    target = path_field(
-        "new file",
-        tr("&New file"),
-        asks=PathKind.NEW_FILE,
-        kinds=_new_file_kinds(ending),
-        shown=lambda: doing.value in ("convert-fixed", "convert-dynamic", "merge-new"),
-    )
-    parent = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=lambda: doing.value == "reconnect")
+class EditDiskPage(FilePage):
+    """Inspects and edits an existing disk file."""
 
-    def work() -> FileJob:
-        path, wanted = _needed(file.value, tr("select a disk")), doing.value
-        found = describe_disk(path)
-        _refuse(found, wanted, _format_of(target.value, ending))
-        if wanted == "compact":
+    opening_size = SIZE_OF_A_JOB
+
+    def __init__(self, ending: str = ".vhdx") -> None:
+        self._ending = ending
+        self.file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
+        self.action = choice("doing", tr("&Action"), "compact", {key: tr(words) for key, words in _EDITS.items()})
+        self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: self.action.value == "expand")
+        kinds = _new_file_kinds(ending)
+        self.target = path_field(
+            "new file", tr("&New file"), asks=PathKind.NEW_FILE, kinds=kinds, shown=self._has_target
+        )
+        self.parent_file = path_field(
+            "parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=lambda: self.action.value == "reconnect"
+        )
+        self.inspection = DiskInspection(self.file)
+        super().__init__(
+            tr("Inspect or edit disk"),
+            "edit disk",
+            (self.file, self.action, self.disk_size, self.target, self.parent_file),
+            verb=tr("Edit disk"),
+            about=tr("Nothing is changed until you click Edit disk."),
+            picture=self.inspection,
+        )
+        self.work.succeeded.connect(self.inspection.inspect)
+        self.work.raised.connect(self.inspection.inspect)
+        self.recheck()
+
+    def _has_target(self) -> bool:
+        return self.action.value in ("convert-fixed", "convert-dynamic", "merge-new")
+
+    def written_files(self) -> Sequence[WrittenFile]:
+        if not self._has_target() or self.target.value is None:
+            return ()
+        return (WrittenFile(_named(self.target.value, "", self._ending), tr("The new disk. The original is kept.")),)
+
+    def planned_work(self) -> FileJob:
+        path = _needed(self.file.value, tr("select a disk"))
+        action = self.action.value
+        disk = describe_disk(path)
+        _refuse(disk, action, _format_of(self.target.value, self._ending))
+        if self._has_target():
+            return self._work_on_new_file(path)
+        if action == "compact":
             return lambda watch: _freed(edits.compact(path, watch=watch))
-        if wanted == "expand":
-            size_bytes = int(size.value)
-            if size_bytes <= found.size_bytes:
-                raise VhdError(tr("enter a size larger than {size}", size=format_bytes(found.size_bytes)))
-            return _then_done(lambda watch: edits.expand(path, size_bytes, watch=watch))
-        if wanted == "merge-parent":
+        if action == "merge-parent":
             return lambda watch: tr("Merged into {file}.", file=edits.merge(path, watch=watch).name)
-        if wanted == "reconnect":
-            above = _needed(parent.value, tr("select the parent disk"))
-            return _then_done(lambda _watch: edits.reconnect(path, above))
-        into = _free(_named(target.value, tr("enter a name for the new file"), ending))
-        if wanted == "merge-new":
-            return lambda watch: tr("Merged into {file}.", file=edits.merge(path, into, watch=watch).name)
-        kind = VhdType.FIXED if wanted == "convert-fixed" else VhdType.DYNAMIC
-        return _then_done(lambda watch: edits.convert(path, into, kind, watch=watch))
+        if action == "reconnect":
+            parent = _needed(self.parent_file.value, tr("select the parent disk"))
+            return _then_done(lambda _watch: edits.reconnect(path, parent))
+        size_bytes = int(self.disk_size.value)
+        if size_bytes <= disk.size_bytes:
+            raise VhdError(tr("enter a size larger than {size}", size=format_bytes(disk.size_bytes)))
+        return _then_done(lambda watch: edits.expand(path, size_bytes, watch=watch))
 
-    def note() -> str:
-        if doing.value != "convert-fixed" or file.value is None or target.value is None:
-            return ""
-        try:
-            return note_on_fixed(target.value, describe_disk(file.value).size_bytes)
-        except VhdError:  # `work` reports the error.
-            return ""
+    def _work_on_new_file(self, path: Path) -> FileJob:
+        target = _free(_named(self.target.value, tr("enter a name for the new file"), self._ending))
+        if self.action.value == "merge-new":
+            return lambda watch: tr("Merged into {file}.", file=edits.merge(path, target, watch=watch).name)
+        kind = VhdType.FIXED if self.action.value == "convert-fixed" else VhdType.DYNAMIC
+        return _then_done(lambda watch: edits.convert(path, target, kind, watch=watch))
 
-    inspection = DiskInspection(file)
-    rows = (file, inspection, doing, size, target, parent, Explanation(note, name="space"))
-    page = WorkPage(tr("Inspect or edit disk"), rows, work, name="edit disk", verb=tr("Edit disk"))
-    page.work.ended.connect(inspection.inspect)
-    return page
+    def warning(self) -> str:
+        if self.action.value != "convert-fixed" or self.file.value is None or self.target.value is None:
+            return ""
+        return note_on_fixed(self.target.value, describe_disk(self.file.value).size_bytes)
 
 
 def _format_of(path: Path | None, ending: str) -> str:
@@ -162,7 +195,7 @@ def _refuse(found: DiskDescription, wanted: str, made: str) -> None:
 
 def _needed(path: Path | None, reason: str) -> Path:
     if path is None:
-        raise VhdError(reason)
+        raise IncompleteError(reason)
     return path
 
 
@@ -191,12 +224,12 @@ def _freed(lost_bytes: int) -> str:
 
 def open_edit_disk(context: CommandContext) -> None:
     """Open the dialog for editing a disk file."""
-    PageDialog(edit_disk_file(_usual_ending(context)), context.parent).show()
+    FormDialog(EditDiskPage(_usual_ending(context)), context.parent).show()
 
 
 def open_new_disk(context: CommandContext) -> None:
     """Open the dialog for creating a disk file."""
-    PageDialog(new_disk_file(_usual_ending(context)), context.parent).show()
+    FormDialog(NewDiskPage(_usual_ending(context)), context.parent).show()
 
 
 class DiskInspection(QWidget):
@@ -207,12 +240,11 @@ class DiskInspection(QWidget):
         self.file = file
         titles = (tr("File"), tr("Type"), tr("Size"), tr("File size"), tr("Folder"))
         self.chain = listing("disk chain", tr("Disk chain"), titles)
-        self.told = with_name(QPlainTextEdit(), "disk findings", tr("Findings"))
-        self.told.setReadOnly(True)
-        self.told.setPlaceholderText(tr("Select a virtual hard disk file to see its properties and errors."))
-        for part in (self.chain, self.told):
-            part.setMaximumHeight(_LINES * self.fontMetrics().lineSpacing())
-        self.setLayout(vbox(self.chain, self.told, margins=0))
+        self.findings = with_name(QPlainTextEdit(), "disk findings", tr("Findings"))
+        self.findings.setReadOnly(True)
+        self.findings.setPlaceholderText(tr("Select a virtual hard disk file to see its properties and errors."))
+        self.findings.setTabChangesFocus(True)
+        self.setLayout(vbox((self.chain, 1), (self.findings, 2), margins=0))
         file.changed.connect(self.inspect)
 
     def inspect(self) -> None:
@@ -220,14 +252,14 @@ class DiskInspection(QWidget):
         self.chain.clear()
         path = self.file.value
         if path is None or not path.is_file():
-            self.told.setPlainText(tr("The file wasn't found.") if path is not None else "")
+            self.findings.setPlainText(tr("The file wasn't found.") if path is not None else "")
             return
         try:
             found = describe_disk(path)
             self._show_chain(found)
-            self.told.setPlainText("\n".join(_lines(found, path)))
+            self.findings.setPlainText("\n".join(_lines(found, path)))
         except (VhdError, OSError) as error:
-            self.told.setPlainText("\n".join((error_sentence(error), *_damages(path))))
+            self.findings.setPlainText("\n".join((error_sentence(error), *_damages(path))))
 
     def _show_chain(self, found: DiskDescription) -> None:
         for one in (found, *(describe_disk(Path(parent)) for parent in found.parents)):

@@ -17,23 +17,21 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import check_box
 
 _BARS = BarStyle(19, 14, label_width=170, text_width=110, min_width=460, min_height=198)
 
 
-class ProcessorComparison(Page):
+class ProcessorComparison(AnswerPage):
     """Requests both forecasts again whenever a different load is selected."""
 
     def __init__(self, bridge: Bridge, question: SideQuestion) -> None:
-        super().__init__("", "", "processor comparison")
         self._bridge, self.question = bridge, question
         self._names, about = _texts(bridge.cluster, question)
         self.busy = check_box("busy guests", _load_text(question.subject), question.is_busy)
-        self.bars = BarChart("pairs", tr("Side by side"), _BARS, self)
-        self.answer = AnswerView(self, "side by side verdict", self.bars)
+        self.bars = BarChart("pairs", tr("Side by side"), _BARS, None)
+        super().__init__("", "processor comparison", (self.busy,), self.bars)
         self.answer.show_sentence(tr("Calculating forecast..."))
         self.verdict = self.answer.banner.words
         self._about = Detail("What is compared", sentences_of(about))
@@ -41,8 +39,6 @@ class ProcessorComparison(Page):
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
         self.busy.changed.connect(self.ask)
-        self.column.addWidget(self.busy)
-        self.column.addWidget(self.answer, 1)
         self.ask()
 
     def ask(self) -> None:

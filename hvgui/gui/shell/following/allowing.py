@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QLineEdit, QMessageBox, QWidget
+from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, with_name
-from hvgui.gui.widgets.dialogs import Page, PageDialog
-from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.question import Question
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.step_list import CarriedStep
 
@@ -19,49 +19,50 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
 
-_WIDTH = 560
+_ABOUT = (
+    "You can then live migrate, start and shut down VMs, drain and resume nodes, change memory, take checkpoints, add "
+    "disks and import VMs. You confirm each step, and it's recorded with your account.\n\n"
+    "hvgui never deletes data, turns a VM off, or stops a node. Changes stay allowed until you disconnect."
+)
 
 
-class AllowChangesPage(Page):
+class AllowChanges(Question):
     """Asks for the cluster's name, so that nobody allows changes to the wrong one."""
 
-    def __init__(self, bridge: Bridge, gate: ChangeGate) -> None:
-        super().__init__(tr("Allow changes"), "", "allow changes")
-        self._bridge, self._gate = bridge, gate
-        self.next_text, self.min_width = tr("Allow changes"), _WIDTH
-        banner = MessageBanner(self, "object band", "preview")
+    def __init__(self, parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
+        self._bridge = bridge
+        self._gate = gate
+        self.name = text("cluster name", tr("&Name of the cluster"), "")
+        sentence = tr("Allow changes to {cluster}?", cluster=bridge.name)
+        verb = tr("Allow changes")
+        super().__init__(parent, sentence, name="allow changes", verb=verb, note=tr(_ABOUT), field=self.name)
         if bridge.following is not None and bridge.following.is_practice:
-            banner.show_message(tr("The practice cluster is a simulation, so nothing real is changed."), "accent")
+            words = "The practice cluster is a simulation, so nothing real is changed."
+            self.answer.show_sentence(tr(words), Rating.IN_PROGRESS)
         else:
             words = "This is a preview that hasn't run on real servers. Try it with a test VM first."
-            banner.show_message(tr(words), "warning")
-        about = (
-            "You can then live migrate, start and shut down VMs, drain and resume nodes, change memory, take "
-            "checkpoints, add disks and import VMs. You confirm each step, and it's recorded with your account.",
-            "hvgui never deletes data, turns a VM off, or stops a node. Changes stay allowed until you disconnect.",
-        )
-        self.name = with_name(QLineEdit(self), "cluster name")
-        self.name.textChanged.connect(self.changed)
-        caption = Label(tr("&Name of the cluster"), self, role="section")
-        caption.setBuddy(self.name)
-        for part in (banner, *(WrappedLabel(tr(words), self) for words in about), caption, self.name):
-            self.column.addWidget(part)
-        self.column.addStretch(1)
-        bridge.frame_arrived.connect(self.changed)
+            self.answer.show_sentence(tr(words), Rating.WARNING)
+        self.name.changed.connect(self._update_button)
+        bridge.frame_arrived.connect(self._update_button)
+        bridge.destroyed.connect(self.reject)
+        self._update_button()
 
-    def why_not(self) -> str:
+    def _why_not(self) -> str:
         if self._bridge.is_cut_off:
             return tr("Wait until {cluster} answers again.", cluster=self._bridge.name)
-        is_name = self.name.text().strip().casefold() == self._bridge.name.casefold()
-        return "" if is_name else tr("Type {cluster} to allow changes.", cluster=self._bridge.name)
+        if self.name.value.casefold() != self._bridge.name.casefold():
+            return tr("Type {cluster} to allow changes.", cluster=self._bridge.name)
+        return ""
 
-    def pressed(self) -> bool:
-        is_allowed = self._gate.allow(self.name.text())
+    def _update_button(self) -> None:
+        self.buttons.set_main_button(tr("Allow changes"), self._why_not())
+
+    def accept(self) -> None:
+        """Close only if the gate agrees."""
+        is_allowed = self._gate.allow(self.name.value)
         self._bridge.look_at_steps()
-        return is_allowed
-
-    def first_field(self) -> QWidget:
-        return self.name
+        if is_allowed:
+            super().accept()
 
 
 def allow_or_forbid(context: CommandContext) -> None:
@@ -78,37 +79,28 @@ def allow_or_forbid(context: CommandContext) -> None:
 
 def ask_to_allow(parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
     """Open the dialog that asks for the cluster's name."""
-    dialog = PageDialog(AllowChangesPage(bridge, gate), parent)
-    dialog.resize(dialog.width(), dialog.heightForWidth(dialog.width()))
-    bridge.destroyed.connect(dialog.reject)
-    dialog.open()
+    AllowChanges(parent, bridge, gate).open()
 
 
 def ask_before_leaving(
     window: QWidget, bridge: Bridge, steps: Sequence[CarriedStep], leave: Callable[[], object]
 ) -> None:
     """Name the steps that haven't ended, and call `leave` if the user still wants to."""
-    box = QMessageBox(window)
-    box.setObjectName("leaving steps")
-    box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    box.setIcon(QMessageBox.Icon.Warning)
-    box.setWindowTitle(tr("Steps in progress"))
-    box.setTextFormat(Qt.TextFormat.PlainText)
-    words = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
-    box.setText(
-        "\n".join((counted(len(steps), *words, cluster=bridge.name), *(f"•  {step.sent.title}" for step in steps)))
-    )
     if bridge.following is not None and bridge.following.is_practice:
-        box.setInformativeText(tr("The simulation ends when you leave. On a real cluster, the steps would go on."))
+        note = tr("The simulation ends when you leave. On a real cluster, the steps would go on.")
     else:
-        box.setInformativeText(
-            tr(
-                "Leaving cancels nothing. What was sent goes on as long as you stay signed in to this computer, and "
-                "hvgui finds out how it has ended when you connect again."
-            )
+        note = tr(
+            "Leaving cancels nothing. What was sent goes on as long as you stay signed in to this computer, and "
+            "hvgui finds out how it has ended when you connect again."
         )
-    go = box.addButton(tr("Leave"), QMessageBox.ButtonRole.DestructiveRole)
-    go.setObjectName("leave steps")
-    go.clicked.connect(lambda: leave())  # noqa: PLW0108  without the signal's argument
-    box.setDefaultButton(box.addButton(tr("Stay"), QMessageBox.ButtonRole.RejectRole))
-    box.open()
+    sentence = tr("Leave {cluster}?", cluster=bridge.name)
+    title = tr("Steps in progress")
+    question = Question(window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note)
+    words = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
+    titles = tuple(Remark(Rating.IN_PROGRESS, step.sent.title) for step in steps)
+    question.answer.show_brief(Brief(counted(len(steps), *words, cluster=bridge.name), Rating.WARNING, titles))
+    question.buttons.main.setObjectName("leave steps")
+    question.buttons.cancel.setText(tr("Stay"))
+    question.accepted.connect(leave)
+    question.prefer_cancel()
+    question.open()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -14,20 +15,20 @@ from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.gui.shell.opening import RECORDING_SUFFIX
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.file_dialogs import last_folder
-from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
+from hvgui.gui.widgets.form_dialog import FormDialog
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.worker_thread import FileJob
 
 if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
     from hvgui.gui.commands.context import CommandContext
 
-_WIDTH, _STEPS = 600, 1_000
+_STEPS = 1_000
 
 
-class AnonymizePage(WorkPage):
+class AnonymizePage(FilePage):
     """Recording goes on meanwhile."""
 
     def __init__(self, recording: Path) -> None:
@@ -38,13 +39,25 @@ class AnonymizePage(WorkPage):
         )
         proposed, kinds = last_folder() / f"anonymized{RECORDING_SUFFIX}", (tr("Recordings (*.hvrec)"),)
         self.file = path_field("anonymized file", tr("Save &as"), str(proposed), asks=PathKind.NEW_FILE, kinds=kinds)
-        title, rows = tr("Save an anonymized recording"), (Explanation(about), self.file)
-        super().__init__(title, rows, self._meant_work, name="anonymize", verb=tr("Save"))
-        self.min_width = _WIDTH
+        super().__init__(tr("Save an anonymized recording"), "anonymize", (self.file,), verb=tr("Save"), about=about)
+        self.recheck()
 
-    def _meant_work(self) -> FileJob:
+    def written_files(self) -> Sequence[WrittenFile]:
         if self.file.value is None:
-            raise ValueError(tr("enter a file name for the copy"))
+            return ()
+        target = with_extension(self.file.value, RECORDING_SUFFIX)
+        return (
+            WrittenFile(target, tr("The recording with other names. You can share it.")),
+            WrittenFile(default_key_path(target), tr("The key to the original names. Keep it to yourself.")),
+        )
+
+    def warning(self) -> str:
+        """Nothing is replaced: a key that exists is extended."""
+        return ""
+
+    def planned_work(self) -> FileJob:
+        if self.file.value is None:
+            raise IncompleteError(tr("enter a file name for the copy"))
         target = with_extension(self.file.value, RECORDING_SUFFIX)
         if target.exists():
             raise ValueError(tr("{file} already exists. Enter another name", file=target.name))
@@ -67,4 +80,4 @@ def anonymize_dialog(context: CommandContext) -> QDialog | None:
     status = None if context.bridge is None else context.bridge.following
     if status is None or status.recording is None:
         return None
-    return PageDialog(AnonymizePage(status.recording), context.parent)
+    return FormDialog(AnonymizePage(status.recording), context.parent)

@@ -6,9 +6,9 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QSize, Qt
-from PySide6.QtGui import QKeyEvent, QPalette
-from PySide6.QtWidgets import QFrame, QLineEdit, QProgressBar, QWidget
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QKeyEvent
+from PySide6.QtWidgets import QProgressBar, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
@@ -25,9 +25,10 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
+from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
+from hvgui.gui.widgets.question import Question
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward
@@ -46,7 +47,7 @@ if TYPE_CHECKING:
 _WIDTH, _PROGRESS_PIXELS, _TYPING_MS = 720, 8, 700
 
 
-class ConfirmStep(SecondaryWindow):
+class ConfirmStep(Question):
     """Makes a fresh forecast, shows it with the command, and sends that very proposal when it's confirmed.
 
     While the cluster is read only, it shows the same, and its main button only leads to allowing changes.
@@ -55,12 +56,21 @@ class ConfirmStep(SecondaryWindow):
     is_final = True
 
     def __init__(self, parent: QWidget, bridge: Bridge, gate: ChangeGate, wanted: WantedStep) -> None:
-        super().__init__(parent, "confirm step")
         self._bridge, self._gate, self._wanted = bridge, gate, wanted
         self._kind = kind_for(wanted.request)
         self._question = self._kind.question or StepQuestion("", "")
         self._is_preview = not gate.is_allowed
         self._is_practice = bridge.following is not None and bridge.following.is_practice
+        self.line = text("step field", tr(self._question.caption), wanted.text, example=tr(self._question.placeholder))
+        where = "{step} on the practice cluster?" if self._is_practice else "{step} on the real cluster?"
+        super().__init__(
+            parent,
+            tr(where, step=self._title()),
+            name="confirm step",
+            verb=self._send_text(),
+            field=self.line if self._question.caption else None,
+            answer=AnswerView(None, "step forecast", max_lines=6),
+        )
         self.proposal: StepProposal | None = None
         """What the main button sends. None: it asks for a new one."""
         self._checked_ns = 0
@@ -75,17 +85,11 @@ class ConfirmStep(SecondaryWindow):
         self._check()
 
     def _lay_out(self) -> None:
-        where = "{step} on the practice cluster?" if self._is_practice else "{step} on the real cluster?"
-        self.heading = WrappedLabel(tr(where, step=self._title()), self, role="title")
-        self.field = with_name(QLineEdit(self._wanted.text, self), "step field")
-        caption, placeholder = self._question.caption, self._question.placeholder
-        label = Label(tr(caption), self, role="section")
-        label.setBuddy(self.field)
-        self.field.setPlaceholderText(tr(placeholder))
-        self.field.textEdited.connect(self._wait_for_typing)
-        label.setVisible(bool(caption))
-        self.field.setVisible(bool(caption))
-        self.answer = AnswerView(self, "step forecast", max_lines=6)
+        self.line.changed.connect(self._wait_for_typing)
+        if self.field is None:
+            self.line.setParent(self)
+            self.line.hide()
+            self.prefer_cancel()
         self._progress = with_name(QProgressBar(self), "progress", tr("Progress"))
         self._progress.setTextVisible(False)
         self._facts = self._make_facts()
@@ -93,21 +97,15 @@ class ConfirmStep(SecondaryWindow):
         for part, stretch in ((self._progress, 0), (self._facts, 100)):
             self.answer.column.insertWidget(self.answer.column.indexOf(self.answer.details), part, stretch)
         self.answer.column.addStretch(1)
-        self.buttons = BottomRow(self)
-        self.buttons.setProperty("role", "bottom row")
-        self.buttons.main.clicked.connect(self._press_main)
+        self.column.setStretchFactor(self.answer, 1)
+        self.column.setAlignment(Qt.AlignmentFlag(0))
         self.buttons.cancel.setText(tr(self._kind.decline_text))
         self.copy_button = CopyPowerShellButton(self)
         self.buttons.put_left(self.copy_button)
-        top = QFrame(self)
-        top.setAutoFillBackground(True)
-        top.setBackgroundRole(QPalette.ColorRole.Base)
-        top.setLayout(vbox(self.heading, label, self.field, (self.answer, 1), margins=(24, 18, 24, 14), spacing=10))
-        self.setLayout(vbox((top, 1), self.buttons, margins=0, spacing=0))
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
         self.resize(
             round(_WIDTH * text_scale(self)),
-            (38 if caption or self._wanted.companions else 31) * self.fontMetrics().lineSpacing(),
+            (38 if self.field or self._wanted.companions else 31) * self.fontMetrics().lineSpacing(),
         )
         fit_on_screen(self)
 
@@ -147,14 +145,14 @@ class ConfirmStep(SecondaryWindow):
         self._typing.stop()
         self._is_preview = not self._gate.is_allowed
         self.setWindowTitle(tr("Forecast of the change" if self._is_preview else "Confirm the change"))
-        text = self.field.text().strip()
-        if self._question.if_empty and not text:
+        entered = self.line.value
+        if self._question.if_empty and not entered:
             self._show_waiting(tr(self._question.if_empty), is_busy=False)
             return
         self._show_waiting(tr("Reading {cluster}, and making a fresh forecast...", cluster=self._bridge.name))
-        requests = (self._kind.with_answer(self._wanted.request, text), *self._wanted.companions)
+        requests = (self._kind.with_answer(self._wanted.request, entered), *self._wanted.companions)
         propose = self._gate.preview if self._is_preview else self._gate.prepare
-        self._preparing = propose(requests, {"ExportFolder": text})
+        self._preparing = propose(requests, {"ExportFolder": entered})
         self._bridge.follow(self._preparing, self._take_proposal)
 
     def _show_waiting(self, sentence: str, *, is_busy: bool = True) -> None:
@@ -236,7 +234,8 @@ class ConfirmStep(SecondaryWindow):
 
     # Sending
 
-    def _press_main(self) -> None:
+    def accept(self) -> None:
+        """Do what the main button says. The dialog closes when the step has been sent."""
         self.buttons.cancel.setFocus()
         if self._is_preview and self.proposal is not None:
             ask_to_allow(self, self._bridge, self._gate)
@@ -252,7 +251,7 @@ class ConfirmStep(SecondaryWindow):
 
     def _set_sending(self, is_sending: bool) -> None:
         self._is_sending = is_sending
-        for part in (self.field, self.buttons.cancel):
+        for part in (self.line, self.buttons.cancel):
             part.setEnabled(not is_sending)
 
     def _take_sent(self, answer: Future[str]) -> None:
@@ -260,7 +259,7 @@ class ConfirmStep(SecondaryWindow):
         if not self._shows_refusal(answer):
             self._bridge.look_at_steps()
             self._bridge.step_sent.emit(self._wanted, self._step_ids)
-            self.accept()
+            super().accept()
 
     # As a dialog
 
@@ -268,16 +267,14 @@ class ConfirmStep(SecondaryWindow):
         """Enter only sends while the main button has the focus, and then the button takes it."""
         if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
-        elif self.field.hasFocus() and self.proposal is None:
+        elif self.line.control.hasFocus() and self.proposal is None:
             self._check()
 
-    def event(self, event: QEvent) -> bool:
-        """Grow with the text. Wrapped labels only know their height once they have a width."""
-        is_handled = super().event(event)
-        is_laid_out = event.type() == QEvent.Type.LayoutRequest and self.isVisible()
-        if is_laid_out and (height := self.heightForWidth(self.width())) > self.height():
+    def fit_to_text(self) -> None:
+        """Only grow, so that no button moves back under the pointer."""
+        height = self.heightForWidth(self.width())
+        if height > self.height():
             grow_on_screen(self, QSize(self.width(), height))
-        return is_handled
 
     def reject(self) -> None:
         """Close, unless it's too late to say that nothing is sent."""

@@ -5,33 +5,53 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QComboBox, QWidget
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import checked_name, find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
 from hvgui.gui.shell.opening import WhatToOpen, recent_clusters
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, with_name
-from hvgui.gui.widgets.dialogs import Page, PageDialog
-from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+    hbox,
+    link_button,
+    push_button,
+    spring,
+    vbox,
+    with_name,
+)
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
+from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
 
-_WIDTH = 640
+_STEPS = (
+    ("Connect", "With Windows PowerShell and your Windows account"),
+    ("Read the cluster", "Its nodes, VMs, storage and networks"),
+    ("Follow it", "States and loads every few seconds, recorded on this computer"),
+)
 
 
-class ConnectPage(Page):
+class ConnectPage(AnswerPage):
     """The main window shows the progress of connecting."""
 
+    form_width = 380
+    opening_size = SMALL_SIZE
+
     def __init__(self, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:
-        super().__init__(tr("Connect to a cluster"), "", "connect")
+        steps = StepList()
+        steps.show_steps(tuple(ListedStep(tr(title), tr(explanation)) for title, explanation in _STEPS))
+        picture = QWidget()
+        picture.setLayout(vbox(steps, spring(), margins=0))
+        super().__init__(tr("Connect to a cluster"), "connect", (), picture)
+        self._failure = failure
         self._begin, self._has_powershell = begin, find_powershell() is not None
-        self.next_text, self.min_width = tr("Try again") if failure else tr("Connect"), _WIDTH
-        about = tr(
-            "hvgui follows the cluster with Windows PowerShell and your Windows account. It changes nothing unless "
-            "you allow changes, and records what it reads on this computer."
-        )
+        self.next_text = tr("Try again") if failure else tr("Connect")
+        self.cancel_text = tr("Cancel")
         preview = tr("This hasn't run on real servers yet. If it fails, please send the anonymized check.")
         self.name = with_name(QComboBox(self), "cluster", tr("Cluster"))
         self.name.setEditable(True)
@@ -44,9 +64,6 @@ class ConnectPage(Page):
         self.name.editTextChanged.connect(self.changed)
         caption = Label(tr("&Cluster"), self)
         caption.setBuddy(self.name)
-        self.failure = MessageBanner(self, "object band", "connect failure")
-        self.failure.show_message(failure, "bad")
-        self.failure.setVisible(bool(failure))
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
         self.check_practice = link_button(tr("Check the practice cluster"), "check practice", self._open_practice_check)
@@ -54,13 +71,11 @@ class ConnectPage(Page):
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
         self.changed.connect(self._update_check)
         self._update_check()
-        self.column.addWidget(WrappedLabel(about, self))
-        add_layout(self.column, hbox(caption, (self.name, 1), self.check, spacing=12))
-        self.column.addWidget(self.failure)
-        note = WrappedLabel(preview, self, role="muted")
-        add_layout(self.column, hbox(Label(tr("Preview"), self, role="new"), (note, 1), spacing=8))
-        add_layout(self.column, hbox(self.practice, self.check_practice, spring(), spacing=24))
-        self.column.addStretch(1)
+        self.form.addRow(caption, self.name)
+        for place, button in enumerate((self.check, self.practice, self.check_practice), start=1):
+            add_layout(self.column, hbox(button, spring()), index=place)
+        tag = (Label(tr("Preview"), self, role="new"), 0, Qt.AlignmentFlag.AlignTop)
+        add_layout(self.column, hbox(tag, (WrappedLabel(preview, self, role="muted"), 1), spacing=8))
 
     def why_not(self) -> str:
         if not self._has_powershell:
@@ -82,6 +97,13 @@ class ConnectPage(Page):
         reason = self.why_not()
         self.check.setEnabled(not reason)
         self.check.setToolTip(reason or tr("Sends each query once, and lists what each node answers."))
+        is_untouched = self._has_powershell and not self.name.currentText()
+        if reason:
+            self.answer.show_sentence(reason, Rating.IN_PROGRESS if is_untouched else Rating.BAD)
+        elif self._failure:
+            self.answer.show_sentence(self._failure, Rating.BAD)
+        else:
+            self.answer.show_sentence(tr("hvgui changes nothing unless you allow changes."), Rating.IN_PROGRESS)
 
     def _open_check(self) -> None:
         ConnectionCheckWindow(self, partial(_check, self.name.currentText())).open()
@@ -119,6 +141,6 @@ def _check_practice(failure: str | None, on_progress: OnProgress) -> ConnectionR
 
 def ask_for_cluster(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:
     """Open the dialog. `cluster` and `failure`: those of the attempt before."""
-    dialog = PageDialog(ConnectPage(begin, cluster, failure), parent)
+    dialog = FormDialog(ConnectPage(begin, cluster, failure), parent)
     dialog.is_about_cluster = False
     dialog.open()

@@ -10,35 +10,38 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QComboBox, QPlainTextEdit, QProgressBar, QTreeWidgetItem, QWidget
 
 from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.controls import (
+    Label,
+    vbox,
+    with_name,
+)
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import tree_listing
-from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
 
-_WIDTH, _HEIGHT = 920, 640
 _COLUMN_WIDTHS = (320, 80)
-_EXPLANATION_LINES = 7
+_EXPLANATION_LINES = 22
 _EXPLANATION = Qt.ItemDataRole.UserRole
 
 
-class ConnectionCheckWindow(SecondaryWindow):
+class ConnectionCheckWindow(FormDialog):
     """Begins at once. Closing it cancels the check."""
 
     is_about_cluster = False
 
     def __init__(self, parent: QWidget | None, check: Callable[[OnProgress], ConnectionReport]) -> None:
-        super().__init__(parent, "connection check", can_maximize=True)
-        self.setWindowTitle(tr("Check the connection"))
+        picture = QWidget()
+        page = AnswerPage(tr("Check the connection"), "connection check", (), picture)
+        page.opening_size = WIDE_SIZE
+        super().__init__(page, parent)
+        self.setObjectName("connection check")
         self.report: ConnectionReport | None = None
         self._check = check
-        self.verdict = MessageBanner(self, "object band", "connection verdict")
         self._progress = with_name(QProgressBar(self), "check progress", tr("Progress"))
         self._progress.setTextVisible(False)
         titles = (tr("Check"), tr("Time"), tr("Result"))
@@ -50,16 +53,10 @@ class ConnectionCheckWindow(SecondaryWindow):
         self.explanation.setTabChangesFocus(True)
         self.explanation.setPlaceholderText(tr("Select a check to see its whole result."))
         self.explanation.setFixedHeight(_EXPLANATION_LINES * self.fontMetrics().lineSpacing())
-        self.buttons = BottomRow(self, only_close=True)
-        self.buttons.setProperty("role", "bottom row")
         self.again_button = self.buttons.add(tr("Check &again"), "check again", self._begin, left=True)
         self.save_button = self.buttons.add(tr("&Save anonymized..."), "save check", self._ask_for_file, left=True)
-        parts = self._parts = vbox(
-            self.verdict, self._progress, (self.list, 1), self.explanation, margins=(20, 16, 20, 12), spacing=10
-        )
-        self.setLayout(vbox((parts, 1), self.buttons, margins=0, spacing=0))
-        self.resize(round(_WIDTH * text_scale(self)), round(_HEIGHT * text_scale(self)))
-        fit_on_screen(self)
+        picture.setLayout(vbox(self._progress, (self.list, 1), margins=0, spacing=10))
+        page.add_rows((Label(tr("Selected check"), role="section"), self.explanation))
         self._work = BackgroundWork(self, "connection-check", max_news=1)
         self._work.heard.connect(self._show_progress)
         self._work.succeeded.connect(self._show_report)
@@ -74,9 +71,7 @@ class ConnectionCheckWindow(SecondaryWindow):
         self.variant.currentTextChanged.connect(self._choose_variant)
         caption = Label(tr("Simulated &failure"), self)
         caption.setBuddy(self.variant)
-        row = QWidget(self)
-        row.setLayout(hbox(caption, self.variant, spring(), margins=0, spacing=12))
-        self._parts.insertWidget(0, row)
+        self.page.form.insertRow(0, caption, self.variant)
 
     def _choose_variant(self, title: str) -> None:
         self._check = self._variants[title]

@@ -5,6 +5,7 @@ That window is another process, so a lab at full speed can't hold up the reading
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
@@ -12,6 +13,8 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QProgressBar, QWidget
 
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS
@@ -19,9 +22,10 @@ from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.model.terms import local_ns
 from hvgui.gui.shell.other_window import start_window
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, with_name
-from hvgui.gui.widgets.dialogs import Page, PageDialog
-from hvgui.gui.widgets.forms.choices import Choice, ChoiceButtons
+from hvgui.gui.widgets.controls import with_name
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, options
+from hvgui.gui.widgets.question import Question
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.importing.ongoing_failure import NodeFate, nodes_of_unknown_fate
 from hvgui.lab.messages.errors import LabError
@@ -33,44 +37,28 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 
-class RehearsalPage(Page):
+class RehearsalQuestion(Question):
     """Shows the progress. It asks first if the user has asked for a change, or has to say what became of a node."""
 
-    def __init__(self, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
-        super().__init__(tr("Rehearse from here"), "", "rehearse")
+    def __init__(self, parent: QWidget, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
         self._bridge, self._session, self._rehearsal = bridge, session, rehearsal
-        self.next_text = tr("Rehearse from here")
         self._lost_nodes = nodes_of_unknown_fate(bridge.cluster.record())
-        self.words = WrappedLabel(self._question(), self, name="rehearsal text")
+        self.fate: Field[NodeFate] | None = None
+        sentence = tr("Rehearse in a lab of this moment?")
+        if self._lost_nodes:
+            self.fate = _fate_field()
+            sentence = _fate_question(self._lost_nodes)
+        note = self._why_in_a_lab() if rehearsal.asks_first else ""
+        super().__init__(parent, sentence, name="rehearse", verb=tr("Rehearse from here"), note=note, field=self.fate)
         self._bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self._bar.setTextVisible(False)
         self._bar.hide()
-        self.column.addWidget(self.words)
-        self.words.setVisible(rehearsal.asks_first or not self._lost_nodes)
-        self.fate: ChoiceButtons[NodeFate] | None = None
-        if self._lost_nodes:
-            self._add_fate_question()
         self.column.addWidget(self._bar)
-        self.column.addStretch(1)
         self._work = BackgroundWork(self, "rehearsal")
         self._work.succeeded.connect(self._open_window)
         self._work.raised.connect(self._show_failure)
 
-    def _add_fate_question(self) -> None:
-        question = counted(
-            len(self._lost_nodes),
-            "{names} doesn't answer, and the cluster can't tell why. Which failure should the lab continue?",
-            "{names} don't answer, and the cluster can't tell why. Which failure should the lab continue?",
-            names=list_names([node.name for node in self._lost_nodes]),
-        )
-        failed = Choice(NodeFate.FAILED, tr("Node &failure"), tr("The server is down, and its VMs have stopped."))
-        explanation = tr("The server runs. Its VMs continue if you restore its links before they fail over.")
-        cut_off = Choice(NodeFate.CUT_OFF, tr("&Cut off from the other nodes"), explanation)
-        self.fate = ChoiceButtons("fate", (failed, cut_off), NodeFate.FAILED)
-        self.column.addWidget(WrappedLabel(question, self, name="fate question"))
-        self.column.addWidget(self.fate)
-
-    def _question(self) -> str:
+    def _why_in_a_lab(self) -> str:
         requests = self._rehearsal.requests
         what = requests[0].title(self._bridge.cluster) if requests else ""
         if len(requests) > 1:
@@ -79,49 +67,61 @@ class RehearsalPage(Page):
         words = f"{why} You can rehearse '{{what}}' in a lab of this moment, which has its own window."
         return tr(words, name=self._bridge.name, what=what)
 
-    def why_not(self) -> str:
-        return " " if self._work.is_busy else ""
-
-    def pressed(self) -> bool:
+    def accept(self) -> None:
         """Begin, and stay open until the lab is ready."""
         time_ns = local_ns(self._bridge.time_ns)
         moment = self._bridge.cluster.calendar.date_and_time(time_ns)
         name = tr("Lab of {name} at {moment}", name=self._bridge.name, moment=moment)
         fates = {}
         if self.fate is not None:
-            fates = {node.id: self.fate.chosen for node in self._lost_nodes}
+            fates = {node.id: self.fate.value for node in self._lost_nodes}
         self._work.begin_work(partial(make_lab, self._session.record_for_lab(fates), name, time_ns, self._rehearsal))
-        self.words.setText(tr("Creating a lab of {name} at {moment}...", name=self._bridge.name, moment=moment))
-        self.words.show()
+        self.answer.show_sentence(tr("Creating a lab of {name} at {moment}...", name=self._bridge.name, moment=moment))
         self._bar.setRange(0, 0)
         self._bar.show()
-        self.changed.emit()
-        return False
+        self.buttons.main.setEnabled(False)
 
-    def rest(self) -> None:
+    def done(self, result: int) -> None:
+        """Stop creating the lab."""
         self._work.close()
+        super().done(result)
 
     def _open_window(self, path: Path) -> None:
         if start_window(path, self._rehearsal.speed):
-            self.window().close()
+            self.close()
         else:
             self._show_failure(LabError(tr("Can't start another window. The lab was saved as {path}.", path=path)))
 
     def _show_failure(self, error: BaseException) -> None:
         self._bar.setRange(0, 1)
         self._bar.hide()
-        self.words.setText(str(error) if isinstance(error, LabError) else error_sentence(error))
-        self.next_text, self.cancel_text = tr("Try again"), tr("Close")
-        self.changed.emit()
+        self.answer.show_sentence(str(error) if isinstance(error, LabError) else error_sentence(error), Rating.BAD)
+        self.buttons.offer(tr("Try again"))
+        self.buttons.cancel.setText(tr("Close"))
+
+
+def _fate_question(lost_nodes: Sequence[Node]) -> str:
+    return counted(
+        len(lost_nodes),
+        "{names} doesn't answer, and the cluster can't tell why. Which failure should the lab continue?",
+        "{names} don't answer, and the cluster can't tell why. Which failure should the lab continue?",
+        names=list_names([node.name for node in lost_nodes]),
+    )
+
+
+def _fate_field() -> Field[NodeFate]:
+    failed = Choice(NodeFate.FAILED, tr("Node &failure"), tr("The server is down, and its VMs have stopped."))
+    explanation = tr("The server runs. Its VMs continue if you restore its links before they fail over.")
+    cut_off = Choice(NodeFate.CUT_OFF, tr("&Cut off from the other nodes"), explanation)
+    return options("fate", "", NodeFate.FAILED, (failed, cut_off))
 
 
 def open_rehearsal(bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal, parent: QWidget) -> None:
     """Open the dialog, and begin unless it has to ask first."""
-    page = RehearsalPage(bridge, session, rehearsal)
-    dialog = PageDialog(page, parent)
-    if not rehearsal.asks_first and page.fate is None:
-        page.pressed()
-    dialog.open()
+    question = RehearsalQuestion(parent, bridge, session, rehearsal)
+    if not rehearsal.asks_first and question.fate is None:
+        question.accept()
+    question.open()
 
 
 def make_lab(

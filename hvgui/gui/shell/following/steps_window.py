@@ -6,56 +6,57 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTreeWidgetItem
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.model.labels.real_steps import step_state, step_text
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
-from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+)
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
-from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.step_list import CarriedStep, step_rows, steps_of_recording
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
-_WIDTH, _HEIGHT = 900, 560
 _MAX_LISTED = 500
 _SIGNS = {"good": "circle-check", "bad": "circle-x", "warning": "alert-triangle", "accent": "hourglass"}
 
 
-class StepsWindow(SecondaryWindow):
-    """Shows the newest step first, and below the list how the selected one has ended."""
+class StepsWindow(FormDialog):
+    """Shows the newest step first, and above the list how the selected one has ended."""
 
     def __init__(self, context: CommandContext) -> None:
-        super().__init__(context.parent, "steps carried out", can_maximize=True)
         bridge = context.bridge
         if bridge is None or not isinstance(bridge.session, FollowedSession):
             raise TypeError("a lab has no such steps")
         self._context, self._bridge, self._clock = context, bridge, bridge.session.follower.clock
         self._recorded = () if bridge.gate is not None else steps_of_recording(bridge.session.recorded_steps())
         self._listed: list[CarriedStep] = []
-        self.setWindowTitle(tr("Steps carried out"))
         titles = (tr("State"), tr("Sent"), tr("User"), tr("Step"))
-        self.list = listing("steps", tr("Steps carried out"), titles, self)
-        self.outcome = MessageBanner(self, "object band", "step result")
-        self.commands = PowerShellBox(self, tr("&Commands"), wraps=True)
-        self.buttons = BottomRow(self, only_close=True)
-        self.buttons.setProperty("role", "bottom row")
+        self.list = listing("steps", tr("Steps carried out"), titles)
+        self.commands = WrappedLabel(name="sent commands")
+        self.commands.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        rows = (Label(tr("What was sent"), role="section"), self.commands)
+        page = AnswerPage(tr("Steps carried out"), "steps carried out", rows, self.list)
+        page.opening_size = WIDE_SIZE
+        self.powershell = CopyPowerShellButton()
+        page.own_buttons.append(self.powershell)
+        super().__init__(page, context.parent)
+        self.setObjectName("steps carried out")
+        self.list.setFocus()
         self.export_button = self.buttons.add(tr("&Export..."), "export steps", self._ask_for_file, left=True)
         self.stop_button = self.buttons.add(tr("&Stop waiting"), "stop waiting", self._stop_waiting, left=True)
         self.stop_button.setVisible(bridge.gate is not None)
-        parts = vbox((self.list, 1), self.outcome, self.commands, margins=(20, 16, 20, 12), spacing=10)
-        self.setLayout(vbox((parts, 1), self.buttons, margins=0, spacing=0))
-        self.resize(round(_WIDTH * text_scale(self)), round(_HEIGHT * text_scale(self)))
-        fit_on_screen(self)
         self.list.currentItemChanged.connect(self._show_selected)
         bridge.steps_changed.connect(self._fill)
         bridge.destroyed.connect(self.reject)
@@ -91,12 +92,15 @@ class StepsWindow(SecondaryWindow):
 
     def _show_selected(self) -> None:
         step = self._selected()
-        self.commands.setVisible(step is not None)
         if step is None:
-            self.outcome.show_message(tr("No step on {cluster} is recorded.", cluster=self._bridge.name), "accent")
+            sentence = tr("No step on {cluster} is recorded.", cluster=self._bridge.name)
+            self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
+            self.commands.setText(tr("Nothing."))
+            self.powershell.show_commands(())
         else:
-            self.outcome.show_message(step_text(step), step_state(step)[1].value)
-            self.commands.show_commands(tuple(step.sent.commands.splitlines()), copied=step.sent.pasted)
+            self.answer.show_sentence(step_text(step), step_state(step)[1])
+            self.commands.setText(step.sent.commands)
+            self.powershell.show_commands((step.sent.pasted or step.sent.commands,))
         is_open = step is not None and step.is_open
         self.stop_button.setEnabled(is_open)
         if is_open:

@@ -15,9 +15,14 @@ from PySide6.QtGui import QFontDatabase, QGuiApplication
 from PySide6.QtWidgets import QHeaderView, QPlainTextEdit, QSplitter, QTreeWidgetItem, QWidget
 
 from hvgui import __version__
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.shell.help.problem_report import versions
-from hvgui.gui.shell.help.text_dialogs import ReadingDialog
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import (
+    Explanation,
+    Label,
+)
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.shipped import shipped_file
 
@@ -32,40 +37,42 @@ _VERSIONS: Mapping[str, Callable[[], str]] = {
 """Components that no package index lists."""
 
 
-class AboutDialog(ReadingDialog):
+class AboutDialog(FormDialog):
     """Lists the components and shows the license of the selected one."""
 
     def __init__(self, parent: QWidget) -> None:
-        heading = tr(
-            "hvgui {version}\n\nA desktop cluster manager for Hyper-V style failover clusters, with a simulated "
-            "cluster inside. Rehearse a maintenance window, a node failure or hundreds of migrations without any "
-            "servers.\n\nMIT license. hvgui uses the following components:",
-            version=__version__,
+        about = tr(
+            "A desktop cluster manager for Hyper-V style failover clusters, with a simulated cluster inside. Rehearse "
+            "a maintenance window, a node failure or hundreds of migrations without any servers."
         )
-        super().__init__(tr("About hvgui"), heading, "about", parent)
         self._parts = bundled_parts()
         titles = (tr("Component"), tr("Version"), tr("License"), tr("Purpose"))
-        self._table = listing("about parts", tr("Components"), titles, self, widths=None)
+        self._table = listing("about parts", tr("Components"), titles, widths=None)
         self._table.setAlternatingRowColors(True)
         for part in self._parts:
             words = [part["name"], version_of(part), part["licence"], tr(part["what"])]
             self._table.addTopLevelItem(QTreeWidgetItem(words))
         for column in range(3):
             self._table.header().setSectionResizeMode(column, QHeaderView.ResizeMode.ResizeToContents)
-        self._text = QPlainTextEdit(self)
+        self._text = QPlainTextEdit()
         self._text.setObjectName("about licence")
         self._text.setAccessibleName(tr("License"))
         self._text.setReadOnly(True)
+        self._text.setTabChangesFocus(True)
         self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        both = QSplitter(self)
+        both = QSplitter()
         both.setOrientation(both.orientation().Vertical)
         both.addWidget(self._table)
         both.addWidget(self._text)
-        self.put(both)
+        rows = (Label(f"hvgui {__version__}", role="title"), Explanation(about, role=""))
+        page = AnswerPage(tr("About hvgui"), "about", rows, both)
+        page.form_width = 260
+        page.answer.show_sentence(tr("hvgui has the MIT license, and uses these components."), Rating.IN_PROGRESS)
+        super().__init__(page, parent)
+        self.setObjectName("about")
         self._table.itemSelectionChanged.connect(self._show_licence)
         self._table.setCurrentIndex(self._table.model().index(0, 0))
         self.buttons.add(tr("Copy versions"), "copy versions", _copy_versions, left=True)
-        self.resize(760, 620)
 
     def _show_licence(self) -> None:
         part = self._parts[self._table.currentIndex().row()]

@@ -14,30 +14,38 @@ from PySide6.QtGui import QDesktopServices, QFontDatabase, QGuiApplication
 from PySide6.QtWidgets import QPlainTextEdit, QWidget
 
 from hvgui import __version__
-from hvgui.gui.shell.help.text_dialogs import ReadingDialog
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import (
+    Explanation,
+)
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 
 
-class ProblemReportDialog(ReadingDialog):
+class ProblemReportDialog(FormDialog):
     """Shows the report so that it can be read and copied."""
 
     def __init__(self, heading: str, report: str, log: Path | None, parent: QWidget) -> None:
-        super().__init__(tr("Problem report"), heading, "fault report", parent)
         self._log = log
-        self._text = QPlainTextEdit(report, self)
+        self._text = QPlainTextEdit(report)
         self._text.setObjectName("fault text")
         self._text.setAccessibleName(tr("Report"))
         self._text.setReadOnly(True)
         self._text.setLineWrapMode(QPlainTextEdit.LineWrapMode.NoWrap)
         self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        self.put(self._text)
+        self._text.setTabChangesFocus(True)
+        contents = tr("The report has the errors, the versions, the last events of the lab and the end of the log.")
+        page = AnswerPage(tr("Problem report"), "fault report", (Explanation(contents),), self._text)
+        page.form_width = 260
+        page.answer.show_sentence(heading, Rating.IN_PROGRESS)
+        super().__init__(page, parent)
+        self.setObjectName("fault report")
         self.buttons.add(tr("Copy"), "copy report", self._copy, left=True)
         folder = self.buttons.add(tr("Open log folder"), "open log folder", self._open_folder, left=True)
         folder.setEnabled(log is not None)
         folder.setToolTip(
-            str(log) if log is not None else tr("The log couldn't be written. Its last lines are shown above.")
+            str(log) if log is not None else tr("The log couldn't be written. Its last lines are in the report.")
         )
-        self.resize(760, 520)
 
     def show_message(self, report: str) -> None:
         """Show a new report after another problem has occurred."""

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt
 from PySide6.QtGui import QColor, QHideEvent, QIcon, QKeyEvent
-from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QWidget
 
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.quorum import places
@@ -503,26 +503,21 @@ class CommandPalette(QFrame):
 
     def _ask(self, choice: MenuEntry) -> None:
         """Ask before a palette entry replaces the open lab."""
+        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+
         context = self._registry.context
-        box = QMessageBox(context.parent)
-        box.setObjectName("replace lab")
-        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.setIcon(QMessageBox.Icon.Question)
-        box.setWindowTitle(tr("Open another lab"))
-        box.setTextFormat(Qt.TextFormat.PlainText)
         now = context.bridge.name if context.bridge is not None else ""
-        box.setText(tr("Do you want to open {lab} instead of {now}?", lab=choice.title, now=now))
-        box.setInformativeText(tr("{now} will be closed. All changes are saved in its file.", now=now))
-        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
-        go = box.addButton(tr("Open"), QMessageBox.ButtonRole.AcceptRole)
-        go.setObjectName("open the other lab")
-        box.setDefaultButton(go)
-        go.clicked.connect(partial(_run_choice, choice, context))
-        box.open()
-
-
-def _run_choice(choice: MenuEntry, context: CommandContext, _is_checked: bool = False) -> None:
-    choice.run(context)
+        question = Question(
+            context.parent,
+            tr("Do you want to open {lab} instead of {now}?", lab=choice.title, now=now),
+            name="replace lab",
+            verb=tr("Open"),
+            title=tr("Open another lab"),
+            note=tr("{now} will be closed. All changes are saved in its file.", now=now),
+        )
+        question.buttons.main.setObjectName("open the other lab")
+        question.accepted.connect(partial(choice.run, context))
+        question.open()
 
 
 def entries(registry: CommandRegistry, *, with_choices: bool = True) -> tuple[Entry, ...]:

@@ -20,7 +20,7 @@ _NOTHING = "There are no commands yet."
 class CopyPowerShellButton(QPushButton):
     """A button for dialogs without room for a `PowerShellBox`. Its tooltip shows the commands."""
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(tr("Copy &PowerShell"), parent)
         self.setObjectName("copy command")
         self.setAutoDefault(False)

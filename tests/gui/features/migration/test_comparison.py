@@ -122,8 +122,7 @@ def test_the_second_question_waits_for_the_first_answer(
     assert live.verdict.text() == "Clients don't notice: the video keeps playing, no connections lost."
     assert quick.verdict.text() == "Clients notice: the video stalls for 38 s, 4 connections lost."
     assert (
-        dialog.answer.words.text()
-        == "VM00 is unavailable for 120 ms with live migration, and for 40 s with quick migration."
+        dialog.answer.text == "VM00 is unavailable for 120 ms with live migration, and for 40 s with quick migration."
     )
     first, second = live.memory.drawing, quick.memory.drawing
     assert first is not None

@@ -6,7 +6,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
-from PySide6.QtCore import QCoreApplication, QEvent, QRectF, QTimer, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QRectF, QSize, QTimer, Signal
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QWidget
 
@@ -23,43 +23,46 @@ from hvgui.gui.features.new_lab.create_lab.proposals import (
 )
 from hvgui.gui.features.new_lab.create_lab.wiring import WiringPicture
 from hvgui.gui.model.live_query import LiveQuery, no_answer
-from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import (
-    hbox,
     link_button,
     vbox,
 )
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow, white_side
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import Field
-from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.lab.health.planned_lab import LabPreview
 
-_FORM_WIDTH = 384
-_BANNER_HEIGHT = 48
+_FORM_WIDTH = 388
+_SIZE = QSize(1160, 680)
 _PATIENCE_MS = 200
 """A preview that comes sooner replaces the last one without a flicker."""
 
 
-class CreateLabDialog(SecondaryWindow):
+class CreateLabDialog(FormDialog):
     """Plans a lab. Its caller creates it."""
 
     planned = Signal(object)
     """Emitted with the LabPlan to create and open."""
 
     def __init__(self, parent: QWidget | None) -> None:
-        super().__init__(parent, "create lab", can_maximize=True)
-        self.setWindowTitle(tr("Create lab"))
+        page = AnswerPage(tr("Create lab"), "create lab", (), self._build_pictures())
+        page.next_text = tr("&Create")
+        page.form_width = _FORM_WIDTH
+        page.opening_size = _SIZE
+        super().__init__(page, parent)
+        self.setObjectName("create lab")
         self.preview: LabPreview | None = None
         """That of the plan in the form, once it's known."""
         self._creates_when_validated = False
-        self._build_form()
-        side = self._build_preview()
-        self._build_buttons()
-        sides = hbox(self._form_area, (side, 1), margins=0, spacing=0)
-        self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
+        self.form = LabForm(page)
+        page.column.insertWidget(0, self.form)
+        for fold in self.form.folds:
+            fold.opened.connect(self._scroll_to)
+        self.cards.cursor_moved.connect(self._scroll_to_card)
+        self._wiring_link = link_button(tr("Show the wiring"), "show wiring", self._switch_picture)
+        self.answer.details.row.addWidget(self._wiring_link)
+        self._copy = self.buttons.add(tr("Copy command &line"), "copy command", self._copy_command, left=True)
         self._workers = PreviewWorkers()
         self._query = LiveQuery("preview a lab", None, self, self._start_preview, debounce_ms=0)
         self._query.answered.connect(self._show_preview)
@@ -71,41 +74,16 @@ class CreateLabDialog(SecondaryWindow):
         self.form.changed.connect(self._follow_form)
         self._show_waiting()
         self._follow_form()
-        self.resize(1160, 680)
-        fit_on_screen(self)
         self.form.basics.name.take_keyboard()
 
-    def _build_form(self) -> None:
-        self._form_area = scrolled(None, self)
-        self.form = LabForm(self._form_area.viewport())
-        self._form_area.setWidget(self.form)
-        self._form_area.setFixedWidth(round(_FORM_WIDTH * text_scale(self)))
-        for fold in self.form.folds:
-            fold.opened.connect(self._scroll_to)
-
-    def _build_preview(self) -> QWidget:
+    def _build_pictures(self) -> QWidget:
         pictures = QWidget()
         self.cards = PreviewCards(pictures)
-        self.cards.cursor_moved.connect(self._scroll_to_card)
         self.wiring = WiringPicture(pictures)
         self.wiring.hide()
         pictures.setLayout(vbox(self.cards, self.wiring, margins=0))
-        self._picture_area = scrolled(pictures)
-        pictures.setAutoFillBackground(False)
-        self._picture_area.viewport().setAutoFillBackground(False)
-        self.answer = AnswerView(self, "lab verdict", self._picture_area)
-        self.answer.banner.setMinimumHeight(round(_BANNER_HEIGHT * text_scale(self)))
-        self._wiring_link = link_button(tr("Show the wiring"), "show wiring", self._switch_picture)
-        self.answer.details.row.addWidget(self._wiring_link)
-        return white_side(self, self.answer)
-
-    def _build_buttons(self) -> None:
-        self.buttons = BottomRow(self)
-        self.buttons.setProperty("role", "bottom row")
-        self.buttons.cancel.setText(tr("Close"))
-        self.buttons.main.setText(tr("&Create"))
-        self.buttons.main.clicked.connect(self.accept)
-        self._copy = self.buttons.add(tr("Copy command &line"), "copy command", self._copy_command, left=True)
+        self._picture_area = PictureArea(pictures)
+        return self._picture_area
 
     def _follow_form(self) -> None:
         self.preview = None
@@ -182,7 +160,7 @@ class CreateLabDialog(SecondaryWindow):
         # A section that has just been opened has no place yet: first the form grows, and then its scroll bar.
         for _ in range(2):
             QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
-        self._form_area.ensureWidgetVisible(part, 0, 16)
+        self.form_area.ensureWidgetVisible(part, 0, 16)
 
     def _scroll_to_card(self, place: QRectF) -> None:
         self._picture_area.ensureVisible(0, round(place.center().y()))
@@ -209,7 +187,7 @@ class CreateLabDialog(SecondaryWindow):
             self._creates_when_validated = True
             self.buttons.hint(tr("Validating the servers..."))
             return
-        super().accept()
+        self.done(self.DialogCode.Accepted)
         self.planned.emit(self.preview.plan)
 
     def done(self, result: int) -> None:

@@ -57,7 +57,7 @@ class LabForm(QWidget):
         self.sections: tuple[PlanSection, ...] = (self.basics, *folded)
         self.basics.setParent(self)  # Before the folds, for the order of the Tab key.
         self.folds = [Fold(section, self) for section in folded]
-        self.setLayout(vbox(self.basics, Gap(12), *self.folds, spring(), margins=(24, 18, 20, 12), spacing=4))
+        self.setLayout(vbox(self.basics, Gap(12), *self.folds, spring(), margins=0, spacing=4))
         self._show_plan(FIRST_PLAN)
         self._take_change()
         for section in folded:

@@ -6,11 +6,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from PySide6.QtCore import QPoint, QSize, Qt
+from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QHeaderView, QMenu, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.storage import MAX_MBR_BYTES, Partition, PartitionStyle, Slot
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import GuestDisk, free_letters, guest_disks, is_linux
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
@@ -20,17 +21,19 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection, partition_status
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.states import percent
-from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.theme import text_scale
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow, white_side
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+    push_button,
+    vbox,
+)
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, text
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.question import confirmation
 from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.requests.core.problems import blockers
@@ -54,17 +57,19 @@ _OF_THE_PROBE = ("mount-path", "same")
 _FOLDER = "folder"
 
 
-class DiskManagement(SecondaryWindow):
+class DiskManagement(FormDialog):
     """A modeless window that follows the guest. There is one per VM."""
 
     def __init__(self, vm: VmId, context: CommandContext) -> None:
-        super().__init__(context.parent, "disk management", can_maximize=True)
+        picture = QWidget()
+        title = tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name)
+        page = AnswerPage(title, "disk management", (), picture)
+        page.form_width = 260
+        super().__init__(page, context.parent)
+        self.setObjectName("disk management")
         self.vm, self._context = vm, context
         self._shown: VirtualMachine | None = None
-        self.setWindowTitle(tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name))
-        self._notice = MessageBanner(self, "object band", "guest notice")
-        self._recognized = MessageBanner(self, "object band", "recognized disk")
-        self._recognized.hide()
+        self._recognized = ""
         names = (tr("Volume"), tr("Layout"), tr("File system"), tr("Status"), tr("Capacity"), tr("Free"), tr("% free"))
         self.volumes = listing("volumes", tr("Volumes"), names, self)
         self.volumes.header().setStretchLastSection(False)
@@ -72,31 +77,26 @@ class DiskManagement(SecondaryWindow):
         for column in _NUMBERS:
             self.volumes.headerItem().setTextAlignment(column, _RIGHT)
         self.bars = DiskBars(self)
-        self._buttons = BottomRow(self, only_close=True)
-        self._actions = self._buttons.add(tr("&Actions"), "disk actions", self._show_own_menu, left=True)
-        self._build()
+        self._selection = WrappedLabel(tr("Right-click a disk or one of its parts to change it."), name="selected part")
+        self._actions = push_button(tr("&Actions"), "disk actions", self._show_own_menu)
+        self._build(picture)
         self.bars.menu_wanted.connect(self._show_menu)
         self.bars.chosen.connect(self._show_selection)
         self.volumes.itemSelectionChanged.connect(self._follow_volume)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow)
         VmWatch(self, context, (vm,))
-        self.resize(QSize(860, 520) * text_scale(self))
-        fit_on_screen(self)
         self.show_guest()
         self.bars.setFocus()
 
-    def _build(self) -> None:
+    def _build(self, picture: QWidget) -> None:
         is_foreign = is_linux(self._context.cluster.vms[self.vm].guest)
-        remark = Label(tr("Linux guest, shown in Windows terms") if is_foreign else "", role="muted")
+        remark = WrappedLabel(tr("Linux guest, shown in Windows terms") if is_foreign else "", role="muted")
         if is_imported(self._context.cluster):
             remark.setText(tr("Volumes and drive letters are assumed. The real guest wasn't read."))
-        disks = hbox(Label(tr("Disks"), role="section"), spring(), remark)
+        self.page.add_rows((self._selection, self._actions, remark))
         volumes = Label(tr("Volumes"), role="section")
-        body = white_side(self, self._notice, self._recognized, disks, (self.bars, 3), volumes, (self.volumes, 2))
-        self._buttons.setProperty("role", "bottom row")
-        self._buttons.hint(tr("Right-click a disk or one of its parts to change it."))
-        self.setLayout(vbox((body, 1), self._buttons, margins=0, spacing=0))
+        picture.setLayout(vbox((self.bars, 3), volumes, (self.volumes, 2), margins=0, spacing=10))
 
     # Display
 
@@ -106,10 +106,17 @@ class DiskManagement(SecondaryWindow):
         if vm is None:
             return
         problems = guest_problems(vm)
-        self._notice.show_message(str(problems[0]) if problems else "", "warning")
-        self._notice.setVisible(bool(problems))
-        if vm is self._shown:
-            return
+        if vm is not self._shown:
+            self._show_disks(vm)
+        if problems:
+            self.answer.show_sentence(str(problems[0]), Rating.WARNING)
+        elif self._recognized:
+            self.answer.show_sentence(self._recognized, Rating.GOOD)
+        else:
+            sentence = counted(len(vm.disks), "The guest has {count} disk.", "The guest has {count} disks.")
+            self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
+
+    def _show_disks(self, vm: VirtualMachine) -> None:
         before, self._shown = self._shown, vm
         disks = guest_disks(vm)
         if before is not None:
@@ -121,9 +128,8 @@ class DiskManagement(SecondaryWindow):
         """Say which disk was added with data on it."""
         back = [one.number for one in disks if one.disk.slot not in before and one.contents.partitions]
         if back:
-            text = tr("Disk {number} was recognized, not foreign. Its volumes are available.", number=back[0])
-            self._recognized.show_message(text, "good")
-            self._recognized.show()
+            text = "Disk {number} was recognized, not foreign. Its volumes are available."
+            self._recognized = tr(text, number=back[0])
 
     def _fill_volumes(self, disks: tuple[GuestDisk, ...]) -> None:
         self.volumes.blockSignals(True)
@@ -145,7 +151,7 @@ class DiskManagement(SecondaryWindow):
             self.bars.choose(DiskSelection(number, part))
 
     def _show_selection(self, chosen: DiskSelection) -> None:
-        self._buttons.hint(self.bars.text_of(chosen))
+        self._selection.setText(self.bars.text_of(chosen))
 
     # Actions
 

@@ -1,0 +1,190 @@
+"""A form that reads or writes files in the background. Its answer has the progress, the files and the result."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
+
+from hvgui.cluster.results.rating import Rating
+from hvgui.exchange.vhd.errors import StoppedError, VhdError
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage
+from hvgui.gui.widgets.worker_thread import BackgroundWork, FileJob, error_sentence
+
+_BAR_STEPS = 1000
+_BAR_HEIGHT = 8
+_ICON_PIXELS = 28
+_MAX_FILES = 2
+
+
+class IncompleteError(ValueError):
+    """Something has yet to be entered. Unlike a wrong value, that isn't shown in red."""
+
+
+class WrittenFile(NamedTuple):
+    """A file that the work creates, and what it will contain."""
+
+    path: Path
+    contents: str
+
+
+class FileCard(QWidget):
+    """Shows the name, the contents and the folder of a file."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._icon = QLabel(self)
+        self._name = WrappedLabel(parent=self, role="strong", name="file name")
+        self._contents = WrappedLabel(parent=self)
+        self._folder = WrappedLabel(parent=self, role="muted")
+        texts = vbox(self._name, self._contents, self._folder, spacing=2)
+        self.setLayout(hbox((self._icon, 0, Qt.AlignmentFlag.AlignTop), (texts, 1), margins=(10, 4, 0, 4), spacing=12))
+
+    def show_file(self, file: WrittenFile, *, is_saved: bool) -> None:
+        """Show a file before or after it's written."""
+        if is_saved:
+            self._icon.setPixmap(pixmap("circle-check", "good", _ICON_PIXELS))
+        else:
+            self._icon.setPixmap(pixmap("file-plus", "accent", _ICON_PIXELS))
+        self._name.setText(file.path.name)
+        self._contents.setText(file.contents)
+        self._folder.setText(tr("In {folder}", folder=file.path.parent))
+
+
+class FilePage(AnswerPage):
+    """A subclass defines `planned_work`, and calls `recheck` once it's complete."""
+
+    form_width = 400
+    opening_size = SMALL_SIZE
+
+    def __init__(
+        self, title: str, name: str, rows: Sequence[QWidget], *, verb: str, about: str, picture: QWidget | None = None
+    ) -> None:
+        """`about`: the answer while nothing is wrong. `picture` stands above the files."""
+        result = QWidget()
+        super().__init__(title, name, rows, result)
+        self.next_text = verb
+        self.about = about
+        self._reason = ""
+        self.bar = with_name(QProgressBar(result), "progress", tr("Progress"))
+        self.bar.setRange(0, _BAR_STEPS)
+        self.bar.setTextVisible(False)
+        self.bar.setFixedHeight(_BAR_HEIGHT)
+        self.bar.hide()
+        self._cards = [FileCard(result) for _ in range(_MAX_FILES)]
+        if picture is None:
+            result.setLayout(vbox(self.bar, *self._cards, spring(), margins=0, spacing=10))
+        else:
+            result.setLayout(vbox(self.bar, (picture, 1), *self._cards, margins=0, spacing=10))
+        self.work = BackgroundWork(self, "disk-work", max_news=1)
+        self.work.heard.connect(self.on_progress)
+        self.work.succeeded.connect(self._on_result)
+        self.work.raised.connect(self._on_error)
+
+    # For subclasses
+
+    def planned_work(self) -> FileJob:
+        """Return the work for the current values. Raises ValueError, VhdError or OSError with a clause on why not."""
+        raise NotImplementedError
+
+    def written_files(self) -> Sequence[WrittenFile]:
+        """Return the files that the work writes for the current values."""
+        return ()
+
+    def warning(self) -> str:
+        """Return what the user should know before the work begins, or an empty string."""
+        for file in self.written_files():
+            if os.path.isfile(file.path):  # noqa: PTH113  it never raises
+                return tr("{file} will be replaced.", file=file.path.name)
+        return ""
+
+    def on_progress(self, done_share: float) -> None:
+        """Show how far the work has come."""
+        self.bar.setValue(round(_BAR_STEPS * done_share))
+
+    def on_success(self, sentence: str) -> None:
+        """Show the result."""
+        self._show_files(is_saved=True)
+        self.answer.show_sentence(sentence, Rating.GOOD)
+
+    # Working
+
+    def recheck(self) -> None:
+        """Say whether the work can begin."""
+        self.refresh()
+        if not self.work.is_busy:
+            self._check()
+            self._show_files(is_saved=False)
+        self.changed.emit()
+
+    def _check(self) -> None:
+        try:
+            self.planned_work()
+        except (VhdError, ValueError, OSError) as error:
+            self._reason = error_sentence(error)
+            is_incomplete = isinstance(error, IncompleteError)
+            self.answer.show_sentence(self._reason, Rating.IN_PROGRESS if is_incomplete else Rating.BAD)
+            return
+        self._reason = ""
+        if warning := self.warning():
+            self.answer.show_sentence(warning, Rating.WARNING)
+        else:
+            self.answer.show_sentence(self.about, Rating.IN_PROGRESS)
+
+    def _show_files(self, *, is_saved: bool) -> None:
+        files = self.written_files()
+        for number, card in enumerate(self._cards):
+            card.setVisible(number < len(files))
+        for card, file in zip(self._cards, files, strict=False):
+            card.show_file(file, is_saved=is_saved)
+
+    def begin(self, job: FileJob, sentence: str) -> None:
+        """Run a job in the background, and say what it does."""
+        self.work.begin_work(lambda channel: job(lambda done, total: channel.report(done / total if total else 0.0)))
+        self.answer.show_sentence(sentence)
+        self.bar.setValue(0)
+        self._set_busy(is_busy=True)
+
+    def _set_busy(self, *, is_busy: bool) -> None:
+        self.bar.setVisible(is_busy)
+        self.cancel_text = tr("Cancel") if is_busy else tr("Close")
+        self.recheck()
+
+    def _on_result(self, sentence: str) -> None:
+        self._set_busy(is_busy=False)
+        self.on_success(sentence)
+
+    def _on_error(self, error: BaseException) -> None:
+        self._set_busy(is_busy=False)
+        is_canceled = isinstance(error, StoppedError)
+        self.answer.show_sentence(error_sentence(error), Rating.WARNING if is_canceled else Rating.BAD)
+
+    # Page overrides
+
+    def pressed(self) -> bool:
+        # A file may have come or gone since the last check.
+        self.recheck()
+        if not self.why_not():
+            self.begin(self.planned_work(), tr("The operation is in progress."))
+        return False
+
+    def why_not(self) -> str:
+        if self.work.is_busy:
+            return tr("The operation is in progress.")
+        return self._reason
+
+    def left(self) -> bool:
+        """Cancel any work in progress before closing."""
+        is_busy = self.work.is_busy
+        self.work.stop()
+        return not is_busy
+
+    def rest(self) -> None:
+        self.work.close()

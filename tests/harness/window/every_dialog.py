@@ -1,0 +1,148 @@
+"""Opens the dialog of every command, and finds the controls that the keyboard can't reach."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtTest import QTest
+from PySide6.QtWidgets import (
+    QAbstractButton,
+    QAbstractItemView,
+    QAbstractSpinBox,
+    QApplication,
+    QComboBox,
+    QDialog,
+    QHeaderView,
+    QLineEdit,
+    QPlainTextEdit,
+    QSlider,
+    QTabBar,
+    QWidget,
+)
+from shiboken6 import isValid
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.graphs.painted_chart import PaintedChart
+from hvgui.gui.model import objects
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.application import Application
+from lockstep import finish_deferred_work
+
+_LEAVE_THE_LAB = ("file.quit", "file.close", "file.sample", "file.recent", "view.", "time.play", "edit.")
+_CONTROLS = (
+    QAbstractButton,
+    QAbstractItemView,
+    QAbstractSpinBox,
+    QComboBox,
+    QLineEdit,
+    QPlainTextEdit,
+    QSlider,
+    QTabBar,
+    PaintedChart,
+)
+_MAX_TAB_STOPS = 200
+
+
+def every_object(cluster: Cluster) -> list[Ref]:
+    """Return all that can be selected."""
+    refs = [Ref(kind) for kind in Kind if objects.is_branch(kind)]
+    refs += [vm_ref(vm) for vm in cluster.vms]
+    refs += [objects.disk_ref(vm.id, disk.slot) for vm in cluster.vms.values() for disk in vm.disks]
+    for kind, records in (
+        (Kind.NODE, cluster.nodes),
+        (Kind.LUN, cluster.luns),
+        (Kind.VOLUME, cluster.volumes),
+        (Kind.NETWORK, cluster.networks),
+        (Kind.TASK, cluster.tasks),
+    ):
+        refs += [Ref(kind, number) for number in records]
+    refs += [objects.san_ref(cluster, san) for san in cluster.sans]
+    refs += [objects.link_ref(*link) for link in cluster.links]
+    refs += [objects.switch_ref(switch.name) for switch in every_switch(cluster)]
+    refs += [objects.place_ref(place) for place in places(cluster)]
+    refs += [objects.drive_ref(drive.key) for drive in cluster.pool.drives]
+    refs += [objects.file_ref(key) for key in cluster.detached_disks]
+    return refs
+
+
+def open_dialogs() -> list[QDialog]:
+    """Return the dialogs that are on screen."""
+    return [top for top in QApplication.topLevelWidgets() if isinstance(top, QDialog) and top.isVisible()]
+
+
+def subject_for(app: Application, command: Command) -> Ref | None:
+    """Return an object that allows the command."""
+    context = app.window.context
+    refs = [ref for ref in every_object(context.cluster) if ref.kind in command.on] or [Ref(Kind.CLUSTER)]
+    for ref in refs:
+        if objects.exists(context.cluster, ref) and verdict(command, context.about((ref,))).enabled:
+            return ref
+    return None
+
+
+def dialogs_of(app: Application, commands: Iterable[Command]) -> Iterator[tuple[Command, QDialog]]:
+    """Run each command that may open a dialog, and yield that dialog. What the caller leaves open is closed."""
+    context = app.window.context
+    for command in commands:
+        acts_at_once = command.request is not None and not command.asks and not context.is_following
+        if command.id.startswith(_LEAVE_THE_LAB) or acts_at_once:
+            continue
+        if (subject := subject_for(app, command)) is None:
+            continue
+        context.refs = (subject,)
+        _run(app, command.as_offered(context))
+        finish_deferred_work()
+        for dialog in open_dialogs():
+            yield command, dialog
+            if isValid(dialog):
+                dialog.done(QDialog.DialogCode.Rejected)
+        QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def _run(app: Application, command: Command) -> None:
+    context = app.window.context
+    if command.choices is None:
+        app.window.registry.give(command)
+        return
+    for entry in command.choices(context):
+        if not entry.reason and entry.title.endswith("..."):
+            entry.run(context)
+            return
+
+
+def missed_by_tab(dialog: QDialog) -> list[str]:
+    """Press Tab all the way round, and return the names of the usable controls that never got the focus."""
+    dialog.activateWindow()
+    QApplication.processEvents()
+    reached: list[QWidget] = []
+    for _ in range(_MAX_TAB_STOPS):
+        QTest.keyClick(dialog.focusWidget() or dialog, Qt.Key.Key_Tab)
+        if dialog.focusWidget() in reached:
+            break
+        reached.append(dialog.focusWidget())
+    missed = [control for control in _controls(dialog) if not _is_among(control, reached)]
+    return [control.objectName() or control.accessibleName() or type(control).__name__ for control in missed]
+
+
+def _controls(dialog: QDialog) -> Iterator[QWidget]:
+    controls = [widget for widget in dialog.findChildren(QWidget) if isinstance(widget, _CONTROLS)]
+    for control in controls:
+        is_part = isinstance(control, QHeaderView) or any(
+            other.isAncestorOf(control.parentWidget()) for other in controls
+        )
+        if control.isVisible() and control.isEnabled() and control.window() is dialog and not is_part:
+            yield control
+
+
+def _is_among(control: QWidget, reached: list[QWidget]) -> bool:
+    """Tab stops at only one of several options. The arrow keys lead to the others."""
+    options = [control]
+    if isinstance(control, QAbstractButton) and control.group() is not None:
+        options = control.group().buttons()
+    elif isinstance(control, QAbstractButton) and control.autoExclusive():
+        options = control.parentWidget().findChildren(type(control))
+    return any(option.isAncestorOf(widget) for option in options for widget in reached if widget is not None)

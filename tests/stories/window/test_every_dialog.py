@@ -1,0 +1,97 @@
+"""Every dialog that a command opens is of one of three kinds, fits a laptop's screen, and works without a mouse."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtTest import QTest
+from PySide6.QtWidgets import QDialog, QFileDialog
+from pytestqt.qtbot import QtBot
+from shiboken6 import isValid
+
+from cut_text import cut_texts
+from every_dialog import dialogs_of, missed_by_tab
+from followed_window import FollowedWindow
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.help.guide import GuideWindow
+from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.style.screen_fit import ScrolledWindow
+from hvgui.gui.vm_settings.window import SettingsWindow
+from hvgui.gui.widgets.graph_dialog import GraphDialog
+from hvgui.gui.widgets.question import Question
+from screens import LAPTOP, assert_on_screen, use_screen
+
+_KINDS = (GraphDialog, SettingsWindow, Question)
+"""A job, and whatever else has its layout, is a `GraphDialog`."""
+_NOT_OUR_DIALOGS = (QFileDialog, GuideWindow)
+"""The system draws the first. The second is a manual that stays open beside the work."""
+_NOT_YET = frozenset(
+    {"PageDialog", "_PagedDialog", "ValidationDialog", "PlanWindow", "MaintenanceWindow", "ConsoleWindow"}
+)
+_SHARES = 3
+
+
+def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
+    if not isinstance(dialog, _KINDS):
+        yield f"{type(dialog).__name__} is none of the three kinds"
+    assert_on_screen(dialog, LAPTOP)
+    if dialog.findChild(ScrolledWindow) is not None:
+        yield "it only fits the screen by scrolling"
+    if isinstance(dialog, GraphDialog) and not dialog.verdict.words.text().strip():
+        yield "its answer is blank"
+    yield from (f"cut off: {text}" for text in cut_texts(dialog) if not text.startswith("cell"))
+    yield from (f"Tab doesn't reach {name}" for name in missed_by_tab(dialog))
+    # The first one may only cancel what is being read.
+    for _ in range(2):
+        if isValid(dialog) and dialog.isVisible():
+            QTest.keyClick(dialog.focusWidget() or dialog, Qt.Key.Key_Escape)
+        if isValid(dialog) and dialog.isVisible():
+            qtbot.waitUntil(lambda: not isValid(dialog) or not dialog.page.why_not().endswith("in progress."))
+    if isValid(dialog) and dialog.isVisible():
+        yield "Escape doesn't close it"
+
+
+def _check_dialogs(qtbot: QtBot, app: Application, scheme: str, share: int) -> None:
+    app.theme.choose(scheme)
+    faults = []
+    count = 0
+    try:
+        for command, dialog in dialogs_of(app, COMMANDS[share::_SHARES]):
+            if not isinstance(dialog, _NOT_OUR_DIALOGS) and type(dialog).__name__ not in _NOT_YET:
+                count += 1
+                faults += [f"{command.id}: {fault}" for fault in _faults_of(qtbot, dialog)]
+    finally:
+        app.theme.choose("system")
+    assert not faults, "\n".join(faults)
+    assert count > 5
+    assert not app.faults.traces
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("share", range(_SHARES))
+@pytest.mark.parametrize(("lab", "scheme"), [("todays-business", "light"), ("hyperconverged", "dark")])
+def test_dialogs_of_a_lab(
+    qtbot: QtBot,
+    furnished: Callable[[ClusterRecord], Application],
+    monkeypatch: pytest.MonkeyPatch,
+    lab: str,
+    scheme: str,
+    share: int,
+) -> None:
+    use_screen(monkeypatch, LAPTOP)
+    _check_dialogs(qtbot, furnished(sample(lab)), scheme, share)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("share", range(_SHARES))
+def test_dialogs_of_a_followed_cluster(
+    qtbot: QtBot, follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch, share: int
+) -> None:
+    use_screen(monkeypatch, LAPTOP)
+    followed = follow(sample("todays-business"))
+    _check_dialogs(qtbot, followed.app, "dark", share)
+    assert not followed.applied
