@@ -147,29 +147,32 @@ class Command(msgspec.Struct, frozen=True):
     """Returns why it doesn't apply to the open lab's kind of storage, or an empty string. Menus then omit it."""
     naming: Callable[[CommandContext], str] | None = None
     """Returns the current title if it has more detail than `title`: `Undo Live migrate SQL01 to NODE2`."""
-    followed: bool | Command | None = None
+    followed: bool | Command = True
     """Whether it applies to a followed cluster too, or the command that takes its place there, under the same ID.
 
-    None means that it does unless it changes the lab.
+    Its requests never reach that cluster: they are forecast, and can be copied as PowerShell or rehearsed in a lab.
     """
     is_real_step: bool = False
     """Whether it leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
 
     def as_offered(self, context: CommandContext) -> Command:
         """Return the command itself, or what takes its place on the followed cluster that is shown."""
-        return self.followed if isinstance(self.followed, Command) and context.is_following else self
+        if not isinstance(self.followed, Command) or not context.is_following:
+            return self
+        is_recording = context.bridge is not None and context.bridge.gate is None
+        if self.followed.is_real_step and is_recording:
+            return self
+        return self.followed
 
     @property
     def is_only_for_labs(self) -> bool:
-        """Whether a followed cluster doesn't offer it."""
-        return self.changes_lab if self.followed is None else self.followed is False
+        """Whether it makes no sense on a followed cluster."""
+        return self.followed is False
 
     def why_withheld(self, bridge: Bridge | None) -> str:
-        """Return why a followed cluster doesn't offer it now, or an empty string."""
+        """Return why it's disabled on the followed cluster that is shown, or an empty string."""
         if bridge is None or bridge.following is None:
             return ""
-        if self.is_real_step and bridge.gate is None:
-            return tr(ONLY_IN_A_LAB)
         return tr(ONLY_IN_A_LAB) if self.is_only_for_labs else ""
 
     @property
@@ -220,7 +223,7 @@ def verdict(command: Command, context: CommandContext) -> Availability:
 def first_verdict(command: Command, context: CommandContext) -> Availability | None:
     """Return the availability if it doesn't depend on the selected objects, otherwise None."""
     command = command.as_offered(context)
-    if lack := missing_feature_reason(command, context):
+    if lack := missing_feature_reason(command, context) or command.why_withheld(context.bridge):
         return Availability(False, lack)
     if command.changes_lab and context.past_reason:
         return Availability(False, context.past_reason)
@@ -236,10 +239,7 @@ def first_verdict(command: Command, context: CommandContext) -> Availability | N
 
 
 def missing_feature_reason(command: Command, context: CommandContext) -> str:
-    """Return why the open lab's release or kind of storage doesn't support the command, or that it needs a lab, or an
-    empty string."""
-    if why := command.why_withheld(context.bridge):
-        return why
+    """Return why the open lab's release or kind of storage doesn't support the command, or an empty string."""
     if command.not_applicable is not None and context.has_lab and (why := command.not_applicable(context)):
         return why
     return _lack(command.needs, context.cluster) if context.has_lab else ""

@@ -30,7 +30,6 @@ def with_real_step(command: Command, request: RequestOf | None = None, *, title:
         reason=partial(_why_not_one, command),
         objections=partial(_objections, request),
         explanation="Shows a fresh forecast and the command. Nothing is sent until you confirm it.",
-        followed=True,
         is_real_step=True,
     )
     return replace(command, followed=real, is_real_step=True)

@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.exchange.recording.step_records import RealStepState
+from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.exchange.runbook.pasting import PastedCommands
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -61,7 +61,10 @@ class RealVenue(Venue):
         self._step_ids: tuple[str, ...] = ()
         self._cancellation_ids: tuple[str, ...] = ()
         self._bridge.step_sent.connect(self._take_confirmation)
+        self._refusal = ""
+        """Why the cluster has refused the last step, while the form still asks for the same."""
         self._bridge.steps_changed.connect(job.update)
+        self._bridge.steps_changed.connect(self._keep_form_if_refused)
 
     # Sending
 
@@ -85,9 +88,19 @@ class RealVenue(Venue):
     def _take_confirmation(self, wanted: WantedStep, step_ids: tuple[str, ...]) -> None:
         if wanted is self._wanted:
             self._step_ids = step_ids
+            self._refusal = ""
             self._job.begin(self._wanted_draft)
+            self._keep_form_if_refused()
         elif wanted is self._wanted_cancellation:
             self._cancellation_ids = step_ids
+
+    def _keep_form_if_refused(self) -> None:
+        """Nothing has happened, so there is no result to show, and the user may only have to change a field."""
+        steps = self._steps(self._step_ids)
+        are_all_refused = all(step.end is not None and step.end.cause is StepCause.NOT_SENT for step in steps)
+        if steps and are_all_refused and self._job.is_watched:
+            self._refusal = tr("The step was refused. {why}", why=steps[0].result)
+            self._job.start_over()
 
     def forget(self) -> None:
         self._step_ids = ()
@@ -205,6 +218,8 @@ class RealVenue(Venue):
     def with_cautions(self, brief: Brief) -> Brief:
         if self._job.why_not_send():
             return brief
+        if self._refusal and self._job.draft.requests == self._wanted_draft.requests:
+            brief = extended(brief, [Remark(Rating.WARNING, self._refusal)])
         cluster = self._bridge.cluster
         requests = [request for request in self._job.draft.requests if self._is_on_known_vm(request)]
         if warning := other_migrations_warning(filter(is_real_step, requests), cluster):

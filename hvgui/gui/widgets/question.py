@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -181,6 +181,8 @@ def confirmation(
         if request_of is not None:
             yield from requests_for(request_of, context.cluster, refs)
 
+    if answer is None and context.is_following:
+        answer = _forecast_panel(context)
     verb = tr(command.title).removesuffix("...")
     sentence = _sentence(verb, plan, context.cluster)
     question = RequestQuestion(
@@ -189,10 +191,43 @@ def confirmation(
     question.setProperty("command", command.id)
     question.buttons.main.setObjectName("confirm go")
     question.review.skips_refused = True
+    _forecast_if_followed(question)
     question.show_plan(plan)
     # Space may be meant for the clock, so it must not select the option.
     question.setFocus()
     return question
+
+
+def rehearsal_question(context: CommandContext, requests: Sequence[Request]) -> RequestQuestion:
+    """Return the question about requests that hvgui doesn't carry out on a followed cluster."""
+    title = _unmistakable_title(context.cluster, requests[0])
+    if len(requests) > 1:
+        title = counted(len(requests) - 1, "{what} and {count} more", "{what} and {count} more", what=title)
+    verb = tr("Rehearse")
+    answer = _forecast_panel(context)
+    question = RequestQuestion(context, f"{title}?", lambda: requests, name="confirm", verb=verb, answer=answer)
+    _forecast_if_followed(question)
+    return question
+
+
+def _forecast_panel(context: CommandContext) -> AnswerView:
+    from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  a plain question doesn't need it
+
+    return ForecastPanel(context, None)
+
+
+def _forecast_if_followed(question: RequestQuestion) -> None:
+    """In a lab, the user would simply try it, and undo it."""
+    bridge = question.context.bridge
+    if bridge is None or bridge.following is None:
+        return
+    from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  see above
+
+    if isinstance(question.answer, ForecastPanel):
+        question.review.forecast = question.answer
+    note = "hvgui doesn't do this on {name}. Copy its PowerShell, or rehearse it in a lab of this moment."
+    question.note.setText(tr(note, name=bridge.name))
+    question.note.show()
 
 
 def _sentence(verb: str, plan: CommandPlan, cluster: Cluster) -> str:

@@ -14,6 +14,8 @@ class DrainedVms:
 
     def __init__(self) -> None:
         self.by_node: dict[NodeId, frozenset[VmId]] = {}
+        self.paused_since_ms: dict[str, int] = {}
+        """When each of these nodes was first seen paused, by its name."""
         self._last = ClusterRecord()
         self._last_ms = 0
 
@@ -22,12 +24,15 @@ class DrainedVms:
         if time_ms - self._last_ms > _MAX_GAP_MS:
             # A node may have been resumed and drained again meanwhile.
             self.by_node.clear()
+            self.paused_since_ms.clear()
             self._last = ClusterRecord()
         were_up = {node.id for node in self._last.nodes if node.state is NodeState.UP}
         for node in record.nodes:
             if node.state is NodeState.UP:
                 self.by_node.pop(node.id, None)
+                self.paused_since_ms.pop(node.name, None)
             elif node.state is NodeState.PAUSED and node.id in were_up:
+                self.paused_since_ms[node.name] = time_ms
                 self.by_node[node.id] = frozenset(vm.id for vm in (*self._last.vms, *record.vms) if vm.owner == node.id)
         self._last = record
         self._last_ms = time_ms

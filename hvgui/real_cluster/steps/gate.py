@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.recording.step_records import (
+    RealStepState,
     SentStep,
 )
 from hvgui.lab.forecasts.forecast import Asked
@@ -242,10 +243,18 @@ class ChangeGate:
         kind = kind_of(proposal.goal)
         # A drain whose command Windows has refused isn't the one that is running.
         own = [step for step in self.steps if step.is_open and not step.has_unsettled_error]
+        own += [step for step in self.steps if self._has_begun_present_pause(step)]
         is_own = any(step.sent.user == self.user and kind.stops(proposal.goal, step.sent.goal) for step in own)
         yield from kind.interruptions(proposal.request, cluster, is_own=is_own)
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             yield earlier_step_warning(earlier)
+
+    def _has_begun_present_pause(self, step: CarriedStep) -> bool:
+        """Since an earlier drain, somebody else may have resumed the node and drained it again."""
+        paused_ms = self._drained_vms.paused_since_ms.get(step.sent.goal.node)
+        if paused_ms is None or step.end is None or step.state is not RealStepState.DONE:
+            return False
+        return step.sent.time_ms <= paused_ms <= step.end.time_ms
 
     # Sending
 

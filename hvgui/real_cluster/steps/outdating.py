@@ -7,6 +7,7 @@ Then the forecast is made again, and the step goes out unless that has something
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.gaps import FactGap
@@ -15,11 +16,18 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.steps.cautions import migrations_on
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request
+
+
+class _StorageTrouble(NamedTuple):
+    id: int
+    state: object
+    name: str
 
 
 class ForecastBasis:
@@ -31,8 +39,8 @@ class ForecastBasis:
         self._vm: object = None
         self._settings: object = None
         self._moved_vms = kind.moved_vms(request, cluster)
-        self._node_troubles: set[object] = set()
-        self._storage_troubles: set[object] = set()
+        self._node_troubles: set[tuple[NodeId, object]] = set()
+        self._storage_troubles: set[_StorageTrouble] = set()
         self._migrations: set[tuple[VmId, TaskId]] = set()
         self._neighbors: set[tuple[VmId, NodeId, VmState]] = set()
         self._down_links: set[LinkKey] = set()
@@ -56,8 +64,10 @@ class ForecastBasis:
 
     def refusing_change(self, now: ForecastBasis) -> str:
         """Return a clause on a change after which the user has to look again, or nothing."""
-        if now._node_troubles - self._node_troubles or now._cluster.nodes.keys() != self._cluster.nodes.keys():
-            return "a node's state has changed"
+        if troubles := now._node_troubles - self._node_troubles:
+            return f"the state of {now._node_names(node for node, _ in troubles)} has changed"
+        if now._cluster.nodes.keys() != self._cluster.nodes.keys():
+            return "a node has been added or removed"
         if now._vm != self._vm:
             return "the VM's node, state or task has changed"
         if now._settings != self._settings:
@@ -67,10 +77,10 @@ class ForecastBasis:
         return self._new_fault(now)
 
     def _new_fault(self, now: ForecastBasis) -> str:
-        if now._storage_troubles - self._storage_troubles:
-            return "the state of storage or the witness has changed"
-        if now._down_links - self._down_links:
-            return "a network link of a node has failed"
+        if troubles := now._storage_troubles - self._storage_troubles:
+            return f"the state of {list_names(sorted({trouble.name for trouble in troubles}), 3)} has changed"
+        if links := now._down_links - self._down_links:
+            return f"a network link of {now._node_names(now._cluster.links[link].node for link in links)} has failed"
         return ""
 
     def other_change(self, now: ForecastBasis) -> str:
@@ -85,6 +95,9 @@ class ForecastBasis:
             return "a node, storage or the witness has come back"
         return ""
 
+    def _node_names(self, nodes: Iterable[NodeId]) -> str:
+        return list_names(sorted({self._cluster.nodes[node].name for node in nodes}), 3)
+
     def _names(self, vms: Iterable[VmId]) -> str:
         known = sorted({vm for vm in vms if vm in self._cluster.vms})
         if not known:
@@ -92,7 +105,7 @@ class ForecastBasis:
         return vm_names(self._cluster, known)
 
 
-def _node_troubles(cluster: Cluster) -> Iterator[object]:
+def _node_troubles(cluster: Cluster) -> Iterator[tuple[NodeId, object]]:
     for node in cluster.nodes.values():
         if node.state is not NodeState.UP:
             yield node.id, node.state
@@ -102,15 +115,15 @@ def _node_troubles(cluster: Cluster) -> Iterator[object]:
             yield node.id, "silent"
 
 
-def _storage_troubles(cluster: Cluster) -> Iterator[object]:
+def _storage_troubles(cluster: Cluster) -> Iterator[_StorageTrouble]:
     for volume in cluster.volumes.values():
         if volume.state is not VolumeState.DIRECT:
-            yield volume.id, volume.state
+            yield _StorageTrouble(volume.id, volume.state, volume.name)
     for lun in cluster.luns.values():
         if not lun.up:
-            yield lun.id, "down"
+            yield _StorageTrouble(lun.id, "down", lun.name)
     if not cluster.quorum.share_up:
-        yield "witness"
+        yield _StorageTrouble(0, "witness", "the witness")
 
 
 def is_no_worse(fresh: StepProposal, confirmed: StepProposal) -> bool:

@@ -482,7 +482,7 @@ def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindo
     assert wishes == []
     box = window.findChild(Question, "replace lab")
     assert box is not None
-    assert box.text().endswith("instead of OFFICE?")
+    assert box.sentence.text().endswith("instead of OFFICE?")
     go = box.findChild(QPushButton, "open the other lab")
     assert go is not None
     qtbot.mouseClick(go, Qt.MouseButton.LeftButton)

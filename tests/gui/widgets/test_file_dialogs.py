@@ -56,7 +56,7 @@ def test_file_that_gets_the_name_is_not_replaced_unasked(qtbot: QtBot, tmp_path:
     one.dialog.fileSelected.emit(str(tmp_path / name))
     question = one.question
     assert question is not None
-    assert question.text() == f"{name}.png already exists. Do you want to replace it?"
+    assert question.sentence.text() == f"{name}.png already exists. Do you want to replace it?"
     assert one.paths == []
     buttons = {button.text(): button for button in question.findChildren(QPushButton)}
     buttons["Replace" if is_replaced else "Cancel"].click()

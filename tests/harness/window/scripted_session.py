@@ -58,9 +58,9 @@ class ScriptedSession:
         self.asked.append((request, future))
         return future
 
-    def forecast(self, request: Request, variant: Variant = Variant.AS_IT_IS) -> Future[Forecast]:
+    def forecast(self, request: Request, variant: Variant = Variant.AS_IT_IS, at: object = None) -> Future[Forecast]:
         """Kept for the test to answer."""
-        del variant
+        del variant, at
         future: Future[Forecast] = Future()
         self.forecasts.append((request, future))
         return future

@@ -59,7 +59,7 @@ class StandInSession:
         answer.set_result(Receipt(accepted, problems))
         return answer
 
-    def forecast(self, request: Request, variant: Variant = Variant.AS_IT_IS) -> Future[Forecast]:
+    def forecast(self, request: Request, variant: Variant = Variant.AS_IT_IS, at: object = None) -> Future[Forecast]:
         """Never answered."""
         return Future()
 

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from carried_cluster import CHECKPOINT_NAME, KINDS, VALUES, CarriedCluster, request_of, twin_record
 from faulty_steps import is_done
+from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.results.rating import Rating
@@ -155,7 +156,7 @@ def test_a_forecast_waits_for_a_reading_from_after_the_question(carried):
 @pytest.mark.parametrize(
     ("meanwhile", "reason"),
     [
-        (lambda carried: (carried.simulated.apply(PauseNode(2)), carried.read()), "a node's state has changed"),
+        (lambda carried: (carried.simulated.apply(PauseNode(2)), carried.read()), "the state of HV03 has changed"),
         (lambda carried: (carried.simulated.silence("HV02"), carried.read()), "HV02 doesn't answer"),
         (lambda carried: (carried.simulated.lose_connection(), carried.read()), "PRACTICE doesn't answer"),
         (lambda carried: carried.simulated.advance(20.001), "PRACTICE doesn't answer"),
@@ -516,6 +517,23 @@ def test_a_drain_is_stopped_with_a_warning_if_it_is_somebody_elses(carried, is_o
     carried.send(proposal)
     assert carried.settle().state is RealStepState.DONE
     assert carried.gate.steps[0].is_canceled is is_own
+
+
+@pytest.mark.parametrize("drained_by", ["user", "another", "user and then another"])
+def test_resuming_a_drained_node_warns_unless_the_user_has_drained_it(carried, drained_by):
+    if drained_by != "another":
+        carried.send(carried.prepare(DrainNode(0)))
+        assert carried.settle().state is RealStepState.DONE
+    if drained_by == "user and then another":
+        carried.simulated.apply(ResumeNode(0))
+        carried.read(seconds=5)
+    if drained_by != "user":
+        carried.simulated.apply(DrainNode(0))
+        while carried.simulated.world.cluster.nodes[0].drain is DrainState.IN_PROGRESS:
+            carried.read(seconds=10)
+    carried.read(seconds=5)
+    remarks = carried.prepare(ResumeNode(0)).step.remarks
+    assert any("didn't see you drain HV01" in remark for remark in remarks) is (drained_by != "user")
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ from PySide6.QtWidgets import QApplication, QPushButton
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
+from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.details.current_status import status_of
@@ -33,6 +33,8 @@ from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.gui.widgets.question import Question
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.real_cluster.steps.gate import NOT_ALLOWED
+from hvgui.real_cluster.steps.senders import PracticeSender
+from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
@@ -185,8 +187,9 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
 
     followed.window.close()
     question = followed.window.findChild(Question, "leaving steps")
-    assert f"Live migrate SQL01 to {target}" in question.text()
-    question.defaultButton().click()
+    assert f"Live migrate SQL01 to {target}" in question.answer.text
+    assert question.focusWidget() is question.buttons.cancel
+    question.buttons.cancel.click()
     assert followed.window.isVisible()
 
     assert admin.settle().state is RealStepState.DONE
@@ -400,7 +403,8 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     followed.read(30)
     confirmation.buttons.main.click()
     qtbot.waitUntil(lambda: confirmation.buttons.main.text() == "Check again")
-    assert confirmation.answer.text.startswith("Nothing was sent, because a node's state has changed")
+    assert confirmation.answer.text.startswith("Nothing was sent, because the state of HV04 has changed")
+    assert confirmation.code.isVisible() and not confirmation.checked.isVisible()
     assert confirmation.focusWidget() is confirmation.buttons.cancel
     confirmation.close()
 
@@ -416,6 +420,23 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     assert not shut_down.isEnabled()
     assert not admin.applied and not followed.bridge.steps
     assert not followed.window.findChild(QPushButton, "file.steps").isVisible()
+
+
+@pytest.mark.thorough
+def test_step_that_the_cluster_refuses_keeps_its_form_and_says_why(qtbot, follow, record, monkeypatch):
+    admin = Administrator(qtbot, follow, record, None)
+    refusal = ScriptResult(ScriptEnd.REFUSED, "Volume1 has only 3 GB free.")
+    monkeypatch.setattr(PracticeSender, "send", lambda _sender, _step, _record, on_result: on_result(refusal))
+    admin.allow()
+    dialog = admin.open_dialog(vm_ref(admin.followed.vm("SQL01")), "vm.add-disk")
+    dialog.form["disk size"].value = 7 * GIB
+    admin.press_real(dialog)
+    admin.send()
+    admin.followed.read(5)
+    qtbot.waitUntil(lambda: "Volume1 has only 3 GB free." in dialog.answer.text)
+    assert (dialog.job.phase, dialog.form["disk size"].value) == (JobPhase.DRAFTING, 7 * GIB)
+    dialog.form["disk size"].value = 2 * GIB
+    qtbot.waitUntil(lambda: "only 3 GB" not in dialog.answer.text)
 
 
 @pytest.mark.thorough

@@ -20,7 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, verdict
+from hvgui.gui.commands.command import ONLY_IN_A_LAB, missing_feature_reason, verdict
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.history import history_of
@@ -241,8 +241,9 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         context.refs = (next((ref for kind, ref in refs.items() if kind in command.on), _CLUSTER),)
         said = verdict(command, context)
         assert said.enabled or said.reason, command.id
-        assert (said.reason == ONLY_IN_A_LAB) is command.is_only_for_labs
-        assert command.is_only_for_labs or command.as_offered(context).request is None
+        assert (said.reason == ONLY_IN_A_LAB) is (
+            command.is_only_for_labs and not missing_feature_reason(command, context)
+        )
         is_of_window = command.id.startswith(("view.", "help.", "disk-file.", "edit.")) or command.id in _LEAVES
         if not said.enabled or command.choices or is_of_window or command.id == "time.go-on":
             continue
@@ -292,7 +293,7 @@ def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     asking.close()
     delete(asking)
     question = visible_widget(followed.app, QDialog)
-    assert f"hvgui only reads {record.name}" in drawn_text(question).replace("|", " ")
+    assert f"hvgui doesn't do this on {record.name}" in question.note.text()
     press(qtbot, question)
     qtbot.waitUntil(lambda: len(followed.rehearsals) == 2)
     for path, moving in zip(followed.rehearsals, ([], [vm]), strict=True):

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from PySide6.QtCore import QMimeData, QPointF, Qt, QUrl
 from PySide6.QtGui import QDropEvent
+from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QPushButton
 from pytestqt.qtbot import QtBot
 
@@ -66,6 +67,10 @@ def lab(tmp_path: Path) -> Path:
     return tmp_path / "other.hvlab"
 
 
+def _press_enter(question: Question) -> None:
+    QTest.keyClick(question.focusWidget() or question, Qt.Key.Key_Return)
+
+
 def _question(window: MainWindow) -> Question:
     (box,) = (box for box in window.findChildren(Question, "leaving cluster") if box.isVisible())
     return box
@@ -92,7 +97,7 @@ def test_each_way_asks_and_offers_a_new_window(
     assert started == []
 
     WAYS[way](followed.window, lab)
-    _question(followed.window).defaultButton().click()
+    _press_enter(_question(followed.window))
     qtbot.waitUntil(lambda: len(started) == 1)
     _assert_still_recorded(followed)
     if way in ("sample", "tour"):
@@ -114,7 +119,7 @@ def test_lab_takes_the_place_of_the_cluster_if_the_user_says_so(
 @pytest.mark.thorough
 def test_enter_stays_with_the_cluster_when_another_is_to_be_followed(followed: FollowedWindow) -> None:
     followed.app.open(WhatToOpen(is_practice=True))
-    _question(followed.window).defaultButton().click()
+    _press_enter(_question(followed.window))
     _assert_still_recorded(followed)
 
 

@@ -5,6 +5,7 @@ from concurrent.futures import Future
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton
 
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.history.replay_panel import ReplayPanel
@@ -47,7 +48,7 @@ def watch_replay(qtbot, monkeypatch, app, path, _speed, end_ns):
     monkeypatch.setenv(REPLAY_END_VARIABLE, str(end_ns))
     app.window.services.open_path(str(path))
     if question := app.window.findChild(Question, "leaving cluster"):
-        next(button for button in question.buttons() if button.text().startswith("Disconnect")).click()
+        question.findChild(QPushButton, "open here").click()
     qtbot.waitUntil(lambda: app.session is not None and app.session.path == path)
     assert not down_seconds(app)
     qtbot.waitUntil(lambda: app.bridge.time_ns >= end_ns and not app.bridge.pace.playing)

@@ -497,7 +497,7 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
         close()
         question = story.window.findChild(Question, "unsaved lab")
         assert question is not None
-        assert "moved, deleted, or replaced" in question.informativeText()
+        assert "moved, deleted, or replaced" in question.note.text()
         question.reject()
         story.until(lambda: story.window.findChild(Question, "unsaved lab") is None)
         assert story.window.isVisible()

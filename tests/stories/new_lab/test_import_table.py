@@ -46,7 +46,7 @@ def opened(qtbot: QtBot, app: Application, path: Path) -> TableDialog:
 
 
 def click_next(qtbot: QtBot, dialog: TableDialog) -> None:
-    assert dialog.buttons.main.isEnabled(), dialog.why.text()
+    assert dialog.buttons.main.isEnabled(), dialog.answer.text
     qtbot.mouseClick(dialog.buttons.main, Qt.MouseButton.LeftButton)
 
 
@@ -57,7 +57,7 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     group = machines.tree.topLevelItem(0)
     assert group is not None
     assert [group.child(row).isHidden() for row in (0, 7, 50)] == [False, True, True]  # on, off, a template
-    qtbot.mouseClick(machines.with_off.control, Qt.MouseButton.LeftButton)
+    machines.with_off.control.click()
     assert not group.child(7).isHidden()
     group.child(0).setCheckState(0, Qt.CheckState.Unchecked)
     click_next(qtbot, dialog)
@@ -102,7 +102,7 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     assert (target.count.value, target.panel.n_minus_1.text()) == (4, "N-1 capacity: Yes")
     target.count.value = 3
     qtbot.waitUntil(target.panel.take.isVisible)
-    assert dialog.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
+    assert dialog.answer.text == "Dual parity requires at least 4 nodes, and the pool has 3."
     qtbot.mouseClick(target.panel.take, Qt.MouseButton.LeftButton)
     click_next(qtbot, dialog)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None)
@@ -118,7 +118,7 @@ def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Ap
     dialog = opened(qtbot, app_without_lab, path)
     columns = dialog.columns
     assert dialog.page is columns
-    assert "no column with the names of the VMs" in dialog.why.text()
+    assert "no column with the names of the VMs" in dialog.answer.text
     columns.meanings[ColumnMeaning.NAME].value = "Maschine"
     columns.meanings[ColumnMeaning.VCPUS].value = "Kerne"
     columns.meanings[ColumnMeaning.MEMORY].value = "Speicher GB"
@@ -140,7 +140,7 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     path.write_text("Name;CPUs;Memory;Owner\n" + "".join(f"V{number};2;204.800;Ann\n" for number in range(9)))
     dialog = opened(qtbot, app_without_lab, path)
     reading, target = dialog.columns.reading, dialog.target
-    assert (dialog.why.text(), dialog.buttons.main.isEnabled()) == ("Answer the question about the numbers.", False)
+    assert (dialog.answer.text, dialog.buttons.main.isEnabled()) == ("Answer the question about the numbers.", False)
     reading.questions["numbers"].value = "thousands"
     assert "V0: 2 processors, 200 GB of memory" in reading.understood.text()
     reading.questions["Memory"].value = "KB"
@@ -168,16 +168,16 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     sheets = {"North": [headings, ("web", 2, 40, 50), ("web", 2, 40, 50)], "South": [headings, ("sql", 8, 64, 900)]}
     dialog = opened(qtbot, app_without_lab, write_workbook(tmp_path / "sites.xlsx", sheets))
     reading, answer = dialog.columns.reading, dialog.target.panel
-    assert reading.found.text().startswith("2 VMs with 10 virtual processors, 104 GB of memory")
+    assert dialog.answer.text.startswith("2 VMs with 10 virtual processors, 104 GB of memory")
     assert reading.understood.text().splitlines()[1].startswith("sql: 8 processors, 64 GB")
     south = reading.sheets.topLevelItem(1)
     assert south is not None
     south.setCheckState(0, Qt.CheckState.Unchecked)
-    assert reading.found.text().startswith("1 VM with 2 virtual processors")
+    assert dialog.answer.text.startswith("1 VM with 2 virtual processors")
     click_next(qtbot, dialog)
     click_next(qtbot, dialog)
     assert answer.n_minus_1.text() == "N-1 capacity: Unknown"
-    assert "Are they the disks of one VM, or separate VMs?" in answer.verdict.text()
+    assert "Are they the disks of one VM, or separate VMs?" in dialog.answer.text
     qtbot.mouseClick(answer.ask, Qt.MouseButton.LeftButton)
     assert dialog.page is dialog.columns
     reading.questions["same name"].value = "vms"
@@ -198,7 +198,7 @@ def test_answer_that_refuses_the_table_can_be_taken_back(
     (tmp_path / "a.csv").write_text("Name,Cores,RAM GB\nesx01,8,32\n")
     dialog = opened(qtbot, app_without_lab, tmp_path / "a.csv")
     dialog.columns.reading.questions["rows"].value = "hosts"
-    assert ("is a list of hosts" in dialog.why.text(), dialog.buttons.main.isEnabled()) == (True, False)
+    assert ("is a list of hosts" in dialog.answer.text, dialog.buttons.main.isEnabled()) == (True, False)
     dialog.columns.reading.questions["rows"].value = "vms"
     assert dialog.buttons.main.isEnabled()
     dialog.reject()
@@ -237,8 +237,8 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_la
     click_next(qtbot, dialog)
     answer = dialog.target.panel
     dialog.target.storage.value = 1024 * GIB
-    qtbot.waitUntil(lambda: "wasn't checked, because the table contains no disk sizes" in answer.verdict.text())
-    assert "All VMs fit" not in answer.verdict.text()
+    qtbot.waitUntil(lambda: "wasn't checked, because the table contains no disk sizes" in dialog.answer.text)
+    assert "All VMs fit" not in dialog.answer.text
     assert "Storage: disk sizes aren't known" in answer.figures.text()
     dialog.reject()
 
@@ -250,7 +250,7 @@ def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB,Disk GB,Backup LUN GB\nA,2,4,50,900\nB,2,8,50,900\n")
     dialog = opened(qtbot, app_without_lab, path)
-    verdict, question = dialog.target.panel.verdict, dialog.columns.reading.questions["Backup LUN GB"].control
+    verdict, question = dialog.target.answer.banner, dialog.columns.reading.questions["Backup LUN GB"].control
     assert isinstance(question, QComboBox)
     assert question.currentText() == "leave it out (assumed)"
     assert dialog.columns.listed is not None
@@ -259,9 +259,9 @@ def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
     assert question.currentText() == "leave it out"
     click_next(qtbot, dialog)
     click_next(qtbot, dialog)
-    assert "The storage wasn't checked, because its capacity isn't specified." in verdict.text()
-    assert ("All VMs fit" in verdict.text(), verdict.property("tone")) == (False, "warning")
+    assert "The storage wasn't checked, because its capacity isn't specified." in verdict.words.text()
+    assert ("All VMs fit" in verdict.words.text(), verdict.property("tone")) == (False, "warning")
     dialog.target.storage.value = 200 * GIB
-    qtbot.waitUntil(lambda: verdict.text() == "All VMs fit, even if any one node fails.")
+    qtbot.waitUntil(lambda: verdict.words.text() == "All VMs fit, even if any one node fails.")
     assert verdict.property("tone") == "good"
     dialog.reject()

@@ -19,7 +19,6 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.vhd.image import describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
-from hvgui.gui.features.storage.vhd_dialogs import DiskInspection
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
@@ -72,14 +71,14 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
     press(qtbot, new, "cancel")
     look = _open(window, "disk-file.edit", FilePage)
     look["disk file"].value = child
-    names = [look.findChild(DiskInspection).chain.topLevelItem(row).text(0) for row in range(2)]  # type: ignore[union-attr]
+    names = [look.inspection.chain.topLevelItem(row).text(0) for row in range(2)]  # type: ignore[union-attr]
     assert names == ["child.avhd", "base.vhd"]
     assert "No errors were found." in look.inspection.findings.toPlainText()
     press(qtbot, look, "cancel")
     edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = child
     edit["doing"].value = "expand"
-    assert "has the size of its parent" in label_text(edit, "problems")
+    assert "has the size of its parent" in edit.answer.text
     edit["new file"].value = tmp_path / "merged.vhd"
     assert _do(qtbot, edit, "merge-new") == "Merged into merged.vhd."
     assert _do(qtbot, edit, "merge-parent") == "Merged into base.vhd."
@@ -155,12 +154,12 @@ def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: 
     press(qtbot, look, "cancel")
     edit = _open(window, "disk-file.edit", FilePage)
     edit["disk file"].value = child
-    assert "is missing" in label_text(edit, "problems")
+    assert "is missing" in edit.answer.text
     edit["parent file"].value = moved
     assert _do(qtbot, edit, "reconnect") == "Done."
     assert describe_disk(child).parents == (str(moved),)
     edit["disk file"].value = tmp_path / "none.vhd"
-    assert "doesn't exist" in label_text(edit, "problems")
+    assert "doesn't exist" in edit.answer.text
     press(qtbot, edit, "cancel")
 
 

@@ -453,10 +453,10 @@ def test_tour_says_that_it_opens_another_lab(newcomer: Newcomer) -> None:
     name = newcomer.app.bridge.name
     trigger(window.registry.actions["help.tour"])
     question = window.findChild(Question, "open tour")
-    assert "opens another lab" in question.text()
-    assert "live migration" in question.informativeText()
+    assert "Open the tour's lab" in question.sentence.text()
+    assert "live migration" in question.note.text()
     assert newcomer.app.bridge.name == name
-    question.defaultButton().click()
+    question.buttons.main.click()
     newcomer.until(window.controls.tour.isVisible)
     assert newcomer.app.bridge.name == LAB
 

@@ -76,6 +76,7 @@ NODE_COMMANDS = (
         run=opens("features.balancing.overload_dialog:overload", lambda context: context.chosen(NODE)[0].node),
         reason=_not_to_overload,
         explanation="Increases the load of all VMs on the node, to test balancing.",
+        followed=False,
     ),
 )
 

@@ -88,6 +88,7 @@ UNDO_COMMANDS = (
         run=_undo,
         reason=_nothing_to_undo,
         changes=True,
+        followed=False,
         naming=_undo_title,
     ),
     Command(
@@ -99,6 +100,7 @@ UNDO_COMMANDS = (
         run=_redo,
         reason=_nothing_to_redo,
         changes=True,
+        followed=False,
         naming=_redo_title,
     ),
 )

@@ -69,7 +69,6 @@ COMMANDS = (
         run=partial(_ask, TaskKind.LIVE_MIGRATION),
         objections=partial(_to_any_node, LiveMigrate),
         explanation="Live migrates the VM to a node that you select, with a forecast.",
-        followed=True,
     ),
     Command(
         "vm.quick-migrate",
@@ -80,7 +79,6 @@ COMMANDS = (
         run=partial(_ask, TaskKind.QUICK_MIGRATION),
         objections=partial(_to_any_node, QuickMigrate),
         explanation="Saves the VM, moves it to another node, and restores it there.",
-        followed=True,
     ),
     Command(
         "vm.move",

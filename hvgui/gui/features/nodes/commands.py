@@ -190,6 +190,7 @@ SERVER_COMMANDS = (
         "adjustments",
         run=opens("features.nodes.misconfiguration_dialog:misconfigure", _nodes),
         explanation="Simulates wrong settings of the node, such as a firewall that blocks the cluster, or fixes them.",
+        followed=False,
     ),
     Command(
         "node.evict",
@@ -317,7 +318,6 @@ MAINTENANCE_COMMANDS = (
         reason=no_lab,
         changes=True,
         explanation="Forecasts a night of updates or a rolling upgrade: whether it fits, and which VMs notice.",
-        followed=True,
     ),
     Command(
         "cluster.maintenance-result",
@@ -350,5 +350,6 @@ MAINTENANCE_COMMANDS = (
         reason=why_not(CancelMaintenance()),
         changes=True,
         explanation="Resumes the current node. The remaining nodes aren't changed.",
+        followed=False,
     ),
 )

@@ -43,7 +43,6 @@ DYNAMIC_MEMORY_COMMANDS = (
         explanation=(
             "Sets minimum and maximum memory, and shows in real time how the balloon returns memory to the node."
         ),
-        followed=True,
     ),
 )
 
@@ -110,6 +109,7 @@ COMMANDS = (
         "activity",
         run=opens("features.vms.load_dialog:vm_load", the_vms),
         explanation="Changes the simulated processor, memory, disk and network load of the guest.",
+        followed=False,
     ),
 )
 

@@ -78,13 +78,13 @@ class ConfirmStep(Question):
         self._is_sending = False
         self._step_ids: tuple[str, ...] = ()
         self._typing = DeferredCall("check a step again", self, self._check, _TYPING_MS)
-        self._lay_out()
+        self._add_parts()
         bridge.frame_arrived.connect(self._show_age)
         bridge.steps_changed.connect(self._check_once_allowed)
         bridge.destroyed.connect(self.deleteLater)
         self._check()
 
-    def _lay_out(self) -> None:
+    def _add_parts(self) -> None:
         self.line.changed.connect(self._wait_for_typing)
         if self.field is None:
             self.line.setParent(self)
@@ -190,6 +190,8 @@ class ConfirmStep(Question):
         self.change.setVisible(bool(proposal.change))
         self.change.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.change))
         self._show_afterward(proposal.afterward)
+        self.checked.show()
+        self.way_back.show()
         self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
         self._show_age()
         commands = [qualified(line) for part in proposal.all_steps for line in part.step.run]
@@ -225,7 +227,12 @@ class ConfirmStep(Question):
             else answer.exception()
         )
         if error is not None:
+            had_commands = not self._facts.isHidden()
             self._show_waiting("", is_busy=False)
+            # What was refused stays in view, but without the facts that no longer hold.
+            self._facts.setVisible(had_commands)
+            for row in (self.checked, self.afterward, self.peak, self.way_back):
+                row.hide()
             self.answer.show_sentence(str(error) if isinstance(error, LabError) else error_sentence(error), Rating.BAD)
             self.buttons.set_main_button(tr("Check again"), "")
             # Or else a second press would confirm the next forecast unseen.

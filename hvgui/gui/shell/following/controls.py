@@ -20,6 +20,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, push_button
 from hvgui.gui.widgets.dialogs import BAND_PROPERTY
 from hvgui.gui.widgets.following_band import FollowingBand, add_band
+from hvgui.gui.widgets.question import rehearsal_question
 from hvgui.real_cluster.following.session import FollowedSession
 
 if TYPE_CHECKING:
@@ -119,6 +120,9 @@ class FollowingControls(QObject):
     def _rehearse(self, rehearsal: WantedRehearsal) -> None:
         from hvgui.gui.shell.following.rehearsing import open_rehearsal  # noqa: PLC0415  not before it is wanted
 
+        if rehearsal.asks_first and rehearsal.start_ns is None:
+            rehearsal_question(self._window.context, rehearsal.requests).open()
+            return
         # A dialog that has asked for a change is about to close, and would take the question with it.
         over = None if rehearsal.asks_first else QApplication.activeModalWidget()
         open_rehearsal(self._bridge, self._session, rehearsal, over or self._window)

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class RehearsalQuestion(Question):
-    """Shows the progress. It asks first if the user has asked for a change, or has to say what became of a node."""
+    """Shows the progress. It asks first if the user wants a later change, or must say what became of a node."""
 
     def __init__(self, parent: QWidget, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
         self._bridge, self._session, self._rehearsal = bridge, session, rehearsal
@@ -48,7 +48,9 @@ class RehearsalQuestion(Question):
         if self._lost_nodes:
             self.fate = _fate_field()
             sentence = _fate_question(self._lost_nodes)
-        note = self._why_in_a_lab() if rehearsal.asks_first else ""
+        note = ""
+        if rehearsal.asks_first:
+            note = tr("hvgui never schedules a change on {name}. A lab shows how it would go then.", name=bridge.name)
         super().__init__(parent, sentence, name="rehearse", verb=tr("Rehearse from here"), note=note, field=self.fate)
         self._bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self._bar.setTextVisible(False)
@@ -57,15 +59,6 @@ class RehearsalQuestion(Question):
         self._work = BackgroundWork(self, "rehearsal")
         self._work.succeeded.connect(self._open_window)
         self._work.raised.connect(self._show_failure)
-
-    def _why_in_a_lab(self) -> str:
-        requests = self._rehearsal.requests
-        what = requests[0].title(self._bridge.cluster) if requests else ""
-        if len(requests) > 1:
-            what = counted(len(requests) - 1, "{what} and {count} more", "{what} and {count} more", what=what)
-        why = "hvgui doesn't do this on {name}." if self._bridge.takes_changes else "hvgui only reads {name}."
-        words = f"{why} You can rehearse '{{what}}' in a lab of this moment, which has its own window."
-        return tr(words, name=self._bridge.name, what=what)
 
     def accept(self) -> None:
         """Begin, and stay open until the lab is ready."""

@@ -20,7 +20,7 @@ from PySide6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, PLACE, Command, MenuEntry, chosen, missing_feature_reason
+from hvgui.gui.commands.command import PLACE, Command, MenuEntry, chosen, missing_feature_reason
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
@@ -148,8 +148,6 @@ class LaidOutMenu(CommandMenu):
         self.clear()
         self._registry.refresh()
         self._fill(self, self._layout)
-        if self.isEmpty() and self._registry.context.is_following:
-            self.addAction(ReasonRow(tr(ONLY_IN_A_LAB), self))
 
     def _fill(self, menu: QMenu, layout: Layout) -> None:
         reasons: dict[QAction, str] = {}

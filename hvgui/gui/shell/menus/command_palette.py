@@ -543,7 +543,7 @@ def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
             Entry(f"{title}: {choice.title.rstrip('.')}", command, choice, choice.reason, "", choice.title.rstrip("."))
             for choice in command.choices(context)
         )
-    is_missing = bool(missing_feature_reason(command, context))
+    is_missing = bool(missing_feature_reason(command, context) or command.why_withheld(context.bridge))
     is_barred = said.enabled or is_missing or (command.changes_lab and context.past_reason)
     lacks_object = not (is_barred or command.is_global or chosen(command, context))
     keys = command.shortcut.partition(";")[0]

@@ -70,7 +70,7 @@ class CommandAction(QAction):
         self._shown = None
         if self.command.naming is None:
             self._name(tr(self.command.title))
-        if self._command.followed and not self.icon().isNull():
+        if isinstance(self._command.followed, Command) and not self.icon().isNull():
             self.dress()
 
     def update_state(self) -> None:
@@ -254,7 +254,13 @@ class CommandRegistry(QObject):
     def _carry_out(self, command: Command, made: CommandPlan) -> None:
         requests = tuple(request for request, _ in made.going)
         is_harmful = any(map(does_damage, made.warnings))
-        if command.asks or made.staying or is_harmful or stops_nodes(self.context.cluster, requests):
+        if (
+            command.asks
+            or self.context.is_following
+            or made.staying
+            or is_harmful
+            or stops_nodes(self.context.cluster, requests)
+        ):
             # The forecast brings numpy along, which the first paint does without.
             kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 and not made.staying else CrashNode
             has_forecast = requests and all(isinstance(request, kinds) for request in requests)

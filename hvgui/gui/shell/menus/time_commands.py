@@ -91,6 +91,7 @@ COMMANDS = (
         reason=no_lab,
         explanation="Starts or pauses the simulation.",
         changes=True,
+        followed=False,
     ),
     Command(
         "time.step",
@@ -102,6 +103,7 @@ COMMANDS = (
         reason=no_lab,
         explanation="Runs the simulation until the next event and then pauses it.",
         changes=True,
+        followed=False,
     ),
     Command(
         "time.skip",
@@ -112,6 +114,7 @@ COMMANDS = (
         reason=_no_wait,
         explanation="Runs the simulation as fast as possible until the wait is over.",
         changes=True,
+        followed=False,
     ),
     Command(
         "time.faster",
@@ -122,6 +125,7 @@ COMMANDS = (
         run=partial(_change, 1),
         reason=partial(_no_change, 1),
         changes=True,
+        followed=False,
     ),
     Command(
         "time.slower",
@@ -132,6 +136,7 @@ COMMANDS = (
         run=partial(_change, -1),
         reason=partial(_no_change, -1),
         changes=True,
+        followed=False,
     ),
 )
 """Time commands in the order of their menu."""

@@ -140,7 +140,7 @@ class KindOfStep(abc.ABC, Generic[R]):
         return []
 
     def interruptions(self, request: R, cluster: Cluster, *, is_own: bool) -> Iterable[str]:
-        """Return warnings about work in progress that it ends. `is_own`: it `stops` a step of this user."""
+        """Return warnings about work that it ends. `is_own`: it `stops` a step of this user."""
         return ()
 
     def checked(self, request: R, cluster: Cluster) -> str:

@@ -175,6 +175,11 @@ class ResumeStep(KindOfStep[ResumeNode]):
     def interruptions(self, request: ResumeNode, cluster: Cluster, *, is_own: bool) -> Iterator[str]:
         node = cluster.nodes[request.node]
         if node.drain is not DrainState.IN_PROGRESS:
+            if not is_own:
+                yield (
+                    f"hvgui didn't see you drain {node.name}. Another administrator or Cluster-Aware Updating may be "
+                    f"working on it, so ask first."
+                )
             return
         if not is_own:
             yield (

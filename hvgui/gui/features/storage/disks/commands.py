@@ -84,7 +84,6 @@ COMMANDS = (
         run=opens("features.storage.disks.add_disk.dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
         reason=_not_to_add,
         explanation="Adds new, existing or pass-through disks, even while the VM runs.",
-        followed=True,
     ),
     Command(
         "vm.disk-management",

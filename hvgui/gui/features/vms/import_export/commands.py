@@ -56,7 +56,6 @@ FILE_COMMANDS = (
         reason=_no_lab,
         changes=True,
         explanation="Makes new VMs from a VM, an export, an OVF or OVA file, or another hypervisor's list.",
-        followed=True,
     ),
 )
 

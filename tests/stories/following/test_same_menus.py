@@ -1,0 +1,88 @@
+"""A followed cluster has the menus of a lab. What hvgui doesn't carry out there is forecast, copied or rehearsed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from PySide6.QtWidgets import QApplication, QMenu
+from pytestqt.qtbot import QtBot
+
+from every_dialog import every_object
+from followed_window import FollowedWindow
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands.command import ONLY_IN_A_LAB
+from hvgui.gui.model.objects import Kind, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.command_menus import LaidOutMenu
+from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.lab.running.session import Session
+from user_actions import run_command, select_object, visible_widget
+
+_ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps"}
+
+
+def _entries(menu: QMenu) -> Iterator[str]:
+    for action in menu.actions():
+        submenu = action.menu()
+        if submenu is not None:
+            yield submenu.objectName()
+            yield from _entries(submenu)
+        elif action.objectName() and action.objectName() not in _ONLY_WHILE_FOLLOWING:
+            assert action.isEnabled() or ": " in action.toolTip() or action.toolTip().endswith("."), action.text()
+            yield action.objectName()
+
+
+def _menus(app: Application) -> dict[tuple[Kind, str], list[str]]:
+    """Return the entries of the menu bar and of the context menu, with one object of each kind selected."""
+    window = app.window
+    first_of_kind = {ref.kind: ref for ref in reversed(every_object(window.context.cluster))}
+    entries = {}
+    for kind, ref in first_of_kind.items():
+        window.context.refs = (ref,)
+        for menu in window.menuBar().findChildren(LaidOutMenu):
+            menu.fill()
+            entries[kind, menu.title()] = list(_entries(menu))
+        if context_menu := window.registry.context_menu(window):
+            entries[kind, "context"] = list(_entries(context_menu))
+            context_menu.deleteLater()
+    return entries
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["todays-business", "hyperconverged"])
+def test_followed_cluster_has_the_menus_of_its_lab(
+    follow: Callable[..., FollowedWindow], furnished: Callable[[ClusterRecord], Application], name: str
+) -> None:
+    followed = follow(sample(name))
+    of_cluster = _menus(followed.app)
+    assert of_cluster == _menus(furnished(followed.cluster.record()))
+    assert {"vm.settings", "vm.turn-off"} <= set(of_cluster[Kind.VM, "context"])
+    undo = followed.window.registry.actions["edit.undo"]
+    assert not undo.isEnabled()
+    assert undo.toolTip().endswith(ONLY_IN_A_LAB)
+
+
+@pytest.mark.thorough
+def test_turn_off_is_forecast_copied_and_rehearsed_but_never_sent(
+    qtbot: QtBot, follow: Callable[..., FollowedWindow]
+) -> None:
+    followed = follow(sample("todays-business"))
+    assert followed.gate.allow(followed.bridge.name)
+    vm = followed.vm("WEB01")
+    select_object(followed.app, vm_ref(vm))
+    run_command(followed.app, "vm.turn-off")
+    question = visible_widget(followed.app, RequestQuestion)
+    qtbot.waitUntil(lambda: "WEB01" in question.answer.brief.sentence)
+    question.review.powershell.click()
+    assert "-TurnOff" in QApplication.clipboard().text()
+    assert question.buttons.main.text() == "Rehearse in a lab"
+    question.buttons.main.click()
+    qtbot.waitUntil(lambda: len(followed.rehearsals) == 1)
+    lab = Session.open(followed.rehearsals[0])
+    lab.close()
+    assert not next(each for each in lab.opening().record.vms if each.id == vm).is_running
+    followed.read(5)
+    assert followed.cluster.vms[vm].is_running
+    assert (followed.applied, followed.bridge.steps) == ([], ())
