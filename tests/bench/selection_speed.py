@@ -4,7 +4,7 @@
 Each part does what a person does (choose all, open a menu, a dialog, the palette, drag, sort, give a command) and then
 lets the lab play on. A line says the longest turn of the event loop and the share of its time that the main thread was
 at work, both in processor time of that thread: other programs don't show in it. No click is to hold the window for more
-than 50 ms. Parts: see `PARTS`.
+than 50 ms. Parts: see `PARTS`, and `commands`, which opens the dialog of every command.
 
 `python tests/bench/selection_speed.py bare` measures what Qt alone needs for the turn that shows a dialog.
 """
@@ -327,7 +327,36 @@ def give(hands: Hands) -> None:
         hands.does("pausing all VMs confirmed", dialog.accept, 40.0)
 
 
-PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, later_steps, memory, migrate, give)}
+def commands(hands: Hands) -> None:
+    """Every command that opens something: for one object, and for all VMs if it takes VMs."""
+    context = hands.window.context
+    cluster = context.cluster
+    subjects = (
+        vm_ref(next(iter(cluster.vms))),
+        node_ref(next(iter(cluster.nodes))),
+        Ref(Kind.VOLUME, next(iter(cluster.volumes), 0)),
+        Ref(Kind.NETWORK, next(iter(cluster.networks))),
+        Ref(Kind.LUN, next(iter(cluster.luns), 0)),
+    )
+    all_vms = tuple(map(vm_ref, cluster.vms))
+    for command in BY_ID.values():
+        opens_something = command.asks or (command.run is not None and command.title.endswith("..."))
+        if not opens_something or command.id.startswith(("view.", "edit.")):
+            continue
+        selections = {"one object": (next((ref for ref in subjects if ref.kind in command.on), Ref(Kind.CLUSTER)),)}
+        if Kind.VM in command.on:
+            selections["all VMs"] = all_vms
+        for words, refs in selections.items():
+            context.refs = refs
+            hands.window.registry.refresh()
+            if hands.window.registry.checker.verdict(command).enabled:
+                hands.does(f"{command.id}, {words}", partial(_give, hands, command.id), 0.5)
+                hands.close_dialogs()
+
+
+PARTS = {part.__name__: part for part in (pages, choose, menus, dialogs, forms, later_steps, memory, migrate, give)}
+_ON_REQUEST = {"commands": commands}
+"""Parts that take too long for every comparison of versions."""
 
 
 def hold_seconds(
@@ -343,7 +372,7 @@ def hold_seconds(
         early_graph(hands)
         opened.wait(3.0)
         for part in parts:
-            PARTS[part](hands)
+            (PARTS | _ON_REQUEST)[part](hands)
         hands.turns.timer.stop()
     return hands.holds
 

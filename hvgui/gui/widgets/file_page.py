@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
+from PySide6.QtWidgets import QFormLayout, QLabel, QProgressBar, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
@@ -70,6 +70,8 @@ class FilePage(AnswerPage):
         """`about`: the answer while nothing is wrong. `picture` stands above the files."""
         result = QWidget()
         super().__init__(title, name, rows, result)
+        # Paths need the whole width.
+        self.form.setRowWrapPolicy(QFormLayout.RowWrapPolicy.WrapAllRows)
         self.next_text = verb
         self.about = about
         self._reason = ""

@@ -134,6 +134,8 @@ def _controls(dialog: QDialog) -> Iterator[QWidget]:
         is_part = isinstance(control, QHeaderView) or any(
             other.isAncestorOf(control.parentWidget()) for other in controls
         )
+        if isinstance(control, PaintedChart) and control.focusPolicy() is Qt.FocusPolicy.NoFocus:
+            continue  # It only illustrates a field.
         if control.isVisible() and control.isEnabled() and control.window() is dialog and not is_part:
             yield control
 

@@ -10,16 +10,17 @@ from pytestqt.qtbot import QtBot
 
 from every_dialog import every_object
 from followed_window import FollowedWindow
-from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
+from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.lab.running.session import Session
 from user_actions import run_command, select_object, visible_widget
 
+SAMPLE = "article-lab"
 _ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps"}
 
 
@@ -53,11 +54,15 @@ def _menus(app: Application) -> dict[tuple[Kind, str], list[str]]:
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", ["todays-business", "hyperconverged"])
 def test_followed_cluster_has_the_menus_of_its_lab(
-    follow: Callable[..., FollowedWindow], furnished: Callable[[ClusterRecord], Application], name: str
+    qtbot: QtBot, follow: Callable[..., FollowedWindow], app: Application, name: str
 ) -> None:
     followed = follow(sample(name))
     of_cluster = _menus(followed.app)
-    assert of_cluster == _menus(furnished(followed.cluster.record()))
+    run_command(followed.app, "time.go-on")
+    qtbot.waitUntil(lambda: len(followed.rehearsals) == 1)
+    app.open(WhatToOpen(path=followed.rehearsals[0]))
+    qtbot.waitUntil(lambda: app.session is not None and app.session.path == followed.rehearsals[0])
+    assert of_cluster == _menus(app)
     assert {"vm.settings", "vm.turn-off"} <= set(of_cluster[Kind.VM, "context"])
     undo = followed.window.registry.actions["edit.undo"]
     assert not undo.isEnabled()

@@ -43,6 +43,8 @@ def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
         yield "it only fits the screen by scrolling"
     if isinstance(dialog, GraphDialog) and not dialog.verdict.words.text().strip():
         yield "its answer is blank"
+    if isinstance(dialog, GraphDialog) and dialog.page.width() > dialog.form_area.viewport().width():
+        yield f"its form is {dialog.page.width()} points wide, and cut off"
     yield from (f"cut off: {text}" for text in cut_texts(dialog) if not text.startswith("cell"))
     yield from (f"Tab doesn't reach {name}" for name in missed_by_tab(dialog))
     # The first one may only cancel what is being read.

@@ -92,8 +92,8 @@ class ReadClusterPage(FilePage):
     was_read = Signal(object)
     """Emitted with a ClusterReading."""
 
-    form_width = 440
-    opening_size = QSize(1000, 560)
+    form_width = 470
+    opening_size = QSize(1000, 600)
 
     def __init__(self, lab: ClusterRecord | None = None, lab_path: Path | None = None) -> None:
         self._lab, self._lab_path, self._reading = lab, lab_path, ClusterReading(Path())
