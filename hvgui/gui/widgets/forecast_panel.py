@@ -40,6 +40,8 @@ class ForecastPanel(AnswerView):
         self._context = context
         self.reword: Callable[[Brief], Brief] | None = None
         """Lets a dialog put the answer in its own words."""
+        self.keeps_known = False
+        """Whether what was known beforehand stays in view beside the forecast."""
         self._asked: Asked | None = None
         self._known: tuple[Remark, ...] = ()
         self._advice: tuple[str, ...] = ()
@@ -82,8 +84,8 @@ class ForecastPanel(AnswerView):
             brief = with_guesses(brief, self._context.cluster)
             if (view := self._context.cluster_view) is not None and view.health.caveat:
                 brief = replace(brief, remarks=(*brief.remarks, Remark(Rating.IN_PROGRESS, view.health.caveat)))
-        known = self._known if forecast.result == "unfinished" else ()
-        in_view = brief.text.splitlines()
+        known = self._known if self.keeps_known or forecast.result == "unfinished" else ()
+        in_view = [*brief.text.splitlines(), *(remark.text for remark in known)]
         advice = tuple(line for line in self._advice if line not in in_view)
         details = (Detail("Warnings and advice", advice), *brief.details)
         self.show_brief(extended(replace(brief, details=details), known))

@@ -224,6 +224,7 @@ def _forecast_if_followed(question: RequestQuestion) -> None:
     from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  see above
 
     if isinstance(question.answer, ForecastPanel):
+        question.answer.keeps_known = True
         question.review.forecast = question.answer
     note = "hvgui doesn't do this on {name}. Copy its PowerShell, or rehearse it in a lab of this moment."
     question.note.setText(tr(note, name=bridge.name))

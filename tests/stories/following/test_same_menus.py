@@ -79,7 +79,8 @@ def test_turn_off_is_forecast_copied_and_rehearsed_but_never_sent(
     select_object(followed.app, vm_ref(vm))
     run_command(followed.app, "vm.turn-off")
     question = visible_widget(followed.app, RequestQuestion)
-    qtbot.waitUntil(lambda: "WEB01" in question.answer.brief.sentence)
+    qtbot.waitUntil(lambda: "Will take effect" in question.answer.text)
+    assert "WEB01 will lose data" in question.answer.text
     question.review.powershell.click()
     assert "-TurnOff" in QApplication.clipboard().text()
     assert question.buttons.main.text() == "Rehearse in a lab"
