@@ -32,7 +32,7 @@ def _at_any_speed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(scheduling, "_FIRST_SECONDS", math.inf)
     monkeypatch.setattr(scheduling, "_MAX_SECONDS", math.inf)
     monkeypatch.setattr(cluster_view, "_SLOW_SECONDS", math.inf)
-    monkeypatch.setattr(health, "_REST_FOR_WORK", 0)
+    monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
 
 
 @pytest.fixture

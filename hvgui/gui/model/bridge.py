@@ -42,7 +42,7 @@ TICK_MS = 33
 
 _T = TypeVar("_T")
 _MAX_EXAMINED = 1_000
-_MAX_TOLD = 200
+_MAX_REPORTED = 200
 """Maximum number of answers reported at once."""
 
 
@@ -171,7 +171,9 @@ class Bridge(QObject):
     @property
     def present_ns(self) -> int:
         """The present time, also while the past is shown."""
-        return self.timeline.present_ns if self.timeline is not None and self.is_in_past else self.time_ns
+        if self.timeline is not None and self.is_in_past:
+            return self.timeline.present_ns
+        return self.time_ns
 
     @property
     def is_cut_off(self) -> bool:
@@ -194,7 +196,8 @@ class Bridge(QObject):
         """Take over from the gate whether changes are allowed, and how far its steps have got."""
         gate = self.gate
         if gate is not None and (gate.is_allowed != self.takes_changes or gate.steps is not self.steps):
-            self.takes_changes, self.steps = gate.is_allowed, gate.steps
+            self.takes_changes = gate.is_allowed
+            self.steps = gate.steps
             self.steps_changed.emit()
 
     def start(self) -> None:
@@ -279,8 +282,8 @@ class Bridge(QObject):
         """Process the outbox, then the futures."""
         self._drain()
         self.look_at_steps()
-        self._answer_sent()
-        self._answer_followed()
+        self._report_sent_requests()
+        self._call_followers()
 
     def _drain(self) -> None:
         frames = self.session.drain()
@@ -289,7 +292,7 @@ class Bridge(QObject):
         frame = one_frame(frames)
         self.time_ns, self.following = frame.time_ns, self.session.following
         if frame.opening is not None:
-            self._begin_anew(frame.opening)
+            self._replace_world(frame.opening)
         if frame.samples:
             self.latest = frame.samples[-1]
         self.task_log.take(frame)
@@ -299,7 +302,8 @@ class Bridge(QObject):
             self.revision += 1
         if frame.events or frame.ended_tasks:
             self.incidents.take(self.cluster, frame.events, frame.ended_tasks)
-        pace_differs, self.pace = frame.pace != self.pace, frame.pace
+        pace_differs = frame.pace != self.pace
+        self.pace = frame.pace
         if frame.timeline is not None:
             self.timeline = frame.timeline
         if frame.opening is not None:
@@ -326,21 +330,24 @@ class Bridge(QObject):
         if self.pace.playing:
             self.pause_cause = cause
 
-    def _begin_anew(self, opening: Opening) -> None:
+    def _replace_world(self, opening: Opening) -> None:
         self.revision += 1
         self.cluster = Cluster(opening.record)
         self.latest = None
         self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
-        self.opening_events, self.opening_ended = opening.events, opening.ended
-        self.earlier_events, self.incidents = opening.earlier, self._incidents_at(opening)
+        self.opening_events = opening.events
+        self.opening_ended = opening.ended
+        self.earlier_events = opening.earlier
+        self.incidents = self._incidents_at(opening)
 
     def _incidents_at(self, opening: Opening) -> IncidentLog:
-        ended = (one.task for one in opening.ended)
+        ended = (ended_task.task for ended_task in opening.ended)
         return IncidentLog.at(self.cluster, opening.time_ns, (*opening.earlier, *opening.events), ended)
 
-    def _answer_sent(self) -> None:
-        for future, submission in self._take_done(self._sent):
-            sentences, is_silent = why_refused(future), future in self._silent
+    def _report_sent_requests(self) -> None:
+        for future, submission in self._pop_done(self._sent):
+            sentences = why_refused(future)
+            is_silent = future in self._silent
             self._silent.discard(future)
             if sentences and is_silent:
                 continue
@@ -349,30 +356,33 @@ class Bridge(QObject):
             else:
                 self.request_accepted.emit(submission)
 
-    def _answer_followed(self) -> None:
-        done = self._take_done(self._followed)
+    def _call_followers(self) -> None:
+        done = self._pop_done(self._followed)
         for future, reference in done:
             slot = reference()
             owner = getattr(slot, "__self__", None)
             if slot is not None and isinstance(owner, QObject) and shiboken6.isValid(owner):
-                _call_alone(slot, future)
+                _call_reporting_errors(slot, future)
         if done:
             self.answered.emit()
 
-    def _take_done(self, waiting: list[tuple[Future[Any], _T]]) -> list[tuple[Future[Any], _T]]:
+    def _pop_done(self, waiting: list[tuple[Future[Any], _T]]) -> list[tuple[Future[Any], _T]]:
         """Remove and return the futures that are done. Of thousands, the oldest ones are enough for one tick."""
         done: list[tuple[Future[Any], _T]] = []
-        rest: list[tuple[Future[Any], _T]] = []
+        remaining: list[tuple[Future[Any], _T]] = []
         has_more = len(waiting) > _MAX_EXAMINED
-        for one in waiting[:_MAX_EXAMINED]:
-            (done if len(done) < _MAX_TOLD and one[0].done() else rest).append(one)
-        waiting[:_MAX_EXAMINED] = rest
-        if len(done) == _MAX_TOLD or (done and has_more):
+        for entry in waiting[:_MAX_EXAMINED]:
+            if len(done) < _MAX_REPORTED and entry[0].done():
+                done.append(entry)
+            else:
+                remaining.append(entry)
+        waiting[:_MAX_EXAMINED] = remaining
+        if len(done) == _MAX_REPORTED or (done and has_more):
             self._timer.wake()
         return done
 
 
-def _call_alone(slot: Callable[[Future[Any]], None], future: Future[Any]) -> None:
+def _call_reporting_errors(slot: Callable[[Future[Any]], None], future: Future[Any]) -> None:
     """Call a slot as Qt does: its error is reported, and doesn't cost the other slots their answers."""
     try:
         slot(future)
@@ -381,7 +391,7 @@ def _call_alone(slot: Callable[[Future[Any]], None], future: Future[Any]) -> Non
 
 
 def why_refused(future: Future[Receipt]) -> tuple[str, ...]:
-    """Return why a request failed, or an empty string if it succeeded."""
+    """Return sentences on why a request failed, or none if it succeeded."""
     if future.cancelled():
         return (tr("The lab was closed before the request was completed."),)
     error = future.exception()
@@ -399,9 +409,9 @@ def one_frame(frames: tuple[Frame, ...]) -> Frame:
     if len(frames) == 1:
         return last
     timeline = next((frame.timeline for frame in reversed(frames) if frame.timeline is not None), None)
-    begun = next((place for place in reversed(range(len(frames))) if frames[place].opening is not None), 0)
+    last_opening = next((index for index in reversed(range(len(frames))) if frames[index].opening is not None), 0)
     # Frames before a world replacement belong to the old world.
-    frames = frames[begun:]
+    frames = frames[last_opening:]
     return Frame(
         time_ns=last.time_ns,
         pace=last.pace,

@@ -52,15 +52,15 @@ from hvgui.requests.verdicts.assessment import assess
 
 _T = TypeVar("_T")
 REFRESH_MS = 200
-_TURNS_A_FIGURE = 3
+_REFRESHES_PER_METRICS = 3
 _FOLLOWED_REST_MS = 30_000
-_ON_HEARING = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
+_AFFECT_COMMUNICATION = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
 """Records that determine which nodes can communicate."""
-_ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath, StoragePool, FactGaps)
+_AFFECT_VOTES = (*_AFFECT_COMMUNICATION, Lun, San, StoragePath, StoragePool, FactGaps)
 """Records that determine which nodes have quorum, and the state of the storage."""
 
 _CLOSED_KEY, _MAX_CLOSED = "band/closed", 200
-_SLOW_SECONDS, _REST_FOR_WORK = 0.02, 10
+_SLOW_SECONDS, _KEEP_FACTOR = 0.02, 10
 """An answer that took longer than the first value is reused for that time multiplied by the second, even if the cluster
 changes.
 """
@@ -111,7 +111,7 @@ class ClusterView(QObject):
         use_terms_for(bridge)
         self.folders = Folders(bridge.session, self)
         """The folders and saved searches of the lab."""
-        self.folders.changed.connect(self._take_arrangement)
+        self.folders.changed.connect(self._on_folders_changed)
         self.incidents = Incidents(bridge, self)
         self.last_look = LastLook(bridge.session.path)
         self._gathered = GatheredVms(self)
@@ -122,12 +122,12 @@ class ClusterView(QObject):
         self._turns = 0
         self._account_revision = bridge.account.revision()
         self._timer = SleepingTimer("cluster view refresh", REFRESH_MS, self, self.flush)
-        bridge.world_replaced.connect(self._take_world)
-        bridge.cluster_changed.connect(self._take_changes)
-        bridge.tasks_ended.connect(self._take_ended)
-        bridge.frame_arrived.connect(self._take_frame)
+        bridge.world_replaced.connect(self._on_world_replaced)
+        bridge.cluster_changed.connect(self._on_changes)
+        bridge.tasks_ended.connect(self._on_tasks_ended)
+        bridge.frame_arrived.connect(self._on_frame)
         bridge.incident_wanted.connect(self.incident_wanted)
-        bridge.steps_changed.connect(self._take_steps)
+        bridge.steps_changed.connect(self._on_steps_changed)
         # It comes last, so that the views have another moment's cluster before they hear that the report is outdated.
         self.health = HealthMonitor(bridge, self)
 
@@ -149,7 +149,7 @@ class ClusterView(QObject):
         self._tips = self.cluster.tips
         self._state_of = {vm.id: vm.state for vm in vms}
         self._nodes = {node.id: (node.place, node.is_member) for node in self.cluster.nodes.values()}
-        self._isolated = {one.id for one in self.cluster.nodes.values() if one.isolated_since_ns is not None}
+        self._isolated = {node.id for node in self.cluster.nodes.values() if node.isolated_since_ns is not None}
         self._standing: QuorumStatus | None = None
         self._known: dict[Callable[[Cluster], Any], Any] = {}
         self.states = Counter(self._state_of.values())
@@ -219,10 +219,11 @@ class ClusterView(QObject):
     def _emit_refresh(self) -> None:
         if not self._new:
             return
-        refresh, self._new = self._new, Refresh()
+        refresh = self._new
+        self._new = Refresh()
         # Repainting thousands of rows with new measurements is expensive, so it waits for every third refresh.
         self._turns += 1
-        if refresh.metrics and self._turns % _TURNS_A_FIGURE:
+        if refresh.metrics and self._turns % _REFRESHES_PER_METRICS:
             refresh.metrics, self._new.metrics = False, True
             self._timer.wake()
             if not refresh:
@@ -245,7 +246,7 @@ class ClusterView(QObject):
         self.namesakes = labels
         self._has_new_names = False
 
-    def _take_world(self, _opening: Opening) -> None:
+    def _on_world_replaced(self, _opening: Opening) -> None:
         """Emit immediately that another moment is shown, because the objects in the views may no longer exist."""
         before = self.cluster
         self.cluster = self.bridge.cluster
@@ -274,46 +275,50 @@ class ClusterView(QObject):
             return events[0].time_ns
         return 0
 
-    def _take_steps(self) -> None:
+    def _on_steps_changed(self) -> None:
         """The buttons of all views depend on whether a followed cluster takes changes."""
         self._new.things = True
         self._timer.wake()
 
-    def _take_changes(self, changes: Changes) -> None:
+    def _on_changes(self, changes: Changes) -> None:
         for record in changes.records:
             if isinstance(record, VirtualMachine):
-                self._take_vm(record)
+                self._note_vm(record)
             elif isinstance(record, Node):
-                self._take_node(record)
+                self._note_node(record)
             elif isinstance(record, Task):
                 self._new.tasks.add(record.id)
                 self._new.vms.add(record.vm)
             elif isinstance(record, Volume):
-                self._take_volume(record)
+                self._note_volume(record)
             elif isinstance(record, Tips):
-                self._take_tips(record)
+                self._note_tips(record)
             else:
                 self._new.things = True
-        if any(isinstance(record, _ON_VOTES) for record in changes.records):
+        if any(isinstance(record, _AFFECT_VOTES) for record in changes.records):
             self._standing = None
             self._known.clear()
         if changes.removed_volumes or changes.removed_disks or changes.shared_volumes_enabled:
             self._new.things = True
             self._known.clear()
         for vm in changes.removed_vms:
-            self._new.removed_vms.add(vm)
-            self._new.vms.discard(vm)
-            self._update_duplicates(self._seen.pop(vm, None), None)
-            self._haystacks.pop(vm, None)
-            if vm in self._state_of:
-                self.states[self._state_of.pop(vm)] -= 1
-            self._running.discard(vm)
-            self.running_since_ns.pop(vm, None)
-            self._new.nodes.update({self._owners.pop(vm)} if vm in self._owners else ())
+            self._forget_vm(vm)
         if changes.removed_nodes:
             self._forget_nodes(changes.removed_nodes)
 
-    def _take_node(self, node: Node) -> None:
+    def _forget_vm(self, vm: VmId) -> None:
+        self._new.removed_vms.add(vm)
+        self._new.vms.discard(vm)
+        self._update_duplicates(self._seen.pop(vm, None), None)
+        self._haystacks.pop(vm, None)
+        if vm in self._state_of:
+            self.states[self._state_of.pop(vm)] -= 1
+        self._running.discard(vm)
+        self.running_since_ns.pop(vm, None)
+        if vm in self._owners:
+            self._new.nodes.add(self._owners.pop(vm))
+
+    def _note_node(self, node: Node) -> None:
         """Record a change.
 
         Adding, evicting or moving a node to another site changes the tree and its filter results.
@@ -321,7 +326,8 @@ class ClusterView(QObject):
         self._new.nodes.add(node.id)
         place = (node.place, node.is_member)
         if self._nodes.get(node.id) != place:
-            self._nodes[node.id], self._new.things = place, True
+            self._nodes[node.id] = place
+            self._new.things = True
             self._haystacks.clear()
         if (node.isolated_since_ns is not None) != (node.id in self._isolated):
             # The state of its VMs depends on it.
@@ -336,19 +342,20 @@ class ClusterView(QObject):
 
     def _forget_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         """Forget removed nodes immediately: their pictures may be painted before the next refresh."""
-        self._new.things, self._standing = True, None
+        self._new.things = True
+        self._standing = None
         self._known.clear()
         for node in nodes:
             self._nodes.pop(node, None)
         self.flush()
 
-    def _take_tips(self, tips: Tips) -> None:
+    def _note_tips(self, tips: Tips) -> None:
         """Mark nodes that have a recommendation."""
         before, self._tips = self._tips, tips
         self._new.nodes.update({tip.node for tip in before.all} ^ {tip.node for tip in tips.all})
         self._new.things = True
 
-    def _take_volume(self, volume: Volume) -> None:
+    def _note_volume(self, volume: Volume) -> None:
         """Treat growing use of a volume as a measurement, and everything else as a change."""
         before = self._volumes.get(volume.id)
         self._volumes[volume.id] = volume
@@ -358,7 +365,7 @@ class ClusterView(QObject):
             self._new.things = True
             self._known.clear()
 
-    def _is_only_figures(self, vm: VirtualMachine) -> bool:
+    def _has_only_new_usage(self, vm: VirtualMachine) -> bool:
         """Return whether only the memory or disk usage of a VM has changed."""
         before = self._seen.get(vm.id)
         self._seen[vm.id] = vm
@@ -372,20 +379,20 @@ class ClusterView(QObject):
     def haystack(self, vm: VmId) -> str:
         """Return the text that the filter searches for a VM: name, owner, state, site and tags in lowercase."""
         record = self.cluster.vms[vm]
-        kept = self._haystacks.get(vm)
-        if kept is not None and kept[0] is record:
-            return kept[1]
+        cached = self._haystacks.get(vm)
+        if cached is not None and cached[0] is record:
+            return cached[1]
         owner = self.cluster.nodes[record.owner]
         state = vm_status(self.cluster, record)
         words = "\n".join((record.name, owner.name, state, owner.place, *record.tags)).casefold()
         self._haystacks[vm] = (record, words)
         return words
 
-    def _take_vm(self, vm: VirtualMachine) -> None:
+    def _note_vm(self, vm: VirtualMachine) -> None:
         before = self._seen.get(vm.id)
-        if self._is_only_figures(vm):
-            if (kept := self._haystacks.get(vm.id)) is not None and kept[0] is before:
-                self._haystacks[vm.id] = (vm, kept[1])
+        if self._has_only_new_usage(vm):
+            if (cached := self._haystacks.get(vm.id)) is not None and cached[0] is before:
+                self._haystacks[vm.id] = (vm, cached[1])
             self._new.metrics = True
             return
         self._new.vms.add(vm.id)
@@ -399,10 +406,12 @@ class ClusterView(QObject):
                 self.states[state] -= 1
             self.states[vm.state] += 1
             self._state_of[vm.id] = vm.state
-        left = self._owners.get(vm.id)
-        if left != vm.owner:
+        previous_owner = self._owners.get(vm.id)
+        if previous_owner != vm.owner:
             self._owners[vm.id] = vm.owner
-            self._new.nodes.update({vm.owner} if left is None else {vm.owner, left})
+            self._new.nodes.add(vm.owner)
+            if previous_owner is not None:
+                self._new.nodes.add(previous_owner)
         if not vm.state.holds_memory:
             self._running.discard(vm.id)
             self.running_since_ns.pop(vm.id, None)
@@ -417,7 +426,7 @@ class ClusterView(QObject):
             if vm is not None and vm.guest.identity:
                 self._new.vms.update(self.cluster.same_installation(vm.guest.identity))
 
-    def _take_arrangement(self) -> None:
+    def _on_folders_changed(self) -> None:
         """Emit new folders immediately, because the user has just changed them."""
         self._gathered.forget()
         self._new.things = True
@@ -427,13 +436,13 @@ class ClusterView(QObject):
         """Return the VMs in a folder and the folders in it, or those that a saved search finds now."""
         return self._gathered.of(ref)
 
-    def _take_ended(self, tasks: tuple[Task, ...]) -> None:
+    def _on_tasks_ended(self, tasks: tuple[Task, ...]) -> None:
         self._new.ended_tasks.extend(tasks)
         for task in tasks:
             self.progress.pop(task.id, None)
             self._new.vms.add(task.vm)
 
-    def _take_frame(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         # A frame is emitted after the changes and the finished tasks that it contains.
         self._timer.wake()
         for progress in frame.migrations:
@@ -454,7 +463,7 @@ def is_unavailable(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 class Incidents(QObject):
-    """Belongs to a bridge. It does nothing while the lab is paused."""
+    """The unavailable VMs, and cached answers about the present outage. It does nothing while the lab is paused."""
 
     changed = Signal()
     """Emitted when a forecast has arrived or a result was dismissed."""
@@ -464,10 +473,10 @@ class Incidents(QObject):
         self._bridge = bridge
         self._closed = remembered_list(_CLOSED_KEY)
         self._known: dict[Callable[..., Any], Any] = {}
-        self._resting = QTimer(self)
-        self._resting.setObjectName("outage is counted again")
-        self._resting.setSingleShot(True)
-        self._resting.timeout.connect(self.changed)
+        self._keep_cache_timer = QTimer(self)
+        self._keep_cache_timer.setObjectName("outage is counted again")
+        self._keep_cache_timer.setSingleShot(True)
+        self._keep_cache_timer.timeout.connect(self.changed)
         self._question = LiveQuery(
             "ask for milestones",
             bridge,
@@ -479,15 +488,15 @@ class Incidents(QObject):
         self._question.outdated.connect(self._forget_milestones)
         self._question.answered.connect(self._keep_milestones)
         self._begin()
-        bridge.world_replaced.connect(self._take_world)
-        bridge.cluster_changed.connect(self._take_changes)
+        bridge.world_replaced.connect(self._on_world_replaced)
+        bridge.cluster_changed.connect(self._on_changes)
 
     def _begin(self) -> None:
         cluster = self._bridge.cluster
         self.unavailable: set[VmId] = {vm.id for vm in cluster.vms.values() if is_unavailable(cluster, vm)}
         self._known.clear()
-        self._resting.stop()
-        self._known_of: tuple[Outage | None, int] = (None, 0)
+        self._keep_cache_timer.stop()
+        self._cached_for: tuple[Outage | None, int] = (None, 0)
         """The outage that the answers are about, and the number of its causes."""
         self._revision = -1
         self._assessment: Assessment | None = None
@@ -505,9 +514,10 @@ class Incidents(QObject):
 
         It is recomputed only after these change, because it may examine thousands of VMs.
         """
-        is_new = self._known_of != (outage, len(outage.causes))
-        if is_new or (self._revision != self.log.revision and not self._resting.isActive()):
-            self._known_of, self._revision = (outage, len(outage.causes)), self.log.revision
+        is_new = self._cached_for != (outage, len(outage.causes))
+        if is_new or (self._revision != self.log.revision and not self._keep_cache_timer.isActive()):
+            self._cached_for = (outage, len(outage.causes))
+            self._revision = self.log.revision
             self._known.clear()
         if ask not in self._known:
             self._known[ask] = self._paced(lambda: ask(self._bridge.cluster, outage, self.unavailable))
@@ -516,8 +526,9 @@ class Incidents(QObject):
 
     def assessment(self) -> Assessment:
         """Return the cached assessment of the cluster with its average load. It is renewed after changes."""
-        if self._assessment is None or (self._is_assessment_old and not self._resting.isActive()):
-            self._assessment, self._is_assessment_old = self._paced(lambda: assess(self._bridge.cluster)), False
+        if self._assessment is None or (self._is_assessment_old and not self._keep_cache_timer.isActive()):
+            self._assessment = self._paced(lambda: assess(self._bridge.cluster))
+            self._is_assessment_old = False
         return self._assessment
 
     def _paced(self, work: Callable[[], _T]) -> _T:
@@ -526,7 +537,7 @@ class Incidents(QObject):
         result = work()
         seconds = time.thread_time() - began
         if seconds > _SLOW_SECONDS:
-            self._resting.start(round(1000 * _REST_FOR_WORK * seconds))
+            self._keep_cache_timer.start(round(1000 * _KEEP_FACTOR * seconds))
         return result
 
     def milestones(self) -> Milestones:
@@ -586,10 +597,12 @@ class Incidents(QObject):
         An outage that continues gets a new key.
         """
         if isinstance(incident, Outage):
-            time_ns, what = max(incident.causes[-1].time_ns, incident.recovered_ns), incident.causes[-1]
+            time_ns = max(incident.causes[-1].time_ns, incident.recovered_ns)
+            event = incident.causes[-1]
         else:
-            time_ns, what = incident.first.time_ns, incident.first
-        return f"{self._lab} {time_ns} {what.serial}"
+            time_ns = incident.first.time_ns
+            event = incident.first
+        return f"{self._lab} {time_ns} {event.serial}"
 
     @property
     def _lab(self) -> str:
@@ -602,7 +615,7 @@ class Incidents(QObject):
 
     # Changes
 
-    def _take_world(self, opening: Opening) -> None:
+    def _on_world_replaced(self, opening: Opening) -> None:
         self._begin()
         timeline = self._bridge.timeline
         if timeline is None or timeline.looking_at_ns is None:
@@ -610,7 +623,7 @@ class Incidents(QObject):
             last = opening.events[-1].serial if opening.events else 0
             self._keep_closed([key for key in self._closed if not _is_after(key, self._lab, last)])
 
-    def _take_changes(self, changes: Changes) -> None:
+    def _on_changes(self, changes: Changes) -> None:
         cluster = self._bridge.cluster
         has_changed = bool(changes.removed_vms or changes.removed_nodes)
         for record in changes.records:

@@ -44,18 +44,18 @@ def _compares(value: FactValue, sign: str, number: float, unit: float) -> bool:
     return number <= value.amount / unit < number + 1
 
 
-def fact_found_by(vm: VirtualMachine, words: str) -> str:
+def fact_found_by(vm: VirtualMachine, text: str) -> str:
     """Return the field of the fact that words without a field match, or nothing.
 
     They mostly are part of a name, and "01" or "server" must not find every VM by its address or its system.
     """
-    is_address = "." in words or ":" in words
-    if is_address and vm.is_running and any(words in address for address in vm.reported.addresses or ()):
+    is_address = "." in text or ":" in text
+    if is_address and vm.is_running and any(text in address for address in vm.reported.addresses or ()):
         return "ip"
-    if len(words) < _MIN_SYSTEM_LETTERS:
+    if len(text) < _MIN_SYSTEM_LETTERS:
         return ""
-    if words.startswith("vlan") and _VLAN.fullmatch(vlan := words.removeprefix("vlan").strip()):
+    if text.startswith("vlan") and _VLAN.fullmatch(vlan := text.removeprefix("vlan").strip()):
         return "vlan" if is_in_vlan(vm, int(vlan)) else ""
     system = vm.guest.system.casefold()
-    is_named = system.startswith(words) or (" " in words and words in system)
+    is_named = system.startswith(text) or (" " in text and text in system)
     return "os" if is_named and not vm.guest.is_system_assumed else ""

@@ -83,14 +83,14 @@ class Folders(QObject):
         self.folders: dict[int, TreeFolder] = {}
         self.searches: dict[int, SavedSearch] = {}
         self._folder_of: dict[str, int] = {}
-        self._take(_read(keeper.arrangement))
+        self._load(_read(keeper.arrangement))
 
-    def _take(self, arrangement: TreeArrangement) -> None:
-        self.folders = {one.number: one for one in arrangement.folders if one.number > 0}
-        self.searches = {one.number: one for one in arrangement.searches if 0 < one.number <= MAX_SEARCHES}
+    def _load(self, arrangement: TreeArrangement) -> None:
+        self.folders = {folder.number: folder for folder in arrangement.folders if folder.number > 0}
+        self.searches = {search.number: search for search in arrangement.searches if 0 < search.number <= MAX_SEARCHES}
         for folder in self.folders.values():
             # In a file that was edited by hand, a folder may have a missing parent or contain itself.
-            if folder.above and (folder.above not in self.folders or folder.number in self._way_up(folder.above)):
+            if folder.above and (folder.above not in self.folders or folder.number in self._ancestors(folder.above)):
                 self.folders[folder.number] = replace(folder, above=0)
         self._index()
 
@@ -108,8 +108,8 @@ class Folders(QObject):
 
     def name_of(self, ref: Ref) -> str:
         """Return the name of a folder or saved search, or an empty string if it was deleted."""
-        found = (self.folders if ref.kind is Kind.FOLDER else self.searches).get(ref.number)
-        return "" if found is None else found.name
+        entry = (self.folders if ref.kind is Kind.FOLDER else self.searches).get(ref.number)
+        return "" if entry is None else entry.name
 
     def below(self, above: int) -> list[TreeFolder]:
         """Return the direct subfolders of a folder, or those at the top for 0."""
@@ -117,12 +117,12 @@ class Folders(QObject):
 
     def within(self, number: int) -> set[int]:
         """Return a folder and all its subfolders."""
-        found, to_do = {number}, [number]
-        while to_do:
-            fresh = {one.number for one in self.below(to_do.pop())} - found
-            found |= fresh
-            to_do += fresh
-        return found
+        numbers, unvisited = {number}, [number]
+        while unvisited:
+            fresh = {folder.number for folder in self.below(unvisited.pop())} - numbers
+            numbers |= fresh
+            unvisited += fresh
+        return numbers
 
     def path_of(self, number: int) -> str:
         """Return the path of a folder: `Databases / Test`."""
@@ -130,9 +130,9 @@ class Folders(QObject):
 
     def names_around(self, number: int) -> list[str]:
         """Return the names of a folder and its parents, starting with the folder."""
-        return [self.folders[one].name for one in self._way_up(number)]
+        return [self.folders[ancestor].name for ancestor in self._ancestors(number)]
 
-    def _way_up(self, number: int) -> Iterator[int]:
+    def _ancestors(self, number: int) -> Iterator[int]:
         seen: set[int] = set()
         while number in self.folders and number not in seen:
             seen.add(number)
@@ -144,10 +144,10 @@ class Folders(QObject):
         search; number 0 is a new one."""
         if not name:
             return tr("Enter a name.")
-        ones: Iterable[TreeFolder | SavedSearch] = self.searches.values()
+        siblings: Iterable[TreeFolder | SavedSearch] = self.searches.values()
         if ref.kind is Kind.FOLDER:
-            ones = self.below(above)
-        if any(one.name.casefold() == name.casefold() and one.number != ref.number for one in ones):
+            siblings = self.below(above)
+        if any(sibling.name.casefold() == name.casefold() and sibling.number != ref.number for sibling in siblings):
             return tr("{name} already exists here. Enter another name.", name=name)
         return ""
 
@@ -157,7 +157,7 @@ class Folders(QObject):
         """Create a folder in another folder, or at the top for 0."""
         number = max(self.folders, default=0) + 1
         self.folders[number] = TreeFolder(number, name, above if above in self.folders else 0)
-        self._keep()
+        self._save()
         return Ref(Kind.FOLDER, number)
 
     def put(self, vms: Iterable[VirtualMachine], number: int) -> None:
@@ -168,43 +168,46 @@ class Folders(QObject):
             if folder.number == number:
                 stay += tuple(moved)
             self.folders[folder.number] = replace(folder, vms=stay)
-        self._keep()
+        self._save()
 
     def put_folder(self, number: int, above: int) -> None:
         """Move a folder into another folder, but not into itself."""
         if number in self.folders and above not in self.within(number):
             self.folders[number] = replace(self.folders[number], above=above)
-            self._keep()
+            self._save()
 
     def save_search(self, name: str, text: str, number: int = 0) -> Ref:
         """Save a search under a name, or change the search with that number."""
-        number = number or next(one for one in range(1, MAX_SEARCHES + 1) if one not in self.searches)
+        number = number or next(unused for unused in range(1, MAX_SEARCHES + 1) if unused not in self.searches)
         self.searches[number] = SavedSearch(number, name, text)
-        self._keep()
+        self._save()
         return Ref(Kind.SEARCH, number)
 
     def rename_folder(self, number: int, name: str) -> None:
         """Rename a folder."""
         self.folders[number] = replace(self.folders[number], name=name)
-        self._keep()
+        self._save()
 
     def remove(self, ref: Ref) -> None:
         """Delete a saved search or a folder. The contents of a folder move to its parent."""
         if ref.kind is Kind.SEARCH:
             self.searches.pop(ref.number, None)
         elif ref.number in self.folders:
-            gone = self.folders.pop(ref.number)
-            for folder in self.below(gone.number):
-                self.folders[folder.number] = replace(folder, above=gone.above)
-            if gone.above in self.folders:
-                around = self.folders[gone.above]
-                self.folders[gone.above] = replace(around, vms=(*around.vms, *gone.vms))
-        self._keep()
+            removed = self.folders.pop(ref.number)
+            for folder in self.below(removed.number):
+                self.folders[folder.number] = replace(folder, above=removed.above)
+            if removed.above in self.folders:
+                around = self.folders[removed.above]
+                self.folders[removed.above] = replace(around, vms=(*around.vms, *removed.vms))
+        self._save()
 
-    def _keep(self) -> None:
+    def _save(self) -> None:
         self._index()
         arrangement = TreeArrangement(tuple(self.folders.values()), tuple(self.searches.values()))
-        self._keeper.keep_arrangement(msgspec.json.encode(arrangement).decode() if self else "")
+        text = ""
+        if self.folders or self.searches:
+            text = msgspec.json.encode(arrangement).decode()
+        self._keeper.keep_arrangement(text)
         self.changed.emit()
 
 
@@ -217,30 +220,30 @@ def _read(text: str) -> TreeArrangement:
 
 
 class GatheredVms:
-    """Belongs to a `ClusterView`. Returned sets never change; if the VMs differ, there is a new set."""
+    """Caches the VMs of each folder and saved search. Returned sets never change: other VMs mean a new set."""
 
     def __init__(self, cluster_view: ClusterView) -> None:
         self._cluster_view = cluster_view
-        self._found: dict[Ref, frozenset[VmId]] = {}
+        self._cache: dict[Ref, frozenset[VmId]] = {}
 
     def of(self, ref: Ref) -> frozenset[VmId]:
         """Return the VMs in a folder and the folders in it, or those that a saved search finds now."""
-        found = self._found.get(ref)
-        if found is None:
-            found = self._found[ref] = self._fitting(ref, self._cluster_view.cluster.vms)
-        return found
+        vms = self._cache.get(ref)
+        if vms is None:
+            vms = self._cache[ref] = self._matching_vms(ref, self._cluster_view.cluster.vms)
+        return vms
 
     def follow(self, refresh: Refresh) -> None:
         """Update after a refresh."""
         if refresh.replaced or refresh.removed_vms:
-            self._found.clear()
-        for ref, found in self._found.items():
+            self._cache.clear()
+        for ref, cached in self._cache.items():
             changed = refresh.vms
             if refresh.metrics and ref.kind is Kind.SEARCH and self._filter_of(ref).is_live:
                 changed = set(self._cluster_view.cluster.vms)
-            fitting = self._fitting(ref, changed)
-            if fitting != found & changed:
-                self._found[ref] = (found - changed) | fitting
+            fitting = self._matching_vms(ref, changed)
+            if fitting != cached & changed:
+                self._cache[ref] = (cached - changed) | fitting
 
     def _filter_of(self, ref: Ref) -> SearchFilter:
         search = self._cluster_view.folders.searches.get(ref.number)
@@ -248,14 +251,19 @@ class GatheredVms:
 
     def forget(self) -> None:
         """Forget the results after folders or searches were changed."""
-        self._found.clear()
+        self._cache.clear()
 
-    def _fitting(self, ref: Ref, among: Iterable[VmId]) -> frozenset[VmId]:
-        view, folders = self._cluster_view, self._cluster_view.folders
+    def _matching_vms(self, ref: Ref, among: Iterable[VmId]) -> frozenset[VmId]:
+        view = self._cluster_view
+        folders = self._cluster_view.folders
         if ref.kind is Kind.SEARCH:
             wanted = self._filter_of(ref)
-            return frozenset(vm for vm in among if wanted.fits_vm(view, vm)) if wanted else frozenset()
-        vms, folder_of, within = view.cluster.vms, folders.folder_of, folders.within(ref.number)
+            if wanted:
+                return frozenset(vm for vm in among if wanted.fits_vm(view, vm))
+            return frozenset()
+        vms = view.cluster.vms
+        folder_of = folders.folder_of
+        within = folders.within(ref.number)
         return frozenset(vm for vm in among if folder_of(vms[vm]) in within)
 
 
@@ -270,9 +278,14 @@ class SearchFilter(msgspec.Struct, frozen=True):
     @classmethod
     def read(cls, text: str) -> SearchFilter:
         """Parse a filter. Incomplete terms are ignored."""
-        found = [(one[1].casefold(), (one[2] or one[3] or "").casefold()) for one in _TERM.finditer(text)]
-        rest = " ".join(_TERM.sub(" ", text).split()) if found else text.strip()
-        return cls(rest.casefold(), tuple(one for one in found if one[1]))
+        terms = []
+        for match in _TERM.finditer(text):
+            field, quoted_value, plain_value = match.groups()
+            terms.append((field.casefold(), (quoted_value or plain_value or "").casefold()))
+        free_text = text.strip()
+        if terms:
+            free_text = " ".join(_TERM.sub(" ", text).split())
+        return cls(free_text.casefold(), tuple((field, value) for field, value in terms if value))
 
     def __bool__(self) -> bool:
         return bool(self.anywhere or self.terms)
@@ -302,11 +315,13 @@ class SearchFilter(msgspec.Struct, frozen=True):
 
     def fits_node(self, name: str, state: str, site: str = "") -> bool:
         """Return whether a node itself matches, regardless of its VMs. `site`: its site and rack."""
-        name, state, site = name.casefold(), state.casefold(), site.casefold()
-        words = {"name": name, "node": name, "state": state, "site": site}
-        return any(self.anywhere in one for one in (name, state, site)) and all(
-            text in words.get(field, "") for field, text in self.terms
-        )
+        name = name.casefold()
+        state = state.casefold()
+        site = site.casefold()
+        if not any(self.anywhere in value for value in (name, state, site)):
+            return False
+        values = {"name": name, "node": name, "state": state, "site": site}
+        return all(text in values.get(field, "") for field, text in self.terms)
 
     def fits_name(self, name: str) -> bool:
         """Return whether an object that only has a name matches."""

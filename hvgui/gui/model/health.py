@@ -26,10 +26,12 @@ if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
     from hvgui.gui.model.bridge import Bridge
 
-_SOON_MS, _AFTER_CHANGE_MS, _AFTER_TIME_MS = 100, 1_500, 15_000
-_AFTER_DRIFT_MS, _REST_FOR_DRIFT = 180_000, 50
+_SOON_MS = 100
+_AFTER_CHANGE_MS = 1_500
+_AFTER_TIME_MS = 15_000
+_AFTER_DRIFT_MS, _DRIFT_PAUSE_FACTOR = 180_000, 50
 """A followed cluster without a change is checked again after this time, or this many times as long as that took."""
-_REST_FOR_WORK = 8
+_PAUSE_FACTOR = 8
 """Unless the user has changed something, the next look waits this many times as long as the last one took."""
 _MAX_VMS_ON_THREAD = 500
 """A thread answers before a process has even started, but a long calculation on it would slow the window down."""
@@ -61,7 +63,7 @@ class HealthMonitor(QObject):
         """How many complete checks have begun."""
         self._bridge, self._depth = bridge, Depth.NONE
         self._first: HealthReport | None = None
-        self._looked_at = self._rest_ms = self._checked_at = self._check_ms = 0.0
+        self._looked_at = self._pause_ms = self._checked_at = self._check_ms = 0.0
         self._thread: threading.Thread | None = None
         self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
         self._look.outdated.connect(self._outdate_report)
@@ -92,7 +94,9 @@ class HealthMonitor(QObject):
     @property
     def fraction(self) -> float | None:
         """The progress of the complete check from 0 to 1, or None if it isn't known."""
-        return self._bridge.session.health_fraction if self._check.is_sent else None
+        if self._check.is_sent:
+            return self._bridge.session.health_fraction
+        return None
 
     def watch(self, depth: Depth) -> None:
         """Say how much is on screen. What isn't shown isn't calculated."""
@@ -107,11 +111,12 @@ class HealthMonitor(QObject):
     def follow(self, *, is_change: bool) -> None:
         """Look again soon after a change, or else much later, because only time has passed."""
         if self._bridge.following is None:
-            self._look.refresh_in(max(self._rest_ms, _AFTER_CHANGE_MS if is_change else _AFTER_TIME_MS))
+            wait_ms = _AFTER_CHANGE_MS if is_change else _AFTER_TIME_MS
+            self._look.refresh_in(max(self._pause_ms, wait_ms))
         elif is_change:
-            self._look.refresh_in(max(self._rest_ms, _AFTER_CHANGE_MS))
+            self._look.refresh_in(max(self._pause_ms, _AFTER_CHANGE_MS))
         else:
-            self._look.refresh_in(max(_REST_FOR_DRIFT * self._check_ms, self._rest_ms, _AFTER_DRIFT_MS))
+            self._look.refresh_in(max(_DRIFT_PAUSE_FACTOR * self._check_ms, self._pause_ms, _AFTER_DRIFT_MS))
 
     def check_again(self) -> None:
         """Start over, because the user has asked for it or a fix has ended."""
@@ -138,17 +143,18 @@ class HealthMonitor(QObject):
     # The first look
 
     def _begin_look(self) -> Future[HealthReport]:
-        bridge, self._looked_at = self._bridge, time.monotonic()
+        bridge = self._bridge
+        self._looked_at = time.monotonic()
         if len(bridge.cluster.vms) > _MAX_VMS_ON_THREAD:
             return bridge.session.first_look()
         answer: Future[HealthReport] = Future()
-        about = (answer, bridge.cluster.fork(), bridge.time_ns, self._thread)
-        self._thread = threading.Thread(target=_look_at, args=about, name="hvgui-health", daemon=True)
+        arguments = (answer, bridge.cluster.fork(), bridge.time_ns, self._thread)
+        self._thread = threading.Thread(target=_look_at, args=arguments, name="hvgui-health", daemon=True)
         self._thread.start()
         return answer
 
     def _show_look(self, first: HealthReport) -> None:
-        self._rest_ms = (time.monotonic() - self._looked_at) * 1000 * _REST_FOR_WORK
+        self._pause_ms = (time.monotonic() - self._looked_at) * 1000 * _PAUSE_FACTOR
         before, self._first = self._first, first
         if self._bridge.following is None:
             self._check.look_for_change()
@@ -157,9 +163,12 @@ class HealthMonitor(QObject):
         if self.error and not self._check.is_current and not self._check.is_busy:
             self._check.ask()
         self._check_if_wanted()
-        risks, self.error = self._bridge.cluster.accepted_risks, ""
-        self.report = first if before is None or self.report is None else renewed(self.report, before, first, risks)
-        self.report = replace(self.report, is_complete=self._check.is_current)
+        risks = self._bridge.cluster.accepted_risks
+        self.error = ""
+        report = first
+        if before is not None and self.report is not None:
+            report = renewed(self.report, before, first, risks)
+        self.report = replace(report, is_complete=self._check.is_current)
         self.changed.emit()
         self.looked.emit(first)
 
@@ -175,12 +184,13 @@ class HealthMonitor(QObject):
             self.report = None
         elif self._check.is_current:
             since_ms = 1000 * (time.monotonic() - self._checked_at)
-            self._check.refresh_in(max(0.0, _REST_FOR_WORK * self._check_ms - since_ms))
+            self._check.refresh_in(max(0.0, _PAUSE_FACTOR * self._check_ms - since_ms))
         else:
             self._check.refresh_in(0)
 
     def _begin_check(self) -> Future[HealthReport]:
-        self.checks, self._checked_at = self.checks + 1, time.monotonic()
+        self.checks = self.checks + 1
+        self._checked_at = time.monotonic()
         return self._bridge.session.check_health()
 
     def _show_check(self, report: HealthReport) -> None:
@@ -214,20 +224,22 @@ def renewed(shown: HealthReport, before: HealthReport, now: HealthReport, risks:
         if finding.key not in old and finding.key not in new:
             risk = risks.of(finding.key)
             findings.append(replace(finding, accepted=None if risk is None else risk.note))
+        elif finding.key in new and old.get(finding.key) == new[finding.key]:
+            findings.append(finding)
         elif finding.key in new:
-            findings.append(finding if old.get(finding.key) == new[finding.key] else new[finding.key])
-    kept = {finding.key for finding in findings}
-    findings += (finding for finding in now.findings if finding.key not in kept and finding.key not in old)
+            findings.append(new[finding.key])
+    listed_keys = {finding.key for finding in findings}
+    findings += (finding for finding in now.findings if finding.key not in listed_keys and finding.key not in old)
     findings.sort(key=lambda finding: (finding.is_accepted, -finding.severity.rating.rank, finding.urgency))
-    known = {card.key: card for card in shown.cards}
-    cards = tuple(
-        known.get(card.key, card) if card in before.cards or card.rating is Rating.IN_PROGRESS else card
-        for card in now.cards
-    )
+    shown_cards = {card.key: card for card in shown.cards}
+    cards = []
+    for card in now.cards:
+        keeps_shown = card in before.cards or card.rating is Rating.IN_PROGRESS
+        cards.append(shown_cards.get(card.key, card) if keeps_shown else card)
     since = shown.since if now.since == before.since else now.since
-    # What no first look knows of was told by the complete check.
+    # Keep the findings that only the complete check can have.
     looked_at = {*new, *(real.key for real in (*before.only_in_lab, *now.only_in_lab))}
     only_in_lab = (*now.only_in_lab, *(real for real in shown.only_in_lab if real.key not in looked_at))
     return replace(
-        shown, time_ns=now.time_ns, findings=tuple(findings), cards=cards, since=since, only_in_lab=only_in_lab
+        shown, time_ns=now.time_ns, findings=tuple(findings), cards=tuple(cards), since=since, only_in_lab=only_in_lab
     )

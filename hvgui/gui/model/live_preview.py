@@ -60,7 +60,9 @@ class LivePreview(QObject):
         """Preview other requests, or none. A different question releases `hold`."""
         if question == self._question:
             return
-        self._question, self._held_seconds, self.failure = question, None, ""
+        self._question = question
+        self._held_seconds = None
+        self.failure = ""
         self._is_current = False
         if question is None:
             self.preview = None
@@ -93,7 +95,9 @@ class LivePreview(QObject):
         """Return simulated times and values, starting now or when the requests were sent."""
         if self.preview is None or metric not in self.preview.values:
             return np.zeros(0), np.zeros(0)
-        start_seconds = in_seconds(self._bridge.time_ns) if self._held_seconds is None else self._held_seconds
+        start_seconds = self._held_seconds
+        if start_seconds is None:
+            start_seconds = in_seconds(self._bridge.time_ns)
         return self.preview.seconds + start_seconds, self.preview.values[metric]
 
     def _on_outdated(self) -> None:

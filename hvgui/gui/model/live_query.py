@@ -25,8 +25,10 @@ Send = Callable[[], Future[Any]]
 
 def user_changes(bridge: Bridge | None) -> object:
     """Return a value that differs after each request, undo and redo, and in another branch or moment."""
-    line = bridge and bridge.timeline
-    return line and (line.commands[-1:], line.undo_title, line.redo_title, line.branch, line.looking_at_ns)
+    if bridge is None or bridge.timeline is None:
+        return None
+    timeline = bridge.timeline
+    return timeline.commands[-1:], timeline.undo_title, timeline.redo_title, timeline.branch, timeline.looking_at_ns
 
 
 class LiveQuery(QObject):
@@ -80,7 +82,7 @@ class LiveQuery(QObject):
         self._poll_timer.setObjectName(f"{name} poll")
         self._poll_timer.timeout.connect(self._poll)
         if bridge is not None:
-            bridge.timeline_changed.connect(self._look_at_timeline)
+            bridge.timeline_changed.connect(self._on_timeline_changed)
             bridge.world_replaced.connect(self.outdate)
 
     @property
@@ -105,7 +107,9 @@ class LiveQuery(QObject):
         """Start over, because the question is a different one now. `at_once`: don't wait for further changes."""
         self._send = send or self._send
         self._drop()
-        self.is_current, self._is_due, self._retries = False, True, 0
+        self.is_current = False
+        self._is_due = True
+        self._retries = 0
         if at_once:
             self._send_if_due()
         else:
@@ -120,9 +124,11 @@ class LiveQuery(QObject):
     def outdate(self, _cause: object = None) -> None:
         """Note that the lab has changed, and start over."""
         self._user_changes = user_changes(self._bridge)
-        self.is_current, self.has_changed = False, True
+        self.is_current = False
+        self.has_changed = True
         self._drop()
-        self._is_due, self._retries = True, 0
+        self._is_due = True
+        self._retries = 0
         self.outdated.emit()
         self._send_after_debounce()
 
@@ -146,9 +152,9 @@ class LiveQuery(QObject):
         """Stop calculating until something changes, or after `ask_once`, until it is called again."""
         self._drop()
         self._is_due = False
-        self._rest_if_asked_once()
+        self._stop_if_asked_once()
 
-    def _rest_if_asked_once(self) -> None:
+    def _stop_if_asked_once(self) -> None:
         if self._ends_with_answer:
             self._is_wanted = False
 
@@ -159,7 +165,7 @@ class LiveQuery(QObject):
         if pending is not None:
             pending.cancel()
 
-    def _look_at_timeline(self) -> None:
+    def _on_timeline_changed(self) -> None:
         if user_changes(self._bridge) != self._user_changes:
             self.outdate()
 
@@ -213,13 +219,14 @@ class LiveQuery(QObject):
         elif (error := answer.exception()) is not None:
             self._fail(str(error) or type(error).__name__)
         else:
-            self.is_current, self._retries = not self.has_changed, 0
-            self._rest_if_asked_once()
+            self.is_current = not self.has_changed
+            self._retries = 0
+            self._stop_if_asked_once()
             self.answered.emit(answer.result())
 
     def _fail(self, why: str) -> None:
         self.is_current = False
-        self._rest_if_asked_once()
+        self._stop_if_asked_once()
         self.failed.emit(why.rstrip("."))
 
 

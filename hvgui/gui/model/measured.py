@@ -22,8 +22,10 @@ def silence_text(cluster: Cluster, nodes: Iterable[NodeId | None]) -> str:
     """Return why a forecast that involves these nodes can't be trusted, or an empty string if they all answer."""
     known = (cluster.nodes[node] for node in nodes if node is not None and node in cluster.nodes)
     silent = next((node for node in known if node.unanswered_since_ns is not None), None)
-    words = "{node} doesn't answer, so nothing is measured there, and the forecast rests on its last answer."
-    return "" if silent is None else tr(words, node=silent.name)
+    if silent is None:
+        return ""
+    template = "{node} doesn't answer, so nothing is measured there, and the forecast rests on its last answer."
+    return tr(template, node=silent.name)
 
 
 def jobs_of(bridge: Bridge, vm: VmId) -> list[MeasuredJob]:

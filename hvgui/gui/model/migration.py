@@ -125,7 +125,7 @@ def request_for(choices: MigrationChoices, vm: VmId, to: NodeId) -> Migration:
 
 def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
     """Return the plan for each VM. Each one takes the previous ones into account."""
-    return tuple(one for one in planning(choices, cluster, shares) if one is not None)
+    return tuple(move for move in planning(choices, cluster, shares) if move is not None)
 
 
 def planning(
@@ -134,18 +134,18 @@ def planning(
     """Plan with one check per step. Yields a VM's plan, or None after a node that can't host it. The cluster of the
     first step is used throughout. A VM keeps its target of an `earlier` plan while that can host it, so that a varying
     load doesn't start the forecast again and again."""
-    kept = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
+    earlier_targets = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
     several = len(choices.vms) > 1
     world = cluster.fork() if several else cluster
     for vm in choices.vms:
-        for one in _planned(choices, world, vm, shares, kept.get(vm)):
-            if several and one is not None and one.request is not None and not one.is_blocked:
-                world.put(msgspec.structs.replace(world.vms[vm], owner=one.request.to))
-            yield one
+        for move in _planned(choices, world, vm, shares, earlier_targets.get(vm)):
+            if several and move is not None and move.request is not None and not move.is_blocked:
+                world.put(msgspec.structs.replace(world.vms[vm], owner=move.request.to))
+            yield move
 
 
 def _planned(
-    choices: MigrationChoices, world: Cluster, vm: VmId, shares: dict[NodeId, float], kept: NodeId | None
+    choices: MigrationChoices, world: Cluster, vm: VmId, shares: dict[NodeId, float], earlier_target: NodeId | None
 ) -> Iterator[PlannedMigration | None]:
     if vm not in world.vms:
         gone = Problem("no-such-vm", tr("This virtual machine is no longer in the cluster."), tr("Close the dialog."))
@@ -154,9 +154,9 @@ def _planned(
         request = request_for(choices, vm, choices.target)
         yield PlannedMigration(vm, request, request.check(world))
     else:
-        yield from _planned_to_best(
-            choices, world, vm, sorted(_ranked(world, vm, shares), key=lambda node: node != kept)
-        )
+        ranked = _ranked(world, vm, shares)
+        earlier_first = sorted(ranked, key=lambda node: node != earlier_target)
+        yield from _planned_to_best(choices, world, vm, earlier_first)
 
 
 def _planned_to_best(
@@ -167,14 +167,14 @@ def _planned_to_best(
     for node in nodes:
         request = request_for(choices, vm, node)
         problems = request.check(world)
-        hindered = blockers(problems)
-        if not hindered:
+        refusals = blockers(problems)
+        if not refusals:
             yield PlannedMigration(vm, request, problems)
             return
-        if hindered[0].code in VM_PROBLEM_CODES:
-            yield PlannedMigration(vm, None, hindered[:1])
+        if refusals[0].code in VM_PROBLEM_CODES:
+            yield PlannedMigration(vm, None, refusals[:1])
             return
-        obstacles.append(hindered)
+        obstacles.append(refusals)
         yield None
     if not obstacles:
         yield PlannedMigration(vm, None, (Problem("no-node", tr("There is no other node."), tr("Add a node.")),))
@@ -229,17 +229,18 @@ def steps_in(task: Task, progress: MigrationProgress | None) -> tuple[ProgressSt
     plan = _PLANS.get(task.kind)
     if plan is None:
         return _one_step(progress)
-    here = _place(plan, task)
-    done = pass_per_mille(progress) / 1000 if progress is not None and task.phase is Phase.COPYING else 0.0
+    current = _current_step_index(plan, task)
+    done = 0.0
+    if progress is not None and task.phase is Phase.COPYING:
+        done = pass_per_mille(progress) / 1000
     if task.kind is TaskKind.LIVE_MIGRATION and task.phase is Phase.COPYING and task.pass_number > 1:
         # The number of passes isn't known. Each fills half of the rest of their step, so the bar never restarts.
         done = 1.0 - (1.0 - done / 2) * 0.5 ** (task.pass_number - 2)
-    return tuple(
-        ProgressStep(
-            tr(title), weight, 1.0 if place < here else done if place == here else 0.0, place == here, number=number
-        )
-        for place, (_, number, title, weight) in enumerate(plan)
-    )
+    steps = []
+    for index, (_, number, title, weight) in enumerate(plan):
+        share = done if index == current else float(index < current)
+        steps.append(ProgressStep(tr(title), weight, share, index == current, number=number))
+    return tuple(steps)
 
 
 def share_done(cluster_view: ClusterView, task: Task) -> float:
@@ -249,11 +250,13 @@ def share_done(cluster_view: ClusterView, task: Task) -> float:
 
 def share_of(steps: tuple[ProgressStep, ...]) -> float:
     """Return the total progress of these steps, 0..1."""
-    whole = sum(step.weight for step in steps)
-    return sum(step.weight * step.done for step in steps) / whole if whole else 0.0
+    total_weight = sum(step.weight for step in steps)
+    if total_weight:
+        return sum(step.weight * step.done for step in steps) / total_weight
+    return 0.0
 
 
-def _place(plan: Plan, task: Task) -> int:
+def _current_step_index(plan: Plan, task: Task) -> int:
     """Return the index of the current step, or -1 before the first one."""
     phases = [phase for phase, *_ in plan]
     if task.phase is Phase.COPYING and task.pass_number > 1 and None in phases:
@@ -265,7 +268,9 @@ def _place(plan: Plan, task: Task) -> int:
 
 
 def _one_step(progress: MigrationProgress | None) -> tuple[ProgressStep, ...]:
-    return () if progress is None else (ProgressStep("", 1.0, pass_per_mille(progress) / 1000, is_present=True),)
+    if progress is None:
+        return ()
+    return (ProgressStep("", 1.0, pass_per_mille(progress) / 1000, is_present=True),)
 
 
 class SlowMotion(QObject):
@@ -277,11 +282,11 @@ class SlowMotion(QObject):
     def __init__(self, bridge: Bridge, vm: VmId, parent: QObject) -> None:
         super().__init__(parent)
         self._bridge, self._vm = bridge, vm
-        self._before: float | None = None
+        self._normal_speed: float | None = None
         """The requested speed before the clock was slowed down."""
         self.is_on = False
         self._progress: MigrationProgress | None = None
-        bridge.frame_arrived.connect(self._take)
+        bridge.frame_arrived.connect(self._on_frame)
 
     def turn(self, is_on: bool) -> None:
         """Turn slow motion on or off."""
@@ -298,31 +303,35 @@ class SlowMotion(QObject):
         """Stop following VMs, and reset the speed of the clock."""
         self.turn(False)
 
-    def _take(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         if self.is_on:
             task = self._task()
-            found = (one for one in frame.migrations if task is not None and one.task == task.id)
-            self._progress = next(found, self._progress)
+            of_task = (progress for progress in frame.migrations if task is not None and progress.task == task.id)
+            self._progress = next(of_task, self._progress)
             self._follow()
 
     def _follow(self) -> None:
         task = self._task() if self.is_on else None
         pace = self._bridge.pace
         if task is None:
-            if self._before is not None:
-                self._bridge.session.set_speed(self._before)
-                self._before = None
+            if self._normal_speed is not None:
+                self._bridge.session.set_speed(self._normal_speed)
+                self._normal_speed = None
             return
-        normal = self._before if self._before is not None else pace.wanted_speed
+        normal = self._normal_speed if self._normal_speed is not None else pace.wanted_speed
         wanted = min(normal, self._speed(task))
         if wanted != pace.wanted_speed:
-            self._before = normal
+            self._normal_speed = normal
             self._bridge.session.set_speed(wanted)
 
     def _task(self) -> Task | None:
         vm = self._bridge.cluster.vms.get(self._vm)
-        task = self._bridge.cluster.tasks.get(vm.task) if vm is not None and vm.task is not None else None
-        return task if task is not None and task.kind is TaskKind.LIVE_MIGRATION else None
+        if vm is None or vm.task is None:
+            return None
+        task = self._bridge.cluster.tasks.get(vm.task)
+        if task is not None and task.kind is TaskKind.LIVE_MIGRATION:
+            return task
+        return None
 
     def _speed(self, task: Task) -> float:
         if task.phase in SWITCHING_OVER:

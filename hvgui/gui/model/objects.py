@@ -149,7 +149,8 @@ def drive_ref(drive: DriveKey) -> Ref:
 def file_ref(key: DiskKey) -> Ref:
     """Return the Ref of a detached disk. Its number doesn't depend on other disks."""
     node, path = key
-    return Ref(Kind.FILE, zlib.crc32(path.encode()) << 12 | (0 if node is None else (node + 1) & 0xFFF))
+    node_bits = 0 if node is None else (node + 1) & 0xFFF
+    return Ref(Kind.FILE, zlib.crc32(path.encode()) << 12 | node_bits)
 
 
 def switch_ref(name: str) -> Ref:
@@ -182,7 +183,9 @@ def ref_of(key: int) -> Ref:
     """Return the object with this tree key."""
     key &= _OBJECT_MASK
     kind = _KINDS[key >> _KIND_SHIFT]
-    return vm_ref(key & _NUMBER_MASK) if kind is _VM else Ref(kind, key & _NUMBER_MASK)
+    if kind is _VM:
+        return vm_ref(key & _NUMBER_MASK)
+    return Ref(kind, key & _NUMBER_MASK)
 
 
 def vm_keys(vms: Iterable[int], *, on_node: bool = False) -> list[int]:
@@ -203,11 +206,13 @@ def record_of(cluster: Cluster, ref: Ref) -> Record | None:
     if ref.kind is Kind.DISK:
         vm, slot = ref.disk
         machine = cluster.vms.get(vm)
-        return machine if machine is not None and any(disk.slot == slot for disk in machine.disks) else None
+        if machine is not None and any(disk.slot == slot for disk in machine.disks):
+            return machine
+        return None
     if ref.kind is Kind.FILE:
-        return next((one for key, one in cluster.detached_disks.items() if file_ref(key) == ref), None)
+        return next((disk for key, disk in cluster.detached_disks.items() if file_ref(key) == ref), None)
     if ref.kind is Kind.SWITCH:
-        return next((one for one in possible_switches(cluster) if switch_ref(one.name) == ref), None)
+        return next((switch for switch in possible_switches(cluster) if switch_ref(switch.name) == ref), None)
     records = _RECORDS.get(ref.kind)
     return None if records is None else records(cluster).get(ref.number)
 
@@ -244,6 +249,6 @@ def is_branch(kind: Kind) -> bool:
 
 def existing_refs(cluster: Cluster, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
     """Return the objects that still exist. This is fast, because thousands are checked after every change."""
-    records = {kind: found(cluster) for kind, found in _RECORDS.items()}
+    records = {kind: table_of(cluster) for kind, table_of in _RECORDS.items()}
     nothing: Mapping[Any, Record] = {}
     return tuple(ref for ref in refs if ref[1] in records.get(ref[0], nothing) or exists(cluster, ref))

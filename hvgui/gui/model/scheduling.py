@@ -88,8 +88,8 @@ class Slices(QObject):
         """`steps`: steps per slice; `rest_ms`: time left to the event loop between slices."""
         super().__init__(parent)
         self._steps: Iterator[object] | None = None
-        self._in_a_slice = steps
-        self._timer = DeferredCall(name, self, self._go_on, rest_ms)
+        self._steps_per_slice = steps
+        self._timer = DeferredCall(name, self, self._run_next_slice, rest_ms)
 
     @property
     def is_busy(self) -> bool:
@@ -112,14 +112,14 @@ class Slices(QObject):
     def finish(self) -> None:
         """Do all remaining work now, however long it takes."""
         while self.is_busy:
-            self._go_on()
+            self._run_next_slice()
 
     def stop(self) -> None:
         """Discard the remaining work."""
         self._timer.stop()
         self._steps = None
 
-    def _go_on(self) -> None:
+    def _run_next_slice(self) -> None:
         self._run(_MAX_SECONDS)
 
     def _run(self, seconds: float) -> None:
@@ -128,7 +128,7 @@ class Slices(QObject):
         if steps is None:
             return
         end = time.thread_time() + seconds
-        for _ in range(self._in_a_slice):
+        for _ in range(self._steps_per_slice):
             try:
                 next(steps)
             except StopIteration:
@@ -166,7 +166,7 @@ class SleepingTimer(QObject):
         self._later = DeferredCall(f"{name}, later", self, self._emit_due, _GIVE_WAY_MS)
         self._fired_at = 0.0
         self._due.connect(work)
-        self._woken.connect(self._get_up, Qt.ConnectionType.QueuedConnection)
+        self._woken.connect(self._start_if_awake, Qt.ConnectionType.QueuedConnection)
 
     def start(self) -> None:
         """Call `work` once, and from now on after each `wake`."""
@@ -189,14 +189,15 @@ class SleepingTimer(QObject):
                 with contextlib.suppress(RuntimeError):  # It was deleted with its parent.
                     self._woken.emit()
 
-    def _get_up(self) -> None:
+    def _start_if_awake(self) -> None:
         if self._is_awake:
             self._fired_at = time.monotonic()
             self._timer.start()
 
     def _call_or_give_way(self) -> None:
         """Let input and painting go first if other work has just held the main thread, so that the two don't add up."""
-        before, self._fired_at = self._fired_at, time.monotonic()
+        before = self._fired_at
+        self._fired_at = time.monotonic()
         if self._later.isActive():
             return
         if self._fired_at - before - self._timer.interval() / 1000 > _LATE_SECONDS:
@@ -210,7 +211,8 @@ class SleepingTimer(QObject):
     def _sleep_unless_wanted(self) -> None:
         """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""
         with self._lock:
-            self._is_awake, self._is_wanted = self._is_wanted, False
+            self._is_awake = self._is_wanted
+            self._is_wanted = False
             if not self._is_awake:
                 self._timer.stop()
 

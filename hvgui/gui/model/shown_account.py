@@ -73,7 +73,7 @@ class ShownAccount:
         self._stamp: object = None
         self._revision = 0
         self._happened: WhatHappened | None = None
-        self._told: dict[str, ToldIncident] = {}
+        self._summaries: dict[str, ToldIncident] = {}
 
     def revision(self) -> int:
         """Return a number that increases whenever the account may have changed."""
@@ -87,7 +87,7 @@ class ShownAccount:
             self._source = source
             self._stamp = stamp
             self._happened = None
-            self._told.clear()
+            self._summaries.clear()
             self._revision += 1
         return self._revision
 
@@ -95,7 +95,7 @@ class ShownAccount:
         """Return the account. Its incidents are the same objects until they change."""
         self.revision()
         if self._happened is None:
-            self._happened = self._told_anew()
+            self._happened = self._build_account()
         if self._happened.ended_ns < self._bridge.time_ns:
             self._happened = replace(self._happened, ended_ns=self._bridge.time_ns)
         return self._happened
@@ -110,9 +110,9 @@ class ShownAccount:
     def of(self, incident: Incident) -> ToldIncident | None:
         """Return the account of what a group of events belongs to. None: it has none."""
         self.revision()
-        if incident.key not in self._told and (account := self._account_of(incident)) is not None:
-            self._told[incident.key] = ToldIncident(account)
-        return self._told.get(incident.key)
+        if incident.key not in self._summaries and (account := self._account_of(incident)) is not None:
+            self._summaries[incident.key] = ToldIncident(account)
+        return self._summaries.get(incident.key)
 
     def _account_of(self, incident: Incident) -> IncidentAccount | None:
         bridge = self._bridge
@@ -124,7 +124,7 @@ class ShownAccount:
         accounts = reversed(self.what_happened().incidents)
         return next((account for account in accounts if _is_account_of(account, incident)), None)
 
-    def _told_anew(self) -> WhatHappened:
+    def _build_account(self) -> WhatHappened:
         bridge = self._bridge
         if bridge.following is None:
             simulated = account_of_log(bridge.incidents, bridge.cluster, bridge.time_ns)

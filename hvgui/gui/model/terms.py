@@ -70,7 +70,9 @@ def clock_text(time_ns: int) -> str:
     if time_ns <= 0:  # Records have this for what began before the first reading.
         return tr("an unknown time")
     is_today = local_ns(time_ns) // DAY_NS == local_ns(followed.present_ns) // DAY_NS
-    return time_of_day(time_ns) if is_today else f"{_date(followed, time_ns)} {time_of_day(time_ns)}"
+    if is_today:
+        return time_of_day(time_ns)
+    return f"{_date(followed, time_ns)} {time_of_day(time_ns)}"
 
 
 def clock_seconds(time_ns: int) -> str:
@@ -90,7 +92,9 @@ def real_tick_text(time_ns: int, step_ns: int) -> str:
         return ""
     if local_ns(time_ns) % DAY_NS == 0:
         return _date(followed, time_ns)
-    return time_of_day(time_ns) if step_ns % MINUTE_NS else time_of_day(time_ns).rpartition(":")[0]
+    if step_ns % MINUTE_NS:
+        return time_of_day(time_ns)
+    return time_of_day(time_ns).rpartition(":")[0]
 
 
 def _date(followed: Bridge, time_ns: int) -> str:

@@ -41,8 +41,14 @@ def name_key(name: str) -> NameKey:
 
     It is one string, because tuples take five times as long to sort. Numbers come before words, and short ones first.
     """
-    parts = (str(int(part)) if part.isdecimal() else part for part in _PARTS.split(name.casefold()) if part)
-    return "".join(f"\1{chr(len(part))}{part}" if part.isdecimal() else f"\2{part}\0" for part in parts)
+    key = ""
+    for part in _PARTS.split(name.casefold()):
+        if part.isdecimal():
+            digits = str(int(part))
+            key += f"\1{chr(len(digits))}{digits}"
+        elif part:
+            key += f"\2{part}\0"
+    return key
 
 
 def _places_around(node: Node | San) -> Iterator[FaultDomain]:
@@ -60,7 +66,7 @@ class Branches:
 
     def __init__(self, children: dict[int, list[int]]) -> None:
         self._children = children
-        self._parents = {child: parent for parent, ones in children.items() for child in ones}
+        self._parents = {child: parent for parent, siblings in children.items() for child in siblings}
         self._rows: dict[int, dict[int, int]] = {}
         self._root = tree_key(Ref(Kind.CLUSTER))
 
@@ -122,7 +128,9 @@ class Inventory:
 
     def set_filter(self, text: str) -> bool:
         """Set the filter. Return whether it has changed."""
-        self.filter_text, before, self._wanted = text.strip(), self._wanted, SearchFilter.read(text)
+        before = self._wanted
+        self.filter_text = text.strip()
+        self._wanted = SearchFilter.read(text)
         return self._wanted != before
 
     def moved(self, refresh: Refresh) -> list[VmId] | None:
@@ -151,8 +159,8 @@ class Inventory:
     def place_on(self, siblings: list[int], vm: VmId) -> int:
         """Return the row that keeps a node's VMs in order."""
 
-        def order(one: VmId) -> tuple[NameKey, VmId]:
-            return self._name_keys[one], one
+        def order(sibling: VmId) -> tuple[NameKey, VmId]:
+            return self._name_keys[sibling], sibling
 
         return bisect_left(siblings, order(vm), key=lambda key: order(ref_of(key).vm))
 
@@ -165,8 +173,11 @@ class Inventory:
 
     def searches_differ(self) -> bool:
         """Return whether the results of a saved search differ from those shown."""
-        both = ((self._cluster_view.vms_in(ref), found) for ref, found in self._found_by.items())
-        return any(now is not before and now != before for now, before in both)
+        for ref, shown in self._found_by.items():
+            current = self._cluster_view.vms_in(ref)
+            if current is not shown and current != shown:
+                return True
+        return False
 
     def things_differ(self) -> bool:
         """Return whether LUNs, volumes, servers or links were added, removed or renamed since the tree was built."""
@@ -212,8 +223,11 @@ class Inventory:
         cluster = self._cluster_view.cluster
         order = self._ordered()
         self._owners = {vm.id: vm.owner for vm in cluster.vms.values()}
-        self._passing = dict(zip(order, self._each_passes(order), strict=True)) if self._wanted else {}
-        shown = [vm for vm in order if self._passing[vm]] if self._wanted else order
+        self._passing = {}
+        shown = order
+        if self._wanted:
+            self._passing = dict(zip(order, self._match_each(order), strict=True))
+            shown = [vm for vm in order if self._passing[vm]]
         below: dict[NodeId, list[int]] = {node: [] for node in cluster.nodes}
         for vm in shown:
             below[self._owners[vm]].append(vm)
@@ -221,7 +235,7 @@ class Inventory:
         if self._wanted:
             nodes = [node for node in nodes if below[node.id] or self._node_passes(node.id)]
         self.vms_shown = len(shown)
-        self._add_services(children, shown)
+        self._add_vm_group(children, shown)
         for node in nodes:
             children[tree_key(node_ref(node.id))] = vm_keys(below[node.id], on_node=True)
         self._add_nodes(children, nodes)
@@ -246,11 +260,12 @@ class Inventory:
             if isinstance(record, Node):
                 inside[parent].append(tree_key(node_ref(record.id)))
         for key, below in groups.items():
-            children[key] = [*sorted(below, key=lambda one: name_key(below[one])), *inside[key]]
+            children[key] = [*sorted(below, key=lambda child: name_key(below[child])), *inside[key]]
 
-    def _add_services(self, children: dict[int, list[int]], shown: list[VmId]) -> None:
+    def _add_vm_group(self, children: dict[int, list[int]], shown: list[VmId]) -> None:
         """Add folders, then saved searches, then VMs that are in no folder."""
-        services, folders = tree_key(Ref(Kind.SERVICES)), self._cluster_view.folders
+        services = tree_key(Ref(Kind.SERVICES))
+        folders = self._cluster_view.folders
         self._found_by = {}
         if not folders:
             children[services] = vm_keys(shown)
@@ -261,28 +276,29 @@ class Inventory:
             inside[folders.folder_of(vms[vm])].append(tree_key(vm_ref(vm)))
         self._add_folders(children, inside, 0)
         first = len(children[services]) - len(inside[0])
-        for search in sorted(folders.searches.values(), key=lambda one: name_key(one.name)):
-            if self._named(search.name):
+        for search in sorted(folders.searches.values(), key=lambda search: name_key(search.name)):
+            if self._name_matches(search.name):
                 ref = Ref(Kind.SEARCH, search.number)
-                key, found = tree_key(ref), self._cluster_view.vms_in(ref)
-                self._found_by[ref] = found
-                children[key] = [key_in_search(vm, search.number) for vm in self._ordered() if vm in found]
+                key = tree_key(ref)
+                matching = self._cluster_view.vms_in(ref)
+                self._found_by[ref] = matching
+                children[key] = [key_in_search(vm, search.number) for vm in self._ordered() if vm in matching]
                 children[services].insert(first, key)
                 first += 1
 
     def _add_folders(self, children: dict[int, list[int]], inside: dict[int, list[int]], above: int) -> bool:
         """Add the contents of a folder. With a filter, only folders that match or have matching contents are shown."""
-        folders = sorted(self._cluster_view.folders.below(above), key=lambda one: name_key(one.name))
+        folders = sorted(self._cluster_view.folders.below(above), key=lambda folder: name_key(folder.name))
         shown = [
             tree_key(Ref(Kind.FOLDER, folder.number))
             for folder in folders
-            if self._add_folders(children, inside, folder.number) or self._named(folder.name)
+            if self._add_folders(children, inside, folder.number) or self._name_matches(folder.name)
         ]
         place = Ref(Kind.FOLDER, above) if above else Ref(Kind.SERVICES)
         children[tree_key(place)] = shown + inside[above]
         return bool(children[tree_key(place)])
 
-    def _each_passes(self, vms: list[VmId]) -> Iterator[bool]:
+    def _match_each(self, vms: list[VmId]) -> Iterator[bool]:
         if self._cluster_view.folders.folders:
             return map(self._passes, vms)
         return map(partial(self._wanted.fits_vm, self._cluster_view), vms)
@@ -292,8 +308,10 @@ class Inventory:
         if self._wanted.fits_vm(self._cluster_view, vm):
             return True
         folders = self._cluster_view.folders
-        number = folders.folder_of(self._cluster_view.cluster.vms[vm]) if folders.folders else 0
-        return bool(number) and any(self._named(name) for name in folders.names_around(number))
+        if not folders.folders:
+            return False
+        number = folders.folder_of(self._cluster_view.cluster.vms[vm])
+        return bool(number) and any(self._name_matches(name) for name in folders.names_around(number))
 
     def _node_passes(self, node: NodeId) -> bool:
         record = self._cluster_view.cluster.nodes[node]
@@ -302,17 +320,18 @@ class Inventory:
     def _add_storage(self, children: dict[int, list[int]]) -> None:
         cluster = self._cluster_view.cluster
         sans: list[int] = []
-        for san in sorted(cluster.sans.values(), key=lambda one: name_key(one.name)):
-            luns = sorted((lun for lun in cluster.luns.values() if lun.san == san.id), key=lambda o: name_key(o.name))
-            keys = [tree_key(Ref(Kind.LUN, lun.id)) for lun in luns if self._named(lun.name)]
-            if keys or self._named(san.name):
+        for san in sorted(cluster.sans.values(), key=lambda san: name_key(san.name)):
+            luns = [lun for lun in cluster.luns.values() if lun.san == san.id]
+            luns.sort(key=lambda lun: name_key(lun.name))
+            keys = [tree_key(Ref(Kind.LUN, lun.id)) for lun in luns if self._name_matches(lun.name)]
+            if keys or self._name_matches(san.name):
                 sans.append(tree_key(san_ref(cluster, san.id)))
                 children[sans[-1]] = keys
-        volumes = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
+        volumes = sorted(cluster.volumes.values(), key=lambda volume: name_key(volume.name))
         children[tree_key(Ref(Kind.STORAGE))] = sans
         if cluster.has_shared_volumes:
             children[tree_key(Ref(Kind.VOLUMES))] = [
-                tree_key(Ref(Kind.VOLUME, one.id)) for one in volumes if self._named(one.name)
+                tree_key(Ref(Kind.VOLUME, volume.id)) for volume in volumes if self._name_matches(volume.name)
             ]
 
     def _add_networks(self, children: dict[int, list[int]]) -> None:
@@ -321,18 +340,20 @@ class Inventory:
         by_network: dict[int, list[tuple[NameKey, Ref]]] = {}
         for link in cluster.links.values():
             name = node_name(cluster, link.node)
-            if self._named(name) or self._named(cluster.networks[link.network].name):
+            if self._name_matches(name) or self._name_matches(cluster.networks[link.network].name):
                 by_network.setdefault(link.network, []).append((name_key(name), link_ref(link.node, link.network)))
-        for network in sorted(cluster.networks.values(), key=lambda one: name_key(one.name)):
+        for network in sorted(cluster.networks.values(), key=lambda network: name_key(network.name)):
             links = sorted(by_network.get(network.id, ()))
-            if links or self._named(network.name):
+            if links or self._name_matches(network.name):
                 networks.append(tree_key(Ref(Kind.NETWORK, network.id)))
                 children[networks[-1]] = [tree_key(ref) for _, ref in links]
         children[tree_key(Ref(Kind.NETWORKS))] = networks
 
     def _add_switches(self, children: dict[int, list[int]]) -> None:
-        names = sorted((one.name for one in every_switch(self._cluster_view.cluster)), key=name_key)
-        children[tree_key(Ref(Kind.SWITCHES))] = [tree_key(switch_ref(name)) for name in names if self._named(name)]
+        names = sorted((switch.name for switch in every_switch(self._cluster_view.cluster)), key=name_key)
+        children[tree_key(Ref(Kind.SWITCHES))] = [
+            tree_key(switch_ref(name)) for name in names if self._name_matches(name)
+        ]
 
-    def _named(self, name: str) -> bool:
+    def _name_matches(self, name: str) -> bool:
         return self._wanted.fits_name(name)

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
@@ -44,10 +45,14 @@ _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 def cell_text(cluster_view: ClusterView, ref: Ref, column: int) -> str:
     """Return a row's name or state."""
     if ref.kind in OF_PEOPLE:
-        return cluster_view.folders.name_of(ref) if column == 0 else f"{len(cluster_view.vms_in(ref)):,}"
+        if column == 0:
+            return cluster_view.folders.name_of(ref)
+        return f"{len(cluster_view.vms_in(ref)):,}"
     if column == 0 and ref.kind is Kind.VM and ref.vm in cluster_view.namesakes:
         return cluster_view.namesakes[ref.vm]
-    return ref_name(cluster_view.cluster, ref) if column == 0 else state_text(cluster_view, ref)
+    if column == 0:
+        return ref_name(cluster_view.cluster, ref)
+    return state_text(cluster_view, ref)
 
 
 def state_text(cluster_view: ClusterView, ref: Ref) -> str:
@@ -59,14 +64,18 @@ def state_text(cluster_view: ClusterView, ref: Ref) -> str:
         case Kind.NODE:
             return short_node_text(cluster, ref.node)
         case Kind.LINK:
-            link = cluster.links[ref.link]
-            if link_look(cluster, link)[1] == "good":
-                return format_link_speed(link.bytes_per_second)
-            return link_state(cluster, link)
+            return _link_text(cluster, ref)
         case Kind.CLUSTER:
             return badge_text(cluster) if cluster_view.standing.active else tr("Stopped")
         case _:
-            return _thing_text(cluster_view, ref)
+            return _infrastructure_text(cluster_view, ref)
+
+
+def _link_text(cluster: Cluster, ref: Ref) -> str:
+    link = cluster.links[ref.link]
+    if link_look(cluster, link)[1] == "good":
+        return format_link_speed(link.bytes_per_second)
+    return link_state(cluster, link)
 
 
 def _vm_text(cluster_view: ClusterView, vm: VmId) -> str:
@@ -75,33 +84,44 @@ def _vm_text(cluster_view: ClusterView, vm: VmId) -> str:
     if task is not None and task.kind.is_migration:
         return task_step(cluster_view, task)
     is_unknown = is_last_known(cluster_view.cluster, record) and not shows_unmonitored(cluster_view.cluster, record)
-    return tr("Unknown") if is_unknown else vm_status(cluster_view.cluster, record)
+    if is_unknown:
+        return tr("Unknown")
+    return vm_status(cluster_view.cluster, record)
 
 
-def _thing_text(cluster_view: ClusterView, ref: Ref) -> str:
+def _infrastructure_text(cluster_view: ClusterView, ref: Ref) -> str:
     cluster = cluster_view.cluster
     if ref.kind in BRANCHES:
         return branch_text(cluster_view, ref.kind)
+    if ref.kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.POOL):
+        return _storage_text(cluster_view, ref)
+    if ref.kind is Kind.NETWORK:
+        return network_state(cluster, ref.network)
+    if ref.kind is Kind.SWITCH:
+        return switch_state(cluster, ref)
+    place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
+    return "" if place is None else place_state(cluster, place)
+
+
+def _storage_text(cluster_view: ClusterView, ref: Ref) -> str:
+    cluster = cluster_view.cluster
     if ref.kind is Kind.VOLUME:
         return cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][0]
     if ref.kind is Kind.LUN:
         lun = cluster.luns[LunId(ref.number)]
-        words, tone = lun_text(cluster, lun)
-        return format_bytes(lun.size_bytes) if tone == "good" else words
-    if ref.kind in (Kind.NETWORK, Kind.SWITCH):
-        return network_state(cluster, ref.network) if ref.kind is Kind.NETWORK else switch_state(cluster, ref)
-    if ref.kind in (Kind.SAN, Kind.POOL):
-        words, tone = _system_text(cluster_view, ref)
-        return "" if tone == "good" else words
-    place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
-    return "" if place is None else place_state(cluster, place)
+        state, tone = lun_text(cluster, lun)
+        return format_bytes(lun.size_bytes) if tone == "good" else state
+    state, tone = _system_text(cluster_view, ref)
+    return "" if tone == "good" else state
 
 
 def _system_text(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
     """Return the state of a SAN or the pool, with its tone."""
     if ref.kind is Kind.POOL:
         return cluster_view.of_hardware(pool_text)
-    return (tr("Up"), "good") if cluster_view.cluster.sans[SanId(ref.number)].up else (tr("Failed"), "bad")
+    if cluster_view.cluster.sans[SanId(ref.number)].up:
+        return (tr("Up"), "good")
+    return (tr("Failed"), "bad")
 
 
 def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
@@ -111,8 +131,7 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
         case Kind.VM:
             return vm_icon(cluster, cluster.vms[ref.vm])
         case Kind.NODE:
-            is_hot = is_overloaded(cluster, ref.node)
-            return OVERLOADED_ICON if is_hot else node_look(as_shown(cluster, cluster.nodes[ref.node]))
+            return _node_icon(cluster, cluster.nodes[ref.node])
         case Kind.LINK:
             return link_look(cluster, cluster.links[ref.link])
         case Kind.FOLDER | Kind.SEARCH:
@@ -121,10 +140,16 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
         case Kind.CLUSTER:
             return ("sitemap", "accent" if cluster_view.standing.active else "bad")
         case _:
-            return _thing_icon(cluster_view, ref)
+            return _infrastructure_icon(cluster_view, ref)
 
 
-def _thing_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
+def _node_icon(cluster: Cluster, node: Node) -> tuple[str, str]:
+    if is_overloaded(cluster, node.id):
+        return OVERLOADED_ICON
+    return node_look(as_shown(cluster, node))
+
+
+def _infrastructure_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
     cluster = cluster_view.cluster
     if ref.kind is Kind.NETWORK:
         return ("network", network_tint(cluster, ref.network))
@@ -182,7 +207,8 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | 
         if not is_use_known(cluster, volume):
             return tr("Not read"), "muted"
         rating = fullness(volume)
-        return percent(volume.used_bytes / max(1, volume.size_bytes)), rating.value if rating.is_trouble else "muted"
+        tint = rating.value if rating.is_trouble else "muted"
+        return percent(volume.used_bytes / max(1, volume.size_bytes)), tint
     return None
 
 
@@ -208,9 +234,10 @@ def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
         node = cluster.nodes[ref.node]
         running = sum(task.state is TaskState.RUNNING for task in cluster.tasks_on(ref.node))
         vms = counted(len(cluster.vms_on(ref.node)), "{count} VM", "{count} VMs")
-        return tr("{name} – {state}, {vms}", name=node.name, state=node_text(cluster, ref.node), vms=vms) + (
-            "\n" + counted(running, "{count} task in progress", "{count} tasks in progress") if running else ""
-        )
+        tip = tr("{name} – {state}, {vms}", name=node.name, state=node_text(cluster, ref.node), vms=vms)
+        if running:
+            tip += "\n" + counted(running, "{count} task in progress", "{count} tasks in progress")
+        return tip
     if ref.kind is Kind.VOLUME:
         volume = cluster.volumes[VolumeId(ref.number)]
         coordinator = coordinator_text(cluster, volume)
@@ -218,9 +245,9 @@ def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
         return tr("{path} – {state}, coordinated by {node}", path=volume.path, state=state, node=coordinator)
     if ref.kind is Kind.LUN:
         lun = cluster.luns[LunId(ref.number)]
-        words = "{name} – {use}" if lun.owner is None else "{name} – {use}, owned by {node}"
+        template = "{name} – {use}" if lun.owner is None else "{name} – {use}, owned by {node}"
         owner = "" if lun.owner is None else node_name(cluster, lun.owner)
-        return tr(words, name=lun.name, use=use_text(lun), node=owner)
+        return tr(template, name=lun.name, use=use_text(lun), node=owner)
     return _group_tip(cluster_view, ref) or cell_text(cluster_view, ref, 0)
 
 
@@ -231,17 +258,20 @@ def _group_tip(cluster_view: ClusterView, ref: Ref) -> str:
     if place is not None:
         return f"{place.name} – {place_title(place)}\n{place_contents(cluster, place)}"
     search = cluster_view.folders.searches.get(ref.number) if ref.kind is Kind.SEARCH else None
-    return "" if search is None else tr("Virtual machines that currently match: {words}", words=search.text)
+    if search is None:
+        return ""
+    return tr("Virtual machines that currently match: {words}", words=search.text)
 
 
 def worst_tint(tints: Iterable[str]) -> str:
     """Return `bad`, `warning`, or `muted` if everything is healthy."""
-    found = "muted"
+    worst = "muted"
     for tint in tints:
         if tint == "bad":
             return tint
-        found = tint if tint == "warning" else found
-    return found
+        if tint == "warning":
+            worst = tint
+    return worst
 
 
 def branch_text(cluster_view: ClusterView, kind: Kind) -> str:
@@ -251,8 +281,11 @@ def branch_text(cluster_view: ClusterView, kind: Kind) -> str:
     if kind is Kind.NODES and is_unanswered(cluster):
         return tr("No answer")
     if kind is Kind.NODES:
-        up, every = sum(node.is_up for node in cluster.nodes.values()), len(cluster.nodes)
-        return tr("{count} up", count=up) if up == every else tr("{up} of {count} up", up=up, count=every)
+        up = sum(node.is_up for node in cluster.nodes.values())
+        every = len(cluster.nodes)
+        if up == every:
+            return tr("{count} up", count=up)
+        return tr("{up} of {count} up", up=up, count=every)
     if kind is Kind.VOLUMES:
         offline = sum(tone == "bad" for _, tone in cluster_view.of_hardware(volumes_text).values())
         if offline:
@@ -267,10 +300,7 @@ def branch_tint(cluster_view: ClusterView, kind: Kind) -> str:
         case Kind.SERVICES:
             return vms_tint(cluster_view)
         case Kind.NODES:
-            return worst_tint(
-                (OVERLOADED_ICON if is_overloaded(cluster, node.id) else node_look(as_shown(cluster, node)))[1]
-                for node in cluster.nodes.values()
-            )
+            return worst_tint(_node_icon(cluster, node)[1] for node in cluster.nodes.values())
         case Kind.STORAGE:
             pool = cluster_view.of_hardware(pool_text)[1] if cluster.pool.exists else ""
             return worst_tint((pool, *(lun_text(cluster, lun)[1] for lun in cluster.luns.values())))
@@ -290,5 +320,8 @@ def vms_tint(cluster_view: ClusterView, ref: Ref = _EVERY_VM) -> str:
     if not any(cluster_view.states[state] for state in _LOST):
         return "muted"
     vms = cluster_view.cluster.vms
-    among = vms.values() if ref is _EVERY_VM else [vms[vm] for vm in cluster_view.vms_in(ref) if vm in vms]
-    return worst_tint("warning" if is_pending(vm) else "bad" for vm in among if vm.state in _LOST)
+    candidates: Iterable[VirtualMachine] = vms.values()
+    if ref is not _EVERY_VM:
+        candidates = [vms[vm] for vm in cluster_view.vms_in(ref) if vm in vms]
+    failed = (vm for vm in candidates if vm.state in _LOST)
+    return worst_tint("warning" if is_pending(vm) else "bad" for vm in failed)

@@ -23,7 +23,7 @@ BUSY_AFTER_MS = 300
 """Operations that take longer than this are shown as in progress."""
 
 
-class _AskedMoment(msgspec.Struct, frozen=True):
+class _PendingCommand(msgspec.Struct, frozen=True):
     future: Future[Any]
     what: str
     done: str = ""
@@ -56,17 +56,17 @@ class UndoController(QObject):
     def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self.bridge = bridge
-        self._asked: list[_AskedMoment] = []
+        self._asked: list[_PendingCommand] = []
         self._look: Future[None] | None = None
         self._wanted: tuple[int, int | None, int | None] | None = None
-        self._aim_ns: int | None = None
+        self._loading_ns: int | None = None
         self._busy = ""
         self._busy_soon = QTimer(self)
         self._busy_soon.setObjectName("past is busy")
         self._busy_soon.setSingleShot(True)
         self._busy_soon.setInterval(BUSY_AFTER_MS)
         self._busy_soon.timeout.connect(self._update_busy)
-        bridge.timeline_changed.connect(self._take_timeline)
+        bridge.timeline_changed.connect(self._on_timeline_changed)
 
     # Current state
 
@@ -93,7 +93,7 @@ class UndoController(QObject):
     @property
     def shown_ns(self) -> int:
         """The moment that is shown or being loaded."""
-        return self.bridge.time_ns if self._aim_ns is None else self._aim_ns
+        return self.bridge.time_ns if self._loading_ns is None else self._loading_ns
 
     @property
     def busy(self) -> str:
@@ -138,16 +138,16 @@ class UndoController(QObject):
         """Show a moment, or with `command` the one just after it. If another one is still loading, it is replaced."""
         self.bridge.expect_pause(tr("to view the past"))
         self._wanted = (max(0, time_ns), branch, command)
-        self._aim_ns = max(0, time_ns)
+        self._loading_ns = max(0, time_ns)
         if self._busy:
             # The previous request is obsolete.
             self.bridge.session.cancel_journey()
-        self._look_on()
+        self._load_wanted_moment()
         self.changed.emit()
 
     def return_to_present(self) -> None:
         """Return to the present."""
-        self._wanted = self._aim_ns = None
+        self._wanted = self._loading_ns = None
         if self.is_looking or self._look is not None:
             self._ask(self.bridge.session.return_to_present, tr("Return to the present"))
 
@@ -157,7 +157,7 @@ class UndoController(QObject):
 
     def switch_to(self, branch: int) -> None:
         """Switch to another branch."""
-        self._wanted = self._aim_ns = None
+        self._wanted = self._loading_ns = None
         self.bridge.expect_pause(tr("to switch branches"))
         self._ask(partial(self.bridge.session.switch_to, branch), tr("Switch to branch"))
 
@@ -173,47 +173,49 @@ class UndoController(QObject):
 
     def _ask(self, call: Callable[[], Future[Any]], what: str, done: str = "") -> None:
         future = call()
-        self._asked.append(_AskedMoment(future, what, done))
-        self.bridge.follow(future, self._answered)
+        self._asked.append(_PendingCommand(future, what, done))
+        self.bridge.follow(future, self._on_answer)
         self._begin_busy()
 
-    def _answered(self, future: Future[Any]) -> None:
-        asked = next((one for one in self._asked if one.future is future), None)
+    def _on_answer(self, future: Future[Any]) -> None:
+        asked = next((command for command in self._asked if command.future is future), None)
         if asked is None:
             return
         self._asked.remove(asked)
         sentence = _why_not(future)
         self._end_busy()
         if sentence:
-            (self.told if _is_cancelled(future) else self.failed).emit(f"{asked.what}: {sentence}")
+            signal = self.told if _is_cancelled(future) else self.failed
+            signal.emit(f"{asked.what}: {sentence}")
         elif warnings := _warnings(future):
             self.warned.emit(f"{asked.done} {warnings}".lstrip())
         elif asked.done and not future.cancelled():
             self.told.emit(asked.done)
 
-    def _look_on(self) -> None:
+    def _load_wanted_moment(self) -> None:
         if self._look is not None or self._wanted is None:
             return
-        (time_ns, branch, command), self._wanted = self._wanted, None
+        time_ns, branch, command = self._wanted
+        self._wanted = None
         self._look = self.bridge.session.look_at(time_ns, branch, command=command)
-        self.bridge.follow(self._look, self._looked)
+        self.bridge.follow(self._look, self._on_moment_loaded)
         self._begin_busy()
 
-    def _looked(self, future: Future[None]) -> None:
+    def _on_moment_loaded(self, future: Future[None]) -> None:
         if future is not self._look:
             return
         self._look = None
         error = None if future.cancelled() else future.exception()
         if self._wanted is not None:
-            self._look_on()
+            self._load_wanted_moment()
             return
-        self._aim_ns = None
+        self._loading_ns = None
         self._end_busy()
         if error is not None:
-            told = self.told if isinstance(error, RestoreCanceledError) else self.failed
-            told.emit(str(error) or type(error).__name__)
+            signal = self.told if isinstance(error, RestoreCanceledError) else self.failed
+            signal.emit(str(error) or type(error).__name__)
 
-    def _take_timeline(self, _timeline: Timeline) -> None:
+    def _on_timeline_changed(self, _timeline: Timeline) -> None:
         self.changed.emit()
 
     # Longer operations
@@ -223,8 +225,8 @@ class UndoController(QObject):
             self._busy_soon.start()
 
     def _update_busy(self) -> None:
-        if self._aim_ns is not None:
-            self._busy = tr("Loading {moment}...", moment=clock_text(self._aim_ns))
+        if self._loading_ns is not None:
+            self._busy = tr("Loading {moment}...", moment=clock_text(self._loading_ns))
         elif self._asked:
             self._busy = tr("{what}...", what=self._asked[-1].what)
         self.changed.emit()
@@ -248,7 +250,9 @@ def _is_cancelled(future: Future[Receipt | None]) -> bool:
 def _warnings(future: Future[Receipt | None]) -> str:
     """Return what the user should know about a command that succeeded."""
     receipt = None if future.cancelled() else future.result()
-    return "" if receipt is None else " ".join(str(problem) for problem in receipt.problems)
+    if receipt is None:
+        return ""
+    return " ".join(str(problem) for problem in receipt.problems)
 
 
 def _why_not(future: Future[Receipt | None]) -> str:
@@ -266,7 +270,7 @@ def _why_not(future: Future[Receipt | None]) -> str:
 
 def branch_of(timeline: Timeline, branch: int | None) -> BranchMark | None:
     """Return the branch with this ID, or None if it doesn't exist."""
-    return next((one for one in timeline.branches if one.id == branch), None)
+    return next((mark for mark in timeline.branches if mark.id == branch), None)
 
 
 def shown_branch(timeline: Timeline) -> int:
@@ -294,11 +298,12 @@ def shared_until(timeline: Timeline, first: int, second: int) -> int | None:
     unknown."""
     if first == second:
         return None
-    one, other = line_of(timeline, first), line_of(timeline, second)
-    common = next((branch for branch in one if branch in other), None)
+    first_line = line_of(timeline, first)
+    other = line_of(timeline, second)
+    common = next((branch for branch in first_line if branch in other), None)
     if common is None:
         return 0
-    moments = [moment for moment in (one[common], other[common]) if moment is not None]
+    moments = [moment for moment in (first_line[common], other[common]) if moment is not None]
     return min(moments) if moments else None
 
 
@@ -309,6 +314,7 @@ def holds_until(before: Timeline | None, after: Timeline | None, time_ns: int) -
     if after is None:
         return time_ns, False
     # Before the first timeline arrives, only the current branch has been shown.
-    parted = shared_until(after, after.branch if before is None else shown_branch(before), shown_branch(after))
+    previous_branch = after.branch if before is None else shown_branch(before)
+    parted = shared_until(after, previous_branch, shown_branch(after))
     until = time_ns if parted is None else min(time_ns, parted)
     return until, after.looking_at_ns is not None and (before is None or after.branch == before.branch)

@@ -59,7 +59,7 @@ def _shown(window: MainWindow) -> list[QDialog]:
 def _step(window: MainWindow) -> None:
     """Run one step, and nothing else."""
     for assembly in window.findChildren(Assembly):
-        assembly._slices._go_on()
+        assembly._slices._run_next_slice()
 
 
 def _close_dialogs(window: MainWindow) -> None:

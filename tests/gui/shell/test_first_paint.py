@@ -47,14 +47,14 @@ def paint(card, event, paint=StartCard.paintEvent):
         card.window().equipped.connect(lambda: QTimer.singleShot(0, QApplication.quit))
     paint(card, event)
 
-def step(slices, step=Slices._go_on):
+def step(slices, step=Slices._run_next_slice):
     before = own()
     step(slices)
     steps.append(own() - before)
 
 steps = []
 application._AFTER_START_MS = 60_000
-StartCard.paintEvent, Slices._go_on = paint, step
+StartCard.paintEvent, Slices._run_next_slice = paint, step
 main([])
 print(max(steps), "numpy" in sys.modules, builtins.__import__.__name__)
 """

@@ -1,1 +1,4 @@
-"""The texts and icons for the states and settings of objects, by subject."""
+"""The texts and icons for the states and settings of objects, by subject.
+
+`states.py` has the names and icons of all enums. `vms.py`, `nodes.py` and `storage.py` describe single objects.
+"""

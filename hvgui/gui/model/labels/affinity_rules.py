@@ -30,29 +30,31 @@ def rule_text(cluster: Cluster, rule: AffinityRule) -> str:
     vms = [vm for vm in rule.vms if vm in cluster.vms]
     volumes = [volume for volume in rule.volumes if volume in cluster.volumes]
     members = member_names(cluster, vms, volumes) if vms or volumes else tr("No virtual machines")
-    words = tr("{kind}: {members}", kind=tr(KINDS[rule.kind]), members=members)
-    return words if rule.enabled else tr("{rule} (turned off)", rule=words)
+    text = tr("{kind}: {members}", kind=tr(KINDS[rule.kind]), members=members)
+    return text if rule.enabled else tr("{rule} (turned off)", rule=text)
 
 
-def set_text(cluster: Cluster, one: GroupSet) -> str:
+def set_text(cluster: Cluster, group_set: GroupSet) -> str:
     """Describe the VMs in a set, and when they start."""
-    vms = [vm for vm in one.vms if vm in cluster.vms]
+    vms = [vm for vm in group_set.vms if vm in cluster.vms]
     members = member_names(cluster, vms, ()) if vms else tr("No virtual machines")
-    if one.is_global:
+    if group_set.is_global:
         return tr("Before all other sets: {members}", members=members)
-    return tr("After {sets}: {members}", sets=", ".join(one.after), members=members) if one.after else members
+    if group_set.after:
+        return tr("After {sets}: {members}", sets=", ".join(group_set.after), members=members)
+    return members
 
 
-def next_text(one: GroupSet) -> str:
+def next_text(group_set: GroupSet) -> str:
     """Describe when the sets that depend on this set start."""
-    words = _NEXT[one.startup, not one.startup_count]
-    return tr(words, delay=format_seconds(one.startup_delay_seconds), count=one.startup_count)
+    words = _NEXT[group_set.startup, not group_set.startup_count]
+    return tr(words, delay=format_seconds(group_set.startup_delay_seconds), count=group_set.startup_count)
 
 
 def rule_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
     """Return the affinity rules of a cluster for its page."""
     rules = cluster.affinity.rules
-    return _first([(rule.name, rule_text(cluster, rule)) for rule in rules[:_MAX_ROWS]], len(rules))
+    return _with_row_for_others([(rule.name, rule_text(cluster, rule)) for rule in rules[:_MAX_ROWS]], len(rules))
 
 
 def volume_rule_rows(cluster: Cluster, volume: VolumeId) -> tuple[tuple[str, str], ...]:
@@ -66,17 +68,22 @@ def volume_rule_rows(cluster: Cluster, volume: VolumeId) -> tuple[tuple[str, str
 def set_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
     """Return the table rows for the cluster's group sets."""
     sets = cluster.group_sets.sets
-    return _first([(one.name, f"{set_text(cluster, one)}\n{next_text(one)}") for one in sets[:_MAX_ROWS]], len(sets))
+    rows = [
+        (group_set.name, f"{set_text(cluster, group_set)}\n{next_text(group_set)}") for group_set in sets[:_MAX_ROWS]
+    ]
+    return _with_row_for_others(rows, len(sets))
 
 
-def _first(rows: list[tuple[str, str]], count: int) -> tuple[tuple[str, str], ...]:
+def _with_row_for_others(rows: list[tuple[str, str]], count: int) -> tuple[tuple[str, str], ...]:
     more = count - len(rows)
-    return (*rows, (tr("Others"), tr("{count} more", count=f"{more:,}"))) if more else tuple(rows)
+    if more:
+        return (*rows, (tr("Others"), tr("{count} more", count=f"{more:,}")))
+    return tuple(rows)
 
 
 def free_rule_name(cluster: Cluster) -> str:
     """Return the default name for a new affinity rule."""
-    taken = {one.name.casefold() for one in cluster.affinity.rules}
+    taken = {rule.name.casefold() for rule in cluster.affinity.rules}
     return unique_name(lambda number: f"Rule {number}", lambda name: name.casefold() in taken)
 
 

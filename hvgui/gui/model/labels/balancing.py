@@ -53,10 +53,10 @@ def share_text(share: float) -> str:
 
 def span_text(seconds: float) -> str:
     """Format a number of seconds: `45 s`, `5 min`, `1 h 30 min`."""
-    whole = round(seconds)
-    hours, minutes, rest = whole // 3600, whole % 3600 // 60, whole % 60
-    parts = [f"{hours} h" if hours else "", f"{minutes} min" if minutes else "", f"{rest} s" if rest else ""]
-    return " ".join(part for part in parts if part) or "0 s"
+    minutes, remaining_seconds = divmod(round(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    amounts = ((hours, "h"), (minutes, "min"), (remaining_seconds, "s"))
+    return " ".join(f"{amount} {unit}" for amount, unit in amounts if amount) or "0 s"
 
 
 def hour_text(hour: float) -> str:
@@ -105,7 +105,9 @@ def automatic_text(cluster: Cluster) -> str:
     if watch.mode is WatchMode.OFF:
         return tr("Automatic balancing is off.")
     hours = quiet_text(watch)
-    acts = tr("recommends moves") if watch.mode is WatchMode.MANUAL else f"{tr('moves VMs')} {hours}".strip()
+    acts = tr("recommends moves")
+    if watch.mode is not WatchMode.MANUAL:
+        acts = f"{tr('moves VMs')} {hours}".strip()
     return tr(
         "Automatic balancing {acts}: average over {window}, aggressiveness {level}.",
         acts=acts,
@@ -132,7 +134,9 @@ def open_tips(cluster: Cluster) -> tuple[Tip, ...]:
 def badge_text(cluster: Cluster) -> str:
     """Return `2 recommendations`, or an empty string if there are none."""
     number = len(open_tips(cluster))
-    return counted(number, "{count} recommendation", "{count} recommendations") if number else ""
+    if number:
+        return counted(number, "{count} recommendation", "{count} recommendations")
+    return ""
 
 
 def is_overloaded(cluster: Cluster, node: NodeId) -> bool:
@@ -142,16 +146,17 @@ def is_overloaded(cluster: Cluster, node: NodeId) -> bool:
 
 def short_node_text(cluster: Cluster, node: NodeId) -> str:
     """Return a node's state briefly, or `Overloaded`."""
-    return (
-        tr("Overloaded") if is_overloaded(cluster, node) else short_node_state(as_shown(cluster, cluster.nodes[node]))
-    )
+    if is_overloaded(cluster, node):
+        return tr("Overloaded")
+    return short_node_state(as_shown(cluster, cluster.nodes[node]))
 
 
 def node_text(cluster: Cluster, node: NodeId) -> str:
     """Return a node's state and its overloaded resource: `Up, overloaded (processor)`."""
     if cluster.power.node == node:
         return tr("Draining, then power optimization turns it off")
-    state, tip = node_state(as_shown(cluster, cluster.nodes[node])), cluster.tips.of(node)
+    state = node_state(as_shown(cluster, cluster.nodes[node]))
+    tip = cluster.tips.of(node)
     if tip is None or not is_overloaded(cluster, node):
         return state
     return tr("{state}, overloaded ({what})", state=state, what=tr(RESOURCES[tip.resource]).lower())
@@ -160,7 +165,8 @@ def node_text(cluster: Cluster, node: NodeId) -> str:
 def move_text(cluster: Cluster, tip: Tip) -> str:
     """Describe the move that a recommendation proposes."""
     vm = cluster.vms.get(tip.vm) if tip.vm is not None else None
-    source, target = (cluster.nodes.get(one) if one is not None else None for one in (tip.node, tip.target))
+    source = cluster.nodes.get(tip.node)
+    target = cluster.nodes.get(tip.target) if tip.target is not None else None
     if vm is None or source is None or target is None:
         return tr("Moving a single VM wouldn't solve this. Add a node, shut down VMs on this node, or raise the limit.")
     return tr("Live migrate {vm} from {source} to {target}", vm=vm.name, source=source.name, target=target.name)

@@ -68,8 +68,13 @@ def names_of(cluster: Cluster, nodes: Iterable[NodeId]) -> str:
 def failover_rows(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     """Return the failover settings with captions. If the VM is waiting, the reason comes first."""
     cluster = cluster_view.cluster
-    every_node = tr("All nodes (assumed)" if is_only_assumed(cluster, Topic.POSSIBLE_OWNERS, vm) else "All nodes")
-    possible = every_node if vm.possible_owners is None else names_of(cluster, vm.possible_owners)
+    if vm.possible_owners is not None:
+        possible = names_of(cluster, vm.possible_owners)
+    elif is_only_assumed(cluster, Topic.POSSIBLE_OWNERS, vm):
+        possible = tr("All nodes (assumed)")
+    else:
+        possible = tr("All nodes")
+    start_delay = format_seconds(vm.start_delay_seconds) if vm.start_delay_seconds else tr("None")
     return (
         *_waiting_rows(vm),
         (tr("Priority"), priority_of(vm)),
@@ -79,7 +84,7 @@ def failover_rows(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[
         (tr("Failback"), failback_text(vm)),
         (tr("Anti-affinity"), _classes(cluster, vm)),
         *_rule_rows(cluster, vm),
-        (tr("Start delay"), format_seconds(vm.start_delay_seconds) if vm.start_delay_seconds else tr("None")),
+        (tr("Start delay"), start_delay),
     )
 
 
@@ -94,9 +99,9 @@ def _rule_rows(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[str, str]
     for rule in cluster.affinity.rules:
         if vm.id in rule.vms:
             yield tr("Affinity rule"), tr("{name}. {rule}", name=rule.name, rule=rule_text(cluster, rule))
-    for one in cluster.group_sets.sets:
-        if vm.id in one.vms:
-            yield tr("Start order"), tr("{name}. {set}", name=one.name, set=set_text(cluster, one))
+    for group_set in cluster.group_sets.sets:
+        if vm.id in group_set.vms:
+            yield tr("Start order"), tr("{name}. {set}", name=group_set.name, set=set_text(cluster, group_set))
 
 
 def _waiting_rows(vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
@@ -111,9 +116,11 @@ def _waiting_rows(vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
 
 def _failures(cluster: Cluster, vm: VirtualMachine) -> str:
     most = allowed_failovers(cluster, vm)
-    words = tr("{most} in {hours} hours", most=f"{most:,}", hours=f"{vm.failover.period_hours:g}")
+    limit = tr("{most} in {hours} hours", most=f"{most:,}", hours=f"{vm.failover.period_hours:g}")
     counted_now = len(vm.failed_over_ns)
-    return tr("{words}, {count} so far", words=words, count=counted_now) if counted_now else words
+    if counted_now:
+        return tr("{words}, {count} so far", words=limit, count=counted_now)
+    return limit
 
 
 def failback_text(vm: VirtualMachine) -> str:
@@ -148,22 +155,22 @@ def heartbeat_rows(cluster_view: ClusterView, node: NodeId) -> tuple[tuple[str, 
     distance = distance_of(cluster, node)
     missed = missed_heartbeats(cluster, node, cluster_view.time_ns)
     threshold = cluster.heartbeat.threshold(distance)
-    lacking = (
-        tr("None")
-        if missed is None
-        else tr("{missed} of {all} until the node counts as down", missed=missed, all=threshold)
-    )
+    lacking = tr("None")
+    if missed is not None:
+        lacking = tr("{missed} of {all} until the node counts as down", missed=missed, all=threshold)
     rows = [
         (tr("Heard by"), _heard_by(cluster, node)),
         (tr("Missed heartbeats"), lacking),
         (tr("Failure detected after"), detection_range(cluster.heartbeat, distance)),
     ]
     deaf = _not_heard(cluster, node)
-    return (*rows[:1], (tr("Not heard by"), deaf), *rows[1:]) if deaf else tuple(rows)
+    if deaf:
+        return (*rows[:1], (tr("Not heard by"), deaf), *rows[1:])
+    return tuple(rows)
 
 
 def _others(cluster: Cluster, node: NodeId) -> list[NodeId]:
-    return [one for one in cluster.nodes if one != node and is_alive(cluster, one)]
+    return [other for other in cluster.nodes if other != node and is_alive(cluster, other)]
 
 
 def _heard_by(cluster: Cluster, node: NodeId) -> str:
@@ -172,30 +179,32 @@ def _heard_by(cluster: Cluster, node: NodeId) -> str:
     others = _others(cluster, node)
     if not others:
         return tr("None (no other node is up)")
-    hearing = [one for one in others if can_communicate(cluster, node, one)]
+    hearing = [other for other in others if can_communicate(cluster, node, other)]
     if len(others) <= _MAX_NAMED:
-        return "\n".join(_pair(cluster, node, one) for one in hearing) or tr("None")
+        return "\n".join(_connection_text(cluster, node, other) for other in hearing) or tr("None")
     return tr("{number} of {all} nodes that are up", number=len(hearing), all=len(others))
 
 
-def _pair(cluster: Cluster, one: NodeId, other: NodeId) -> str:
+def _connection_text(cluster: Cluster, node: NodeId, other: NodeId) -> str:
     """Describe the networks between two nodes and the share of lost heartbeats."""
     networks = [
         network.name
         for network in cluster.networks.values()
-        if network.role is not NetworkRole.NONE and are_joined(cluster, network.id, one, other)
+        if network.role is not NetworkRole.NONE and are_joined(cluster, network.id, node, other)
     ]
     words = tr("{node} over {networks}", node=cluster.nodes[other].name, networks=", ".join(networks))
     if not networks:
         words = cluster.nodes[other].name
-    loss = miss_share(cluster, one, other)
-    return tr("{pair} ({loss} lost)", pair=words, loss=f"{loss:.1%}") if loss > 0 else words
+    loss = miss_share(cluster, node, other)
+    if loss > 0:
+        return tr("{pair} ({loss} lost)", pair=words, loss=f"{loss:.1%}")
+    return words
 
 
 def _not_heard(cluster: Cluster, node: NodeId) -> str:
     if not is_alive(cluster, node):
         return ""
-    deaf = [cluster.nodes[one].name for one in _others(cluster, node) if not can_communicate(cluster, node, one)]
+    deaf = [cluster.nodes[other].name for other in _others(cluster, node) if not can_communicate(cluster, node, other)]
     if len(deaf) > _MAX_NAMED:
         return counted(len(deaf), "{count} node", "{count} nodes")
     return ", ".join(deaf)
@@ -217,14 +226,11 @@ def resiliency_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
     """Return the cluster's resiliency settings for its page."""
     settings = cluster.resiliency
     times = settings.quarantine_threshold
-    is_limited = settings.quarantine_seconds < UNTIL_CLEARED_SECONDS
-    quarantine = tr(
-        "after {times} within an hour, for {time}"
-        if is_limited
-        else "after {times} within an hour, until it is cleared",
-        times=counted(times, "{count} failure", "{count} failures"),
-        time=format_seconds(settings.quarantine_seconds),
-    )
+    template = "after {times} within an hour, until it is cleared"
+    if settings.quarantine_seconds < UNTIL_CLEARED_SECONDS:
+        template = "after {times} within an hour, for {time}"
+    failures = counted(times, "{count} failure", "{count} failures")
+    quarantine = tr(template, times=failures, time=format_seconds(settings.quarantine_seconds))
     return (
         (tr("Unresponsive nodes"), tr(LEVELS[settings.level])),
         (tr("Resiliency period"), format_seconds(settings.default_period_seconds)),
@@ -238,10 +244,12 @@ def vm_resiliency_rows(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[s
     if not cluster.profile.failures.isolates:
         return
     if vm.highly_available:
-        own = format_seconds(vm.resiliency_seconds) if vm.resiliency_seconds else tr("Cluster default")
-        yield tr("Waits for an isolated node"), own
-    pauses = pauses_without_storage(cluster, vm)
-    yield tr("Waits for storage"), format_seconds(storage_pause_seconds(cluster, vm)) if pauses else tr("No")
+        resiliency = format_seconds(vm.resiliency_seconds) if vm.resiliency_seconds else tr("Cluster default")
+        yield tr("Waits for an isolated node"), resiliency
+    storage_wait = tr("No")
+    if pauses_without_storage(cluster, vm):
+        storage_wait = format_seconds(storage_pause_seconds(cluster, vm))
+    yield tr("Waits for storage"), storage_wait
 
 
 def place_of(record: Node | San) -> str:
@@ -251,7 +259,8 @@ def place_of(record: Node | San) -> str:
 
 def site_text(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return where a VM runs, and the site of its storage if that differs."""
-    node, stored = cluster.nodes[vm.owner], storage_site(cluster, vm)
+    node = cluster.nodes[vm.owner]
+    stored = storage_site(cluster, vm)
     if not stored or stored == node.site:
         return place_of(node)
     return tr("{place}, stored in {site}", place=place_of(node), site=stored)
@@ -278,8 +287,8 @@ def following_text(cluster: Cluster, vm: VirtualMachine) -> str:
 def place_title(place: FaultDomain) -> str:
     """Return the kind and location of a place: `Rack in North`."""
     kind = tr(_KINDS[place.kind])
-    around = ", ".join(one for one in (place.site, place.rack) if one and one != place.name)
-    return tr("{kind} in {place}", kind=kind, place=around) if around else kind
+    parents = ", ".join(name for name in (place.site, place.rack) if name and name != place.name)
+    return tr("{kind} in {place}", kind=kind, place=parents) if parents else kind
 
 
 def place_state(cluster: Cluster, place: FaultDomain) -> str:
@@ -295,12 +304,17 @@ def place_tint(cluster: Cluster, place: FaultDomain) -> str:
     """Return the tint of a place: `bad` if all of it has failed, `warning` if part of it has."""
     works = [cluster.nodes[node].is_up for node in nodes_in(cluster, place)]
     works += [cluster.sans[san].up for san in sans_in(cluster, place)]
-    return "muted" if all(works) else "warning" if any(works) else "bad"
+    if all(works):
+        return "muted"
+    if any(works):
+        return "warning"
+    return "bad"
 
 
 def place_contents(cluster: Cluster, place: FaultDomain) -> str:
     """Count the nodes, VMs and storage systems in a place."""
-    nodes, sans = nodes_in(cluster, place), len(sans_in(cluster, place))
+    nodes = nodes_in(cluster, place)
+    sans = len(sans_in(cluster, place))
     vms = sum(len(cluster.vms_on(node)) for node in nodes)
     parts = [
         counted(len(nodes), "{count} node", "{count} nodes"),

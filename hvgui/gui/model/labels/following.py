@@ -35,7 +35,8 @@ def kind_text(status: FollowingStatus) -> str:
 
 def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
     """Return what the band says now."""
-    sentences = [tr("{name}, changes allowed." if bridge.takes_changes else "{name}, read only.", name=status.cluster)]
+    template = "{name}, changes allowed." if bridge.takes_changes else "{name}, read only."
+    sentences = [tr(template, name=status.cluster)]
     if bridge.timeline is not None and bridge.timeline.looking_at_ns is not None:
         sentences.append(tr("You are viewing {moment}.", moment=clock_text(bridge.timeline.looking_at_ns)))
     if status.is_replay:
@@ -48,8 +49,12 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
     sentences.append(tr("Last reading {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
     if status.recorded_from_ns is not None and not status.why_not_recording:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
-        since = tr("Recorded since {moment}.", moment=clock_text(status.recorded_from_ns).rpartition(":")[0])
-        sentences.append(since if days < 2 else tr("The last {span} are recorded.", span=span_text(days)))
+        if days < 2:
+            sentences.append(
+                tr("Recorded since {moment}.", moment=clock_text(status.recorded_from_ns).rpartition(":")[0])
+            )
+        else:
+            sentences.append(tr("The last {span} are recorded.", span=span_text(days)))
     return FollowingText(kind_text(status), " ".join(sentences), trouble_text(status))
 
 
@@ -57,9 +62,13 @@ def trouble_text(status: FollowingStatus) -> str:
     """Return what is wrong with the readings or their recording, or an empty string."""
     if status.is_replay:
         return ""
-    lost = "" if status.is_connected else tr("No connection. You see the last known state, and hvgui keeps trying.")
-    not_recorded = tr("Not recording: {why}", why=status.why_not_recording) if status.why_not_recording else ""
-    sentences = (lost, status.trouble or status.why_settings_unread, not_recorded, status.about_clock)
+    sentences = []
+    if not status.is_connected:
+        sentences.append(tr("No connection. You see the last known state, and hvgui keeps trying."))
+    sentences.append(status.trouble or status.why_settings_unread)
+    if status.why_not_recording:
+        sentences.append(tr("Not recording: {why}", why=status.why_not_recording))
+    sentences.append(status.about_clock)
     return " ".join(filter(None, sentences))
 
 
@@ -70,7 +79,9 @@ def age_text(age_ns: int) -> str:
         return tr("{count} s", count=seconds)
     if seconds < 7_200:
         return tr("{count} min", count=seconds // 60)
-    return tr("{count} h", count=seconds // 3_600) if age_ns < 2 * DAY_NS else span_text(age_ns / DAY_NS)
+    if age_ns < 2 * DAY_NS:
+        return tr("{count} h", count=seconds // 3_600)
+    return span_text(age_ns / DAY_NS)
 
 
 def silence_text(since_ns: int, now_ns: int) -> str:
@@ -93,7 +104,8 @@ def unless_unread(state: tuple[str, str], *, is_unread: bool) -> tuple[str, str]
 
 def read_ago_text(cluster: Cluster, part: LastKnown, now_ns: int) -> str:
     """Return when an old fact was read: `12 min ago`. A lab's clock says nothing about that, so it gets the date."""
-    read, now = part.date, cluster.calendar.moment(now_ns)
+    read = part.date
+    now = cluster.calendar.moment(now_ns)
     if read is None:
         return tr("earlier")
     if is_simulated() or now is None:

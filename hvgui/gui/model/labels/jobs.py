@@ -13,5 +13,7 @@ def solve_first() -> str:
 
 def format_time_left(seconds: float) -> str:
     """Return a duration for a countdown: whole seconds, and at least one."""
-    whole = max(1, round(seconds))
-    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)
+    whole_seconds = max(1, round(seconds))
+    if whole_seconds < 60:
+        return tr("{count} s", count=whole_seconds)
+    return format_seconds(whole_seconds)

@@ -58,7 +58,9 @@ def link_look(cluster: Cluster, link: Link) -> tuple[str, str]:
         return ("plug-off", "bad")
     if is_link_unread(cluster, link):
         return ("plug-connected", "warning")
-    return ("heartbeat", "warning") if link.heartbeat_loss else ("plug-connected", "good")
+    if link.heartbeat_loss:
+        return ("heartbeat", "warning")
+    return ("plug-connected", "good")
 
 
 def network_state(cluster: Cluster, network: NetworkId) -> str:
@@ -88,8 +90,10 @@ def network_tint(cluster: Cluster, network: NetworkId) -> str:
 def partition_sides(cluster: Cluster, network: Network) -> tuple[tuple[str, ...], ...]:
     """Return the names of the nodes on each side of a partition. Nodes that are in no group form the last side."""
     grouped = {node for group in network.partition for node in group}
-    rest = tuple(node for node in cluster.nodes if node not in grouped)
-    groups = (*network.partition, *((rest,) if rest else ()))
+    ungrouped = tuple(node for node in cluster.nodes if node not in grouped)
+    groups = list(network.partition)
+    if ungrouped:
+        groups.append(ungrouped)
     return tuple(tuple(cluster.nodes[node].name for node in group if node in cluster.nodes) for group in groups)
 
 
@@ -102,10 +106,10 @@ def partition_text(cluster: Cluster, network: Network) -> str:
 
 def switch_of(cluster: Cluster, ref: Ref) -> VirtualSwitch:
     """Return the switch that is selected in the tree. Raises LookupError if it was deleted."""
-    found = record_of(cluster, ref)
-    if not isinstance(found, VirtualSwitch):
+    record = record_of(cluster, ref)
+    if not isinstance(record, VirtualSwitch):
         raise LookupError(f"no virtual switch {ref.number}")
-    return found
+    return record
 
 
 def lacking_nodes(cluster: Cluster, switch: VirtualSwitch) -> tuple[str, ...]:
@@ -116,15 +120,18 @@ def lacking_nodes(cluster: Cluster, switch: VirtualSwitch) -> tuple[str, ...]:
 def switch_state(cluster: Cluster, ref: Ref) -> str:
     """Return the switch's type, or on how many nodes it exists if some don't have it."""
     switch = switch_of(cluster, ref)
-    lacking, every = len(lacking_nodes(cluster, switch)), len(cluster.nodes)
+    lacking = len(lacking_nodes(cluster, switch))
+    node_count = len(cluster.nodes)
     if lacking:
-        return tr("On {count} of {every} nodes", count=every - lacking, every=every)
+        return tr("On {count} of {every} nodes", count=node_count - lacking, every=node_count)
     return tr(KIND_TEXTS[switch.kind])
 
 
 def switch_tint(cluster: Cluster, ref: Ref) -> str:
     """Return the tint of the switch's icon."""
-    return "warning" if lacking_nodes(cluster, switch_of(cluster, ref)) else "text"
+    if lacking_nodes(cluster, switch_of(cluster, ref)):
+        return "warning"
+    return "text"
 
 
 def connection_text(cluster: Cluster, adapter: NetworkAdapter) -> str:
@@ -132,7 +139,9 @@ def connection_text(cluster: Cluster, adapter: NetworkAdapter) -> str:
     name = switch_name(cluster, adapter)
     if not name:
         return tr("not connected")
-    return tr("{switch}, VLAN {vlan}", switch=name, vlan=adapter.vlan) if adapter.vlan else name
+    if adapter.vlan:
+        return tr("{switch}, VLAN {vlan}", switch=name, vlan=adapter.vlan)
+    return name
 
 
 def connections_of(cluster: Cluster, vm: VirtualMachine) -> str:

@@ -65,7 +65,9 @@ def is_joining(cluster: Cluster, node: Node) -> bool:
 
 def as_shown(cluster: Cluster, node: Node) -> Node:
     """Return a node for its labels. Its record alone doesn't tell joining from waiting for quorum."""
-    return replace(node, state=NodeState.JOINING) if is_joining(cluster, node) else node
+    if is_joining(cluster, node):
+        return replace(node, state=NodeState.JOINING)
+    return node
 
 
 def _condition(node: Node) -> _Condition | None:
@@ -147,19 +149,28 @@ def grouped_nodes(nodes: list[Node]) -> Iterator[tuple[str, int, list[Node]]]:
         yield "", 0, nodes
         return
     groups: dict[FaultDomain, list[Node]] = {}
-    for node in sorted(nodes, key=lambda one: (one.rack, one.id)):
-        groups.setdefault(FaultDomain(node.site, "" if by_site else node.rack), []).append(node)
+    for node in sorted(nodes, key=lambda node: (node.rack, node.id)):
+        rack = "" if by_site else node.rack
+        groups.setdefault(FaultDomain(node.site, rack), []).append(node)
+    kind = "Site" if by_site else "Rack"
     for place, members in sorted(groups.items()):
         name = place.site if by_site else place.rack
-        kind, none = ("Site", "No site") if by_site else ("Rack", "No rack")
-        title = name if name.casefold().startswith(kind.casefold()) else f"{tr(kind)} {name}"
-        yield (title, place_ref(place).number, members) if name else (tr(none), 0, members)
+        if not name:
+            yield tr("No site" if by_site else "No rack"), 0, members
+        elif name.casefold().startswith(kind.casefold()):
+            yield name, place_ref(place).number, members
+        else:
+            yield f"{tr(kind)} {name}", place_ref(place).number, members
 
 
 def misconfiguration_text(cluster: Cluster, node: Node) -> str:
     """List how a node is misconfigured or differs from the others: `firewall, driver`."""
-    wrong = [tr(what.value) for what in Misconfiguration if is_misconfigured(cluster, node, what)]
-    return ", ".join(wrong) or tr("none")
+    names = [
+        tr(misconfiguration.value)
+        for misconfiguration in Misconfiguration
+        if is_misconfigured(cluster, node, misconfiguration)
+    ]
+    return ", ".join(names) or tr("none")
 
 
 def virtualization_text(node: Node) -> str:
@@ -192,10 +203,10 @@ def what_was_interrupted(cluster: Cluster, moves: Sequence[Task]) -> Iterator[st
     moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
     paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
     noticed = {task.vm for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)}
-    for vms, words in (
+    for vms, template in (
         (stopped & cluster.vms.keys(), "{names} had to be stopped."),
         (paused, "{names} had downtime while moving."),
         (noticed, "Clients of {names} noticed a migration."),
     ):
         if vms:
-            yield tr(words, names=vm_names(cluster, list(vms)))
+            yield tr(template, names=vm_names(cluster, list(vms)))

@@ -62,23 +62,25 @@ def resiliency_text(resiliency: Resiliency, mirror_share: float) -> str:
 
 def drive_title(drive: Drive) -> str:
     """Return what kind of drive it is: `3.49 TB SSD`, or `1.46 TB NVMe cache`."""
-    words = "{size} {media} cache" if drive.is_cache else "{size} {media}"
-    return tr(words, size=format_bytes(drive.size_bytes), media=MEDIA_TITLES[drive.media])
+    template = "{size} {media} cache" if drive.is_cache else "{size} {media}"
+    return tr(template, size=format_bytes(drive.size_bytes), media=MEDIA_TITLES[drive.media])
 
 
 def missing_bytes(pool: StoragePool) -> dict[DriveKey, float]:
     """Return what remains to be copied to each drive. Number 0 stands for all drives of a node."""
-    found: dict[DriveKey, float] = {}
+    bytes_by_drive: dict[DriveKey, float] = {}
     for volume in pool.volumes:
         for repair in volume.repairs:
             key = (repair.node, repair.drive)
-            found[key] = found.get(key, 0.0) + repair.left_bytes
-    return found
+            bytes_by_drive[key] = bytes_by_drive.get(key, 0.0) + repair.left_bytes
+    return bytes_by_drive
 
 
 def drives_text(cluster: Cluster) -> dict[DriveKey, tuple[str, str]]:
     """Return the state of each drive with its tone, for `ClusterView.of_hardware`."""
-    pool, away, missing = cluster.pool, present_outage(cluster).nodes, missing_bytes(cluster.pool)
+    pool = cluster.pool
+    away = present_outage(cluster).nodes
+    missing = missing_bytes(cluster.pool)
 
     def state(drive: Drive) -> tuple[str, str]:
         if drive.state is not DriveState.OK:
@@ -105,8 +107,10 @@ def node_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, str]:
     if not record.is_member:
         return tr("Evicted"), "bad"
     if node in present_outage(cluster).nodes:
-        if record.is_starting or not record.has_power:
-            return (tr("Joining"), "accent") if record.is_starting else (tr("Down"), "bad")
+        if record.is_starting:
+            return tr("Joining"), "accent"
+        if not record.has_power:
+            return tr("Down"), "bad"
         return tr("Suspended" if node in pool.in_maintenance else "Unavailable"), "warning"
     return _working_drives_text(pool, node)
 
@@ -118,8 +122,8 @@ def _working_drives_text(pool: StoragePool, node: NodeId) -> tuple[str, str]:
         return tr("Catching up"), "accent"
     if working == len(drives) and (weak := sum(bool(drive.warning) for drive in drives)):
         return counted(weak, "{count} drive at risk", "{count} drives at risk"), "warning"
-    words = tr("{working} of {count} drives", working=working, count=len(drives))
-    return words, "muted" if working == len(drives) else "bad"
+    text = tr("{working} of {count} drives", working=working, count=len(drives))
+    return text, "muted" if working == len(drives) else "bad"
 
 
 def repair_span(progress: RepairProgress) -> str:
@@ -127,13 +131,17 @@ def repair_span(progress: RepairProgress) -> str:
     if progress.seconds_left == inf:
         return ""
     seconds = rounded(progress.seconds_left)
-    return tr("{count} s", count=round(seconds)) if seconds < 60 else format_seconds(seconds)
+    if seconds < 60:
+        return tr("{count} s", count=round(seconds))
+    return format_seconds(seconds)
 
 
 def copied_text(progress: RepairProgress) -> str:
     """Return a repair's bytes and speed: `310 of 720 GB, 620 MB/s`."""
     copied = part_of(progress.done_bytes, progress.total_bytes)
-    return f"{copied}, {format_rate(progress.bytes_per_second)}" if progress.bytes_per_second else copied
+    if progress.bytes_per_second:
+        return f"{copied}, {format_rate(progress.bytes_per_second)}"
+    return copied
 
 
 def repair_text(progress: RepairProgress) -> str:
@@ -141,9 +149,13 @@ def repair_text(progress: RepairProgress) -> str:
     if not progress.bytes_per_second:
         return tr("Waiting, {size} to copy", size=format_bytes(progress.total_bytes - progress.done_bytes))
     span = repair_span(progress)
-    return tr("{copied}, about {span} left", copied=copied_text(progress), span=span) if span else copied_text(progress)
+    if span:
+        return tr("{copied}, about {span} left", copied=copied_text(progress), span=span)
+    return copied_text(progress)
 
 
 def repair_share(progress: RepairProgress) -> float:
     """Return how much of a repair is done, from 0 to 1."""
-    return progress.done_bytes / progress.total_bytes if progress.total_bytes else 0.0
+    if progress.total_bytes:
+        return progress.done_bytes / progress.total_bytes
+    return 0.0

@@ -63,7 +63,9 @@ def tpm_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[_Row, ...]:
     if Topic.UNMATCHED_TPMS in topics:
         value: str = _toned(tr("Enabled, but its own node lacks the certificates"))
     elif not vm.tpm_guardians:
-        return ((tr("Virtual TPM"), tr("Its guardians weren't read")),) if Topic.VIRTUAL_TPMS in topics else ()
+        if Topic.VIRTUAL_TPMS in topics:
+            return ((tr("Virtual TPM"), tr("Its guardians weren't read")),)
+        return ()
     elif lacking := [node.name for node in members if not can_unlock_tpm(node, vm)]:
         value = _toned(tr("Enabled; no certificates on {nodes}", nodes=list_names(lacking)))
     elif any(node.tpm_certificates is None for node in members):
@@ -76,12 +78,16 @@ def tpm_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[_Row, ...]:
 def protection_rows(vm: VirtualMachine) -> tuple[_Row, ...]:
     """Return a row for each fact that was read. Empty: there is nothing to show."""
     protection = vm.protection
-    rows = [] if protection.replication is None else list(_replication_rows(vm, protection.replication))
+    rows: list[_Row] = []
+    if protection.replication is not None:
+        rows += _replication_rows(vm, protection.replication)
     if protection.is_unreplicated:
         rows.append((tr("Replication"), tr("Not enabled")))
     if protection.backup_age_seconds is not None:
         age = _before_reading(protection.backup_age_seconds)
-        rows.append((tr("Last backup"), _toned(age) if protection.backup_age_seconds > RECENT_BACKUP_SECONDS else age))
+        if protection.backup_age_seconds > RECENT_BACKUP_SECONDS:
+            age = _toned(age)
+        rows.append((tr("Last backup"), age))
     return (*rows, *_leftover_rows(vm))
 
 
@@ -95,14 +101,18 @@ def _replication_rows(vm: VirtualMachine, replication: Replication) -> Iterator[
         is_primary = replication.role is ReplicationRole.PRIMARY
         yield tr("Replica server") if is_primary else tr("Primary server"), replication.partner
     if replication.state is not None:
-        state, tone = tr(_STATES[replication.state]), _TONES.get(replication.state)
+        state = tr(_STATES[replication.state])
+        tone = _TONES.get(replication.state)
         yield tr("Replication state"), _toned(state, tone) if tone else state
     if replication.health is not None:
-        health, tone = tr(replication.health.name.capitalize()), _TONES.get(replication.health)
+        health = tr(replication.health.name.capitalize())
+        tone = _TONES.get(replication.health)
         yield tr("Replication health"), _toned(health, tone) if tone else health
     if replication.age_seconds is not None:
         age = _before_reading(replication.age_seconds)
-        yield tr("Last replicated"), _toned(tr("Overdue: {age}", age=age)) if is_lagging(vm, replication) else age
+        if is_lagging(vm, replication):
+            age = _toned(tr("Overdue: {age}", age=age))
+        yield tr("Last replicated"), age
     if replication.frequency_seconds is not None:
         yield tr("Frequency"), age_text(replication.frequency_seconds)
     if disks := unreplicated_disks(vm):

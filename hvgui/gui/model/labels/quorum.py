@@ -38,14 +38,15 @@ def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ..
 
 def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
     """Return what would be lost, and a warning if no vote would be left to spare."""
-    requests = _single(cluster, requests)
-    changed = _changed(cluster, requests)
+    requests = _expanded(cluster, requests)
+    changed = _cluster_after(cluster, requests)
     if changed is None:
         return []
-    before, after = quorum_status(cluster), quorum_status(changed)
-    remarks = [Remark(Rating.BAD, sentence) for sentence in _of_quorum(cluster, changed, before, after)]
+    before = quorum_status(cluster)
+    after = quorum_status(changed)
+    remarks = [Remark(Rating.BAD, sentence) for sentence in _quorum_losses(cluster, changed, before, after)]
     if before.active and after.active:
-        tally = _counted_again(changed, after)
+        tally = _tally_after_dynamic_quorum(changed, after)
         if tally.spare == 0 and before.tally.spare > 0:
             remarks.append(Remark(Rating.WARNING, tr("The cluster will keep running with {tally}.", tally=tally)))
     return remarks
@@ -53,22 +54,31 @@ def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Re
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
     """Return whether nodes other than the requested ones would leave the cluster."""
-    changed = _changed(cluster, _single(cluster, requests))
+    changed = _cluster_after(cluster, _expanded(cluster, requests))
     return changed is not None and bool(_cut_off(changed, quorum_status(cluster), quorum_status(changed)))
 
 
-def _single(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
+def _expanded(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
     """Return the requests, with each site or rack failure expanded into failures of everything in it."""
-    return [part for one in requests for part in (one.parts(cluster) if isinstance(one, FailPlace) else (one,))]
+    expanded: list[Request] = []
+    for request in requests:
+        if isinstance(request, FailPlace):
+            expanded += request.parts(cluster)
+        else:
+            expanded.append(request)
+    return expanded
 
 
-def _changed(cluster: Cluster, requests: Sequence[Request]) -> Cluster | None:
+def _cluster_after(cluster: Cluster, requests: Sequence[Request]) -> Cluster | None:
     """Return the cluster after the requests, or None if they don't affect membership."""
     changed: Cluster | None = None
     # There may be thousands of requests for VMs, which are slow to match against each kind below.
-    for request in (one for one in requests if "vm" not in one.__struct_fields__):
+    for request in requests:
+        if "vm" in request.__struct_fields__:
+            continue
         for record in _records(cluster if changed is None else changed, request):
-            changed = cluster.fork() if changed is None else changed
+            if changed is None:
+                changed = cluster.fork()
             changed.put(record)
     return changed
 
@@ -86,8 +96,8 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
         case MisconfigureNode():
             yield request.changed(cluster)
         case EvictNode():
-            gone = replace(cluster.nodes[request.node], state=NodeState.DOWN, is_member=False)
-            yield from _goodbye(cluster, gone)
+            evicted = replace(cluster.nodes[request.node], state=NodeState.DOWN, is_member=False)
+            yield from _records_after_leaving(cluster, evicted)
         case CutLink():
             yield replace(cluster.links[(request.node, request.network)], up=False)
         case FailLun():
@@ -98,16 +108,16 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
             yield replace(cluster.quorum, share_up=False)
 
 
-def _goodbye(cluster: Cluster, gone: Node) -> Iterator[Record]:
+def _records_after_leaving(cluster: Cluster, leaving: Node) -> Iterator[Record]:
     """With dynamic quorum, a node that leaves gracefully gives up its vote."""
     active = quorum_status(cluster).active
-    stay = [node for node in active if node != gone.id] if gone.id in active else ()
+    stay = [node for node in active if node != leaving.id] if leaving.id in active else ()
     for record in assigned_votes(cluster, stay):
-        if isinstance(record, Node) and record.id == gone.id:
-            gone = replace(gone, has_vote=record.has_vote)
+        if isinstance(record, Node) and record.id == leaving.id:
+            leaving = replace(leaving, has_vote=record.has_vote)
         else:
             yield record
-    yield gone
+    yield leaving
 
 
 def _cut_off(changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> tuple[NodeId, ...]:
@@ -115,7 +125,7 @@ def _cut_off(changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> tup
     return tuple(node for node in before.active if is_alive(changed, node) and node not in after.active)
 
 
-def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> Iterator[str]:
+def _quorum_losses(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> Iterator[str]:
     if not before.active:
         return
     if not after.active:
@@ -131,18 +141,20 @@ def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: 
         names = node_names(cluster, cut_off)
         vms = [vm for node in cut_off for vm in still_there(cluster, node)]
         seconds = isolation_seconds(cluster.profile, cluster.resiliency) if vms else 0.0
-        words = (
+        template = (
             "{names} will lose communication with the other nodes. The Cluster service will stop there, together "
             "with {vms}."
         )
         if seconds:
-            words = (
+            template = (
                 "{names} will lose communication with the other nodes. If that lasts longer than {time}, {vms} will "
                 "start on other nodes."
             )
         elif not vms:
-            words = "{names} will lose communication with the other nodes. The Cluster service will stop there."
-        yield tr(words, names=names, vms=counted(len(vms), "{count} VM", "{count} VMs"), time=format_seconds(seconds))
+            template = "{names} will lose communication with the other nodes. The Cluster service will stop there."
+        yield tr(
+            template, names=names, vms=counted(len(vms), "{count} VM", "{count} VMs"), time=format_seconds(seconds)
+        )
         paused = sum(not keeps_storage(cluster, vm) for vm in vms) if seconds else 0
         if paused:
             yield counted(
@@ -152,7 +164,7 @@ def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: 
             )
 
 
-def _counted_again(changed: Cluster, after: QuorumStatus) -> Tally:
+def _tally_after_dynamic_quorum(changed: Cluster, after: QuorumStatus) -> Tally:
     """Return the votes once dynamic quorum has distributed them among the remaining nodes, moments later."""
     then = changed.fork()
     for record in assigned_votes(then, after.active):

@@ -17,8 +17,12 @@ _STATES = {
 
 def step_state(step: CarriedStep) -> tuple[str, Rating]:
     """Return one word for how far a step has got, and its color. A cancellation that has worked is no fault."""
-    words, rating = ("Canceled", Rating.WARNING) if step.is_canceled else _STATES[step.state]
-    return tr(words), Rating.WARNING if step.has_unsettled_error else rating
+    name, rating = _STATES[step.state]
+    if step.is_canceled:
+        name = "Canceled"
+    if step.is_canceled or step.has_unsettled_error:
+        rating = Rating.WARNING
+    return tr(name), rating
 
 
 def step_text(step: CarriedStep) -> str:

@@ -34,10 +34,12 @@ def version_text(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def device_text(vm: VirtualMachine) -> str:
     """List the host devices that a VM uses."""
-    names = [
-        tr("{device} (partition)", device=one.name) if one.kind is DeviceKind.PARTITION else one.name
-        for one in vm.devices
-    ]
+    names = []
+    for device in vm.devices:
+        if device.kind is DeviceKind.PARTITION:
+            names.append(tr("{device} (partition)", device=device.name))
+        else:
+            names.append(device.name)
     return ", ".join(names) or tr("None")
 
 
@@ -55,13 +57,14 @@ def release_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str],
 
 def upgrade_text(cluster: Cluster) -> str:
     """Describe the progress of a rolling upgrade. Empty if none is in progress."""
-    release, nodes = next_release(capabilities(cluster.profile)), members(cluster)
+    release = next_release(capabilities(cluster.profile))
+    nodes = members(cluster)
     done = sum(has_next(cluster, node) for node in nodes)
     if release is None or not done:
         return ""
     if done < len(nodes):
-        words = tr("{done} of {all} nodes run Windows Server {release}.")
-        return words.format(done=done, all=len(nodes), release=release.name)
+        template = tr("{done} of {all} nodes run Windows Server {release}.")
+        return template.format(done=done, all=len(nodes), release=release.name)
     return tr("All nodes run Windows Server {release}. Update the functional level.", release=release.name)
 
 

@@ -19,9 +19,10 @@ def remarks_of(problems: Sequence[Problem], worse: Assessment) -> Iterator[Remar
     for problem in problems:
         if not (problem.code == "kept-apart" and "anti-affinity" in codes):
             yield Remark(_rating_of(problem), str(problem), problem.code)
-    is_told = not codes.isdisjoint(_OF_CLASSES)
-    untold = tuple(found for found in worse.statements if not (is_told and found.code == "class-broken"))
-    yield from forecast_remarks(Assessment(untold))
+    statements = worse.statements
+    if not codes.isdisjoint(_OF_CLASSES):
+        statements = tuple(statement for statement in statements if statement.code != "class-broken")
+    yield from forecast_remarks(Assessment(tuple(statements)))
 
 
 def _rating_of(problem: Problem) -> Rating:

@@ -51,7 +51,9 @@ class SourceMark(NamedTuple):
         if not is_simulated() and self.what is not Input.MIGRATION_SPEED:
             return False
         is_pool = any(ref.kind is Kind.POOL for ref in self.refs[:1])
-        return not (is_pool or self.what in _ONLY_BY_READING or (self.what in _ONE_AT_A_TIME and len(self.refs) > 1))
+        if is_pool or self.what in _ONLY_BY_READING:
+            return False
+        return self.what not in _ONE_AT_A_TIME or len(self.refs) <= 1
 
 
 class SourcedText(str):
@@ -65,9 +67,10 @@ class SourcedText(str):
     @classmethod
     def of(cls, text: str, marks: tuple[SourceMark, ...], *, is_only_marks: bool = False) -> SourcedText:
         """Return the text with its marks."""
-        made = cls(text)
-        made.marks, made.is_only_marks = marks, is_only_marks
-        return made
+        sourced_text = cls(text)
+        sourced_text.marks = marks
+        sourced_text.is_only_marks = is_only_marks
+        return sourced_text
 
 
 def marks_of(value: str) -> tuple[SourceMark, ...]:
@@ -92,8 +95,12 @@ def sourced(text: str, cluster: Cluster, what: Input, subject: Subject) -> str:
 
 def explanation_of(source: Source, hows: Sequence[str] = ()) -> str:
     """Return `Measured: a week of history.`"""
-    how = "; ".join((*hows[:_MAX_HOWS], *(("...",) if len(hows) > _MAX_HOWS else ())))
-    return f"{tr(_MEANINGS[source])}: {how.removesuffix('.')}." if how else f"{tr(_MEANINGS[source])}."
+    how = "; ".join(hows[:_MAX_HOWS])
+    if len(hows) > _MAX_HOWS:
+        how += "; ..."
+    if how:
+        return f"{tr(_MEANINGS[source])}: {how.removesuffix('.')}."
+    return f"{tr(_MEANINGS[source])}."
 
 
 _MAX_VMS_COUNTED = 1_000
@@ -106,7 +113,7 @@ def source_rows(cluster: Cluster, owner: object) -> _Rows:
     """Return what a cluster rests on, as properties. They are kept for `owner` until an input changes."""
     if not cluster.sources.origins:
         return ()
-    about = (
+    inputs = (
         [(vm.name, vm.load, vm.memory, vm.vcpus, vm.clients, len(vm.disks)) for vm in cluster.vms.values()],
         [(node.memory_bytes, node.root_reserve_bytes, node.processor) for node in cluster.nodes.values()],
         [volume.size_bytes for volume in cluster.volumes.values()],
@@ -118,14 +125,14 @@ def source_rows(cluster: Cluster, owner: object) -> _Rows:
             cluster.sources,
         ),
     )
-    if owner not in _tables or _tables[owner][0] != about:
+    if owner not in _tables or _tables[owner][0] != inputs:
         rows = []
         for what, groups in source_table(cluster.record()).items():
             marks = tuple(_mark_of_group(cluster, what, group) for group in groups)
             text = ", ".join(mark.text for mark in marks)
             accuracy = accuracy_line(cluster) if what is Input.MIGRATION_SPEED else ""
             rows.append((tr(what.title), SourcedText.of(accuracy or text, marks, is_only_marks=not accuracy)))
-        _tables[owner] = about, tuple(rows)
+        _tables[owner] = inputs, tuple(rows)
     return _tables[owner][1]
 
 
@@ -139,17 +146,26 @@ def source_marks(cluster: Cluster) -> Iterator[tuple[SourceMark, ...]]:
 
 def with_guesses(brief: Brief, cluster: Cluster) -> Brief:
     """Return an answer whose link to what it rests on also lists the inputs that weren't read or measured."""
-    is_large = len(cluster.vms) > _MAX_VMS_COUNTED
-    table = source_table(cluster.record()) if cluster.sources.origins and not is_large else {}
-    guesses = tuple(
-        f"{tr(what.title)}: {', '.join(group.text for group in groups)}."
-        for what, groups in table.items()
-        if any(group.source.is_guess for group in groups)
-    )
-    if is_large and cluster.sources.origins:
-        guesses = (tr("The cluster's Health tab says which inputs are estimated or assumed."),)
-    details = (Detail(RESTS_ON, (*old.lines, *guesses)) if old.link == RESTS_ON else old for old in brief.details)
+    guesses = _guessed_inputs(cluster)
+    details = []
+    for detail in brief.details:
+        if detail.link == RESTS_ON:
+            details.append(Detail(RESTS_ON, (*detail.lines, *guesses)))
+        else:
+            details.append(detail)
     return replace(brief, details=tuple(details))
+
+
+def _guessed_inputs(cluster: Cluster) -> list[str]:
+    if not cluster.sources.origins:
+        return []
+    if len(cluster.vms) > _MAX_VMS_COUNTED:
+        return [tr("The cluster's Health tab says which inputs are estimated or assumed.")]
+    return [
+        f"{tr(what.title)}: {', '.join(group.text for group in groups)}."
+        for what, groups in source_table(cluster.record()).items()
+        if any(group.source.is_guess for group in groups)
+    ]
 
 
 def _mark_of_group(cluster: Cluster, what: Input, group: SourceGroup) -> SourceMark:

@@ -98,9 +98,11 @@ VM_ICONS = {
 }
 """Name and tint of the icon of each state. The state is always shown as text as well."""
 MIGRATING_ICON = ("transfer", "accent")
-TEMPLATE, TEMPLATE_ICON = "Template", ("template", "muted")
+TEMPLATE = "Template"
+TEMPLATE_ICON = ("template", "muted")
 """The state of a template, and its icon."""
-UNMONITORED, UNMONITORED_ICON = "Unmonitored", ("filled-player-play", "warning")
+UNMONITORED = "Unmonitored"
+UNMONITORED_ICON = ("filled-player-play", "warning")
 """The state of a VM that runs on an isolated node, and its icon."""
 CONFLICT_ICON = ("alert-triangle", "warning")
 """For a running VM that has the same computer name and SID as another running VM in its network."""
@@ -157,8 +159,10 @@ def size_or_dash(size_bytes: float) -> str:
 
 def part_of(part_bytes: float, whole_bytes: float) -> str:
     """Return `6.2 of 10 TB`, or `512 GB of 10 TB` if the units differ."""
-    part, whole = format_bytes(part_bytes), format_whole_bytes(whole_bytes, part_bytes)
-    return tr("{part} of {whole}", part=part.removesuffix(whole[whole.index(" ") :]), whole=whole)
+    part = format_bytes(part_bytes)
+    total = format_whole_bytes(whole_bytes, part_bytes)
+    unit = total[total.index(" ") :]
+    return tr("{part} of {whole}", part=part.removesuffix(unit), whole=total)
 
 
 def rate_or_dash(bytes_per_second: float) -> str:

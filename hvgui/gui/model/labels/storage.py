@@ -72,7 +72,9 @@ def volumes_text(cluster: Cluster) -> dict[VolumeId, tuple[str, str]]:
 
 def coordinator_text(cluster: Cluster, volume: Volume) -> str:
     """Return the coordinator of a volume in words, or the server of a file share."""
-    return volume.share[2:].partition("\\")[0] if volume.share else node_name(cluster, volume.coordinator)
+    if volume.share:
+        return volume.share[2:].partition("\\")[0]
+    return node_name(cluster, volume.coordinator)
 
 
 def lun_text(cluster: Cluster, lun: Lun) -> tuple[str, str]:
@@ -130,7 +132,9 @@ def lun_path(cluster: Cluster, lun: Lun) -> str:
     paths = (disk.path for vm in cluster.vms_on_lun(lun.id) for disk in cluster.vms[vm].disks if disk.lun == lun.id)
     path = next((path for path in paths if path), "")
     if not path:
-        return "" if lun.use is LunUse.WITNESS or is_imported(cluster) else lun_root(lun.id)
+        if lun.use is LunUse.WITNESS or is_imported(cluster):
+            return ""
+        return lun_root(lun.id)
     drive, *folders = path.split("\\")
     return drive if drive != "C:" else "\\".join((drive, *folders[:2]))
 

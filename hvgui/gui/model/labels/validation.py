@@ -33,7 +33,7 @@ TONES = {Verdict.SUCCESS: "good", Verdict.WARNING: "warning", Verdict.FAILED: "b
 
 def counted_verdicts(counts: Mapping[Verdict, int]) -> str:
     """Return how many tests had each result: `37 succeeded, 2 have warnings`."""
-    return ", ".join(counted(counts[one], *COUNTED_VERDICTS[one]) for one in Verdict if counts.get(one))
+    return ", ".join(counted(counts[verdict], *COUNTED_VERDICTS[verdict]) for verdict in Verdict if counts.get(verdict))
 
 
 def view_report(path: Path) -> str:

@@ -68,7 +68,9 @@ def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
         return tr(UNMONITORED)
     if is_assumed_off(cluster, vm) or _is_assumed_failed(cluster, vm):
         return tr("{state} (assumed)", state=vm_state(vm))
-    return tr("{state} (last known)", state=vm_state(vm)) if is_last_known(cluster, vm) else vm_state(vm)
+    if is_last_known(cluster, vm):
+        return tr("{state} (last known)", state=vm_state(vm))
+    return vm_state(vm)
 
 
 def _is_assumed_failed(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -114,12 +116,18 @@ def vm_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
     if vm.is_template or is_pending(vm):
         return TEMPLATE_ICON if vm.is_template else PENDING_ICON
     if shows_unmonitored(cluster, vm):
-        if is_last_known(cluster, vm):
-            return "help", "warning"
-        return UNMONITORED_ICON if vm.is_running else (VM_ICONS[vm.state][0], "warning")
+        return _unmonitored_icon(cluster, vm)
     if is_last_known(cluster, vm):
         return "help", "muted"
     return CONFLICT_ICON if is_in_conflict(cluster, vm) else VM_ICONS[vm.state]
+
+
+def _unmonitored_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
+    if is_last_known(cluster, vm):
+        return "help", "warning"
+    if vm.is_running:
+        return UNMONITORED_ICON
+    return VM_ICONS[vm.state][0], "warning"
 
 
 def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
@@ -167,31 +175,33 @@ def pass_text(progress: MigrationProgress) -> str:
     if left_bytes is None:
         return tr("{left} left", left=format_bytes(progress.rest_bytes))
     changed_bytes = progress.remaining_memory_bytes - left_bytes
-    words = "{left} of {whole} left"
+    template = "{left} of {whole} left"
     if changed_bytes > progress.pass_memory_bytes // 100:
-        words = "{left} of {whole} left, and {changed} changed again"
+        template = "{left} of {whole} left, and {changed} changed again"
     whole = format_bytes(progress.pass_memory_bytes)
-    return tr(words, left=format_bytes(left_bytes), whole=whole, changed=format_bytes(max(0, changed_bytes)))
+    return tr(template, left=format_bytes(left_bytes), whole=whole, changed=format_bytes(max(0, changed_bytes)))
 
 
 def rough_time_left(progress: MigrationProgress | None) -> str:
     """Return the remaining time as text that rarely changes: `About 10 s left`. Empty if unknown."""
     if progress is None or progress.seconds_left_low is None:
         return ""
-    low = _whole(progress.seconds_left_low)
+    low = _rounded_span(progress.seconds_left_low)
     if progress.seconds_left_high is None:
         return tr("{low} left, or longer", low=low)
-    high = _whole(progress.seconds_left_high)
+    high = _rounded_span(progress.seconds_left_high)
     if progress.seconds_left_high - progress.seconds_left_low <= max(_STEP_SECONDS, progress.seconds_left_high / 5):
         return tr("About {span} left", span=high)
     return tr("{low} to {high} left", low=low, high=high)
 
 
-def _whole(seconds: float) -> str:
+def _rounded_span(seconds: float) -> str:
     """Round to whole seconds, or to steps of five from a minute up."""
     step = 1 if seconds < 60 else _STEP_SECONDS
-    whole = max(1, round(seconds / step) * step)
-    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)
+    rounded = max(1, round(seconds / step) * step)
+    if rounded < 60:
+        return tr("{count} s", count=rounded)
+    return format_seconds(rounded)
 
 
 def elapsed(cluster_view: ClusterView, task: Task) -> str:
@@ -240,7 +250,7 @@ def conflict_text(cluster: Cluster, vm: VirtualMachine) -> str:
         "The computer name {name} and the SID are also used by {others} in the same network. Generalize the "
         "guest with Sysprep, or shut it down.",
         name=computer_name_of(vm),
-        others=_named(cluster, duplicate_guests(cluster, vm)),
+        others=_names_of(cluster, duplicate_guests(cluster, vm)),
     )
 
 
@@ -248,7 +258,7 @@ def conflict_in_short(cluster: Cluster, vm: VirtualMachine) -> str:
     """Describe the conflict briefly. Empty if there is none."""
     if not is_in_conflict(cluster, vm):
         return ""
-    return tr("same computer name and SID as {others}", others=_named(cluster, duplicate_guests(cluster, vm)))
+    return tr("same computer name and SID as {others}", others=_names_of(cluster, duplicate_guests(cluster, vm)))
 
 
 def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -256,7 +266,7 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
     others = copies_of(cluster, vm)
     if not others:
         return ""
-    named = _named(cluster, others)
+    named = _names_of(cluster, others)
     if is_in_conflict(cluster, vm):
         return tr("{others} (conflict with those that are running in the same network)", others=named)
     return tr("{others} (run Sysprep before both run in the same network)", others=named)
@@ -271,7 +281,9 @@ def guest_system(guest: Guest) -> str:
     """Return a guest's operating system, or that it is unknown."""
     if not guest.is_system_assumed:
         return guest.system
-    return tr("Unknown (simulated as {system})", system=guest.system) if is_simulated() else tr("Unknown")
+    if is_simulated():
+        return tr("Unknown (simulated as {system})", system=guest.system)
+    return tr("Unknown")
 
 
 def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
@@ -279,12 +291,13 @@ def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str]
     copies = copy_text(cluster, vm)
     if is_imported(cluster) and not copies:
         return ()  # An inventory has neither, and the lab's own would pass for the real ones.
-    return (
-        (tr("Computer name"), computer_name_of(vm)),
-        *(((tr("SID"), sid_of(vm)),) if not is_imported(cluster) and has_sid(vm) else ()),
-        *(((tr("Same installation as"), copies),) if copies else ()),
-    )
+    rows = [(tr("Computer name"), computer_name_of(vm))]
+    if not is_imported(cluster) and has_sid(vm):
+        rows.append((tr("SID"), sid_of(vm)))
+    if copies:
+        rows.append((tr("Same installation as"), copies))
+    return tuple(rows)
 
 
-def _named(cluster: Cluster, vms: tuple[VmId, ...]) -> str:
-    return list_names([cluster.vms[one].name for one in vms], 5)
+def _names_of(cluster: Cluster, vms: tuple[VmId, ...]) -> str:
+    return list_names([cluster.vms[vm].name for vm in vms], 5)
