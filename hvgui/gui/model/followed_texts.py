@@ -50,7 +50,9 @@ FOLLOWED_TEXTS = {
     "Trying it on a copy of the lab...": "Trying it in a simulation...",
     "Trying the options on copies of the lab...": "Trying the options in simulations...",
     "It couldn't be tried on a copy of the lab.": "It couldn't be tried in a simulation.",
-    "It's tried on a copy, so the lab isn't changed.": "It's tried in a simulation, so the cluster isn't changed.",
+    "The option is tried on a copy, so the lab isn't changed. Capacity then lists it with the others.": (
+        "The option is tried in a simulation, so the cluster isn't changed. Capacity then lists it with the others."
+    ),
     "Simulates the failure of this node on a copy of the lab, and shows what happens to each VM.": (
         "Simulates the failure of this node, and shows what happens to each VM. The cluster isn't changed."
     ),

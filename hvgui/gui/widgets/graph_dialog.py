@@ -167,6 +167,9 @@ class GraphDialog(SecondaryWindow):
         """Prepare the dialog if `fill_in` hasn't."""
         if visible and self.form_area.widget() is None:
             self.prepare()
+        if visible:
+            # Long names or a wide font may need more than the usual width.
+            self.form_area.setFixedWidth(max(self.form_area.width(), self.page.minimumSizeHint().width()))
         super().setVisible(visible)
 
     def showEvent(self, event: QShowEvent) -> None:

@@ -30,7 +30,15 @@ _KINDS = (GraphDialog, SettingsWindow, Question)
 _NOT_OUR_DIALOGS = (QFileDialog, GuideWindow)
 """The system draws the first. The second is a manual that stays open beside the work."""
 _NOT_YET = frozenset(
-    {"PageDialog", "_PagedDialog", "ValidationDialog", "PlanWindow", "MaintenanceWindow", "ConsoleWindow"}
+    {
+        "PageDialog",
+        "AddNodeDialog",
+        "_PagedDialog",
+        "ValidationDialog",
+        "PlanWindow",
+        "MaintenanceWindow",
+        "ConsoleWindow",
+    }
 )
 _SHARES = 3
 

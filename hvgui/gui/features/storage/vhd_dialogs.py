@@ -66,7 +66,7 @@ class NewDiskPage(FilePage):
         self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: not self._has_parent())
         self.parent_file = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=self._has_parent)
         rows = (self.file, self.kind, self.disk_size, self.parent_file)
-        about = tr("Creates a real disk file on this computer. The lab isn't changed.")
+        about = tr("Creates a real disk file on this computer, outside the cluster.")
         super().__init__(tr("New disk file"), "new disk file", rows, verb=tr("Create"), about=about)
         self.recheck()
 
