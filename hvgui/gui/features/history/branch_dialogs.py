@@ -224,7 +224,8 @@ class BranchesDialog(FormDialog):
         if one is None:
             words = counted(len(marks), "{count} branch is selected.", "{count} branches are selected.")
         else:
-            words = undeleted or tr("{name} has {commands}.", name=one.name, commands=commands_text(one.commands))
+            template = "{name} is the current branch, and has {commands}." if lived else "{name} has {commands}."
+            words = tr(template, name=one.name, commands=commands_text(one.commands))
         self.answer.show_sentence(self._past.busy or words, Rating.IN_PROGRESS)
 
     def _allow(self, button: QPushButton, reason: str) -> None:

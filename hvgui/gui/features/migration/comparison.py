@@ -122,11 +122,11 @@ class MigrationComparison(AnswerPage):
             if request is not None:
                 side.show_message(tr("Computing..."))
                 self._asked.append((side, request, at))
-        self._ask_next()
+        self._ask_next(at_once=False)
 
-    def _ask_next(self) -> None:
+    def _ask_next(self, *, at_once: bool = True) -> None:
         if self._asked:
-            self.asker.ask_once(at_once=True)
+            self.asker.ask_once(at_once=at_once)
         else:
             self.asker.cancel()
         self.redraw()
