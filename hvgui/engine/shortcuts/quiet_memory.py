@@ -49,6 +49,8 @@ def tick(world: FastWorld) -> None:
 def next_due(world: FastWorld, latest: int) -> int:
     """Return the next second, up to `latest`, in which Dynamic Memory may affect anything else."""
     following = world.guests.tick + 1
+    if world.waiting_for_memory:
+        return following
     if not world.memory.any_can_change or _rest(world, following) is not None:
         return latest
     forecast = _forecast(world, following)

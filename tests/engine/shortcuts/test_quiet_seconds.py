@@ -16,7 +16,9 @@ from msgspec.structs import astuple
 from drawn_labs import POOL_SEEDS, SECONDS, SEEDS, drawn_lab
 from engine_world import guest
 from hvgui import Lab
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import metrics_sample
@@ -24,8 +26,9 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World
+from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from memory_labs import memory_record
+from memory_labs import dynamic_guest, memory_record
 
 
 class Watcher(Recorder):
@@ -102,6 +105,21 @@ def test_callers_without_an_interval_see_every_second() -> None:
     assert sink.seconds == 100
     assert not advance_to(world, 900 * NANOSECONDS, Recorder(), lambda: world.now_ns >= 133 * NANOSECONDS)
     assert world.now_ns == 133 * NANOSECONDS
+
+
+def test_start_that_waits_for_memory_goes_on_when_the_last_dynamic_vm_is_turned_off() -> None:
+    def events(*, shortcuts: bool) -> list[Event]:
+        vms = (dynamic_guest(0, 3000), dynamic_guest(1, 100, state=VmState.OFF, startup_mib=2048))
+        world, sink = new_world(memory_record(vms, gigabytes=4), shortcuts=shortcuts), Recorder()
+        advance_to(world, 60 * NANOSECONDS, sink)
+        assert apply(world, StartVm(VmId(1)), sink).accepted
+        assert world.waiting_for_memory
+        assert apply(world, TurnOffVm(VmId(0)), sink).accepted
+        advance_to(world, 200 * NANOSECONDS, sink)
+        assert world.cluster.vms[VmId(1)].is_running
+        return sink.events
+
+    assert events(shortcuts=True) == events(shortcuts=False)
 
 
 def _values(lab: Lab) -> list[object]:
