@@ -44,7 +44,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.failures.trial import is_down
-from hvgui.lab.maintenance.can_lose import CanLoseWatcher, tolerance, tolerance_up_to_one
+from hvgui.lab.maintenance.can_lose import CanLoseWatcher, Tolerance, tolerance, tolerance_up_to_one
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
 from hvgui.lab.maintenance.findings import new_troubles
@@ -112,7 +112,14 @@ def least_to_lose(start: World, pause: Pause, *, choices: MaintenanceChoices, en
     It ends as soon as that is none. Once the VMs have moved back, the choices don't matter anymore.
     """
     world = start.fork()
-    watcher = CanLoseWatcher(world, tolerance if enough > 1 else tolerance_up_to_one)
+
+    def judge(cluster: Cluster, time_ns: int) -> Tolerance:
+        # Pairs of nodes take most of the time. They no longer matter once a time has allowed fewer than two.
+        if min(watcher.least, enough) > 1:
+            return tolerance(cluster, time_ns)
+        return tolerance_up_to_one(cluster, time_ns)
+
+    watcher = CanLoseWatcher(world, judge)
 
     def is_known() -> bool:
         watcher.look()

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
@@ -21,8 +22,9 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.shortcuts import demand_blocks
 from hvgui.engine.state.guests import demand_in
 from hvgui.engine.state.world import World
+from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.maintenance.can_lose import rank_of, tolerance, tolerance_up_to_one
+from hvgui.lab.maintenance.can_lose import Tolerance, rank_of, tolerance, tolerance_up_to_one
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import run_night, try_seed
 from hvgui.lab.maintenance.risks import can_lose_of, least_to_lose
@@ -125,3 +127,19 @@ def test_least_to_lose_is_the_lowest_part_of_the_band(name: str, values: dict[st
     least = min(rank_of(part.nodes) for part in can_lose_of(world, lambda: None, choices=choices))
     for enough in (1, 2):
         assert least_to_lose(world, lambda: None, choices=choices, enough=enough) == min(least, enough)
+
+
+@pytest.mark.thorough
+def test_pairs_of_nodes_are_not_judged_once_fewer_than_two_can_be_lost(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = new_world(generate_cluster(5, 10, PROFILES["2022"]), 1)
+    choices = filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0, nodes_at_once=2))
+    ranks: list[float] = []
+
+    def noted_tolerance(cluster: Cluster, time_ns: int) -> Tolerance:
+        answer = tolerance(cluster, time_ns)
+        ranks.append(answer.rank)
+        return answer
+
+    monkeypatch.setattr("hvgui.lab.maintenance.risks.tolerance", noted_tolerance)
+    assert least_to_lose(world, lambda: None, choices=choices, enough=2) == 1
+    assert 0 < ranks.count(1) <= 2, "the beginning and the end of the first such time"
