@@ -26,6 +26,7 @@ can only start on their own node.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -129,8 +130,8 @@ class _PlacementRound:
     def _by_urgency(self, vms: list[VmId]) -> list[VmId]:
         """Sort VMs by the turn of their sets, then by priority, then by ID."""
         records = self._world.cluster.vms
-        in_turn = sorted(vms)
-        in_turn.sort(key=lambda vm: -records[vm].priority if vm in records else 0)
+        priorities = {vm: records[vm].priority if vm in records else 0 for vm in vms}
+        in_turn = sorted(sorted(vms), key=priorities.__getitem__, reverse=True)
         if self._world.cluster.group_sets.sets:
             # A turn depends on those that were asked for before it if sets wait for each other in a circle.
             turns = {vm: self._start_order.turn(vm) for vm in vms}
@@ -208,11 +209,14 @@ def _wait_for_saves(world: World, vm: VirtualMachine) -> None:
 
 def _is_left_to_its_owner(world: World, vm: VirtualMachine) -> bool:
     """Return whether the cluster has to assume that a VM still runs on its node, and so doesn't start it elsewhere."""
+    if not vm.highly_available:
+        return False
     owner = world.cluster.nodes[vm.owner]
-    is_undetected = owner.is_unnoticed or vm.owner in world.silent_nodes
-    hangs = owner.is_up and owner.service is ServiceState.HUNG
-    is_isolated = (stays_until_ns(world.cluster, vm) or 0) > world.now_ns
-    return vm.highly_available and (is_undetected or hangs or is_isolated)
+    if owner.is_unnoticed or vm.owner in world.silent_nodes:
+        return True
+    if owner.service is ServiceState.HUNG and owner.is_up:
+        return True
+    return owner.isolated_since_ns is not None and (stays_until_ns(world.cluster, vm) or 0) > world.now_ns
 
 
 def _stays_off(vm: VirtualMachine) -> bool:
@@ -284,10 +288,17 @@ class _Chances:
         vms, failed = self._world.cluster.vms, self._world.failed_vms
         if max(self._room_bytes.values()) <= 0:
             return [vm for vm in self._changed if vm in failed]
-        return [vm for vm in failed if vm not in vms or self.has_chance(vms[vm])]
+        # This is `has_chance` without a call, because thousands may wait, and each end of a task comes here.
+        worth_trying = []
+        for vm_id in failed:
+            vm = vms.get(vm_id)
+            if vm is None or vm_id in self._changed or vm.memory_bytes <= self._room_bytes[vm.priority]:
+                worth_trying.append(vm_id)
+        return worth_trying
 
 
 def _unclustered_on(world: World, nodes: Iterable[NodeId]) -> dict[VmId, None]:
     """Return the failed VMs on these nodes that aren't clustered. They can also start on a node that isn't a member."""
-    failed = (vm for node in nodes for vm in world.cluster.vms_on(node) if vm in world.failed_vms)
-    return dict.fromkeys(vm for vm in failed if not world.cluster.vms[vm].highly_available)
+    cluster, failed = world.cluster, world.failed_vms
+    on_nodes = chain.from_iterable(map(cluster.vms_on, nodes))
+    return {vm: None for vm in on_nodes if vm in failed and not cluster.vms[vm].highly_available}

@@ -177,11 +177,12 @@ def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
         return  # No start has ever been counted, so none is queued.
     for node in nodes:
         for task in world.cluster.tasks_on(node):
+            procedure = world.procedures.get(task.id)
+            if procedure is None or procedure.target != node or not procedure.waits_to_start:
+                continue
             if not register.has_boot_slot(world, node):
                 break
-            procedure = world.procedures.get(task.id)
-            if procedure is not None and procedure.waits_to_start and procedure.target == node:
-                procedure.turn_to_start(world)
+            procedure.turn_to_start(world)
 
 
 def _read_saved_state(world: World, procedure: Failover) -> None:

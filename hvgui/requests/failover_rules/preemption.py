@@ -21,6 +21,9 @@ from hvgui.requests.failover_rules.reasons import WhyOffline
 from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.failover_rules.rooms import PlainRooms
 
+_PRIORITIES = tuple(Priority)
+"""From the lowest to the highest. Going through an enum takes several times as long."""
+
 
 class RoomOutcome(enum.Enum):
     """What preemption does for a VM that finds no node."""
@@ -49,6 +52,7 @@ class RoomMaking(ABC):
         """The nodes on which VMs are being saved for a VM."""
         self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
         self._able: dict[NodeId, list[VirtualMachine]] = {}
+        self._running: dict[NodeId, list[VirtualMachine]] = {}
         for one, to in preempted.items():
             self._note(one, to)
 
@@ -77,18 +81,23 @@ class RoomMaking(ABC):
         """Return the most memory that a waiting VM of each priority might get on one of these nodes: what is free, and
         what other VMs there would release or be saved for."""
         cluster, rooms = self._cluster, self._rooms
-        most_bytes = dict.fromkeys(Priority, 0)
+        most_bytes = dict.fromkeys(_PRIORITIES, 0)
         # A failed node frees all its memory with its last VM, but no VM can use it.
         for node in (node for node in nodes if cluster.nodes[node].is_up):
             free_bytes, reclaimable_bytes = rooms.free_bytes(node), rooms.reclaimable_bytes(node)
-            used_bytes, below_bytes = dict.fromkeys(Priority, 0), 0
-            if cluster.profile.failures.preempts:
-                for vm in self._running_on(node):
-                    used_bytes[vm.priority] += vm.assigned_bytes
-            for priority in Priority:
+            below_bytes = 0
+            for priority, used_bytes in self._preemptable_bytes_on(node).items():
                 most_bytes[priority] = max(most_bytes[priority], free_bytes + max(reclaimable_bytes, below_bytes))
-                below_bytes += used_bytes[priority]
+                below_bytes += used_bytes
         return most_bytes
+
+    def _preemptable_bytes_on(self, node: NodeId) -> dict[Priority, int]:
+        """Return the memory of the VMs that could be saved there, by priority from the lowest."""
+        used_bytes = dict.fromkeys(_PRIORITIES, 0)
+        if self._cluster.profile.failures.preempts:
+            for vm in self._running_on(node):
+                used_bytes[vm.priority] += vm.assigned_bytes
+        return used_bytes
 
     def help_with(self, vm: VirtualMachine, why: WhyOffline, *, may_fail_over: bool) -> RoomOutcome:
         """Make room for a VM that finds no node, if that lets it start. `may_fail_over`: it's within its limit."""
@@ -115,6 +124,7 @@ class RoomMaking(ABC):
             self._able[node].remove(one)
         if giving:
             self.save(giving, vm, node)
+            self._running.pop(node, None)
             self._rooms.reread_reclaimable(node)
         self.hold_room()
         return True
@@ -129,12 +139,25 @@ class RoomMaking(ABC):
         """Return the node's free memory that is promised to waiting VMs, and the VMs being preempted there for VMs
         that have since been placed elsewhere."""
         if node not in self._promised:
-            vms = self._cluster.vms
-            giving = {one: self._preempted[one] for one in self._giving.get(node, ())}
-            waiting = {to for to in set(giving.values()) if _still_waits(self._cluster, to)}
-            promised = sum(vms[to].memory_bytes for to in waiting) - sum(vms[one].assigned_bytes for one in giving)
-            self._promised[node] = promised, [one for one, to in giving.items() if to not in waiting]
+            self._promised[node] = self._count_promises(node)
         return self._promised[node]
+
+    def _count_promises(self, node: NodeId) -> tuple[int, list[VmId]]:
+        vms = self._cluster.vms
+        promised_bytes = 0
+        waiting: set[VmId] = set()
+        to_spare = []
+        for giving in self._giving.get(node, ()):
+            promised_bytes -= vms[giving].assigned_bytes
+            receiver = self._preempted[giving]
+            if receiver in waiting:
+                continue
+            if _still_waits(self._cluster, receiver):
+                waiting.add(receiver)
+                promised_bytes += vms[receiver].memory_bytes
+            else:
+                to_spare.append(giving)
+        return promised_bytes, to_spare
 
     def _best_node(self, vm: VirtualMachine, *, only_at_home: bool) -> tuple[NodeId, list[VirtualMachine]] | None:
         """Return the first node that requires preempting only the lowest-priority VMs possible, and those VMs."""
@@ -166,8 +189,11 @@ class RoomMaking(ABC):
         return self._able[node]
 
     def _running_on(self, node: NodeId) -> list[VirtualMachine]:
-        there, running = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node)), VmState.RUNNING
-        return [vm for vm in there if vm.state is running and vm.highly_available and vm.task is None]
+        """Return the clustered VMs that run there without a task. In a round, they only change by being saved."""
+        if node not in self._running:
+            vms, running = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node)), VmState.RUNNING
+            self._running[node] = [vm for vm in vms if vm.state is running and vm.highly_available and vm.task is None]
+        return self._running[node]
 
 
 def gains_from_released_memory(cluster: Cluster, waiting: Iterable[VmId]) -> bool:

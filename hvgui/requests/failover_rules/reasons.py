@@ -46,6 +46,8 @@ class RefusalCode(enum.Enum):
     NO_VIRTUAL_SAN = "no-virtual-san"
     BOUND_DEVICE = "bound-device"
 
+    __hash__ = object.__hash__  # Looked up for each VM and node, and that of enums is written in Python.
+
 
 _REFUSAL_WORDS = {
     RefusalCode.NO_HEARTBEATS: "no heartbeats",
@@ -128,6 +130,8 @@ class OfflineCode(enum.Enum):
     NO_FAILOVER_ALLOWED = "no-failover-allowed"
     FAILOVERS_USED_UP = "failovers-used-up"
     WAITS_FOR_SAVES = "waits-for-saves"
+
+    __hash__ = object.__hash__  # As for `RefusalCode`.
 
 
 _OFFLINE_WORDS = {

@@ -12,14 +12,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from operator import attrgetter
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.rules.dynamic_memory import can_release_memory, reclaimable_bytes
+from hvgui.cluster.rules.storage_access import is_open_to_all
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.host_needs import needs_key
 from hvgui.requests.checks.migration_checks import storage_problems
@@ -142,6 +144,7 @@ class Rooms(PlainRooms):
         self._refusals: dict[Hashable, Refusals] = {}
         # These last for the round.
         self._unwilling: dict[NodeId, NodeRefusal | None] = {}
+        self._outranks: dict[Priority, bool] = {}
         self._out_of_reach: dict[tuple[VolumeId | None, LunId | None], bool] = {}
 
     def reread(self, node: NodeId) -> None:
@@ -169,13 +172,17 @@ class Rooms(PlainRooms):
         super().hold(held_bytes)
 
     def may_outrank(self, priority: Priority) -> bool:
-        return priority > self._lowest_priority
+        if priority <= self._lowest_priority:
+            return False
+        if priority not in self._outranks:
+            vms = self._cluster.vms.values()
+            lower = (vm for vm in vms if vm.priority < priority and vm.is_running)
+            self._outranks[priority] = any(vm.highly_available for vm in lower)
+        return self._outranks[priority]
 
     @cached_property
     def _lowest_priority(self) -> Priority:
-        vms, running = self._cluster.vms.values(), VmState.RUNNING
-        priorities = [vm.priority for vm in vms if vm.state is running and vm.highly_available]
-        return min(priorities, default=Priority.HIGH)
+        return min(map(attrgetter("priority"), self._cluster.vms.values()), default=Priority.HIGH)
 
     def why_unwilling(self, node: NodeId) -> NodeRefusal | None:
         if node not in self._unwilling:
@@ -194,8 +201,14 @@ class Rooms(PlainRooms):
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
         home = (disk.volume, disk.lun)
         if home not in self._out_of_reach:
-            self._out_of_reach[home] = super()._is_out_of_reach(vm, disk)
+            self._out_of_reach[home] = not self._is_open_to_all(disk) and super()._is_out_of_reach(vm, disk)
         return self._out_of_reach[home]
+
+    def _is_open_to_all(self, disk: VirtualDisk) -> bool:
+        if disk.volume is None:
+            return False
+        volume = self._cluster.volumes[disk.volume]
+        return volume.going is None and is_open_to_all(self._cluster, volume)
 
     def search_unless_known(
         self, group: Sequence[VirtualMachine], search: Callable[[], NodeId | Refusals], /
