@@ -229,8 +229,10 @@ def _update_rates(world: World) -> None:
 def _next_second(world: World, latest_ns: int, sink: Sink, *, may_be_stopped: bool) -> None:
     """Calculate the next whole second. A world with shortcuts may jump to a later one, up to `latest_ns`."""
     if isinstance(world, FastWorld):
-        _begin_second(world, _QUIET_SECONDS.skip(world, latest_ns, sink, may_be_stopped=may_be_stopped))
-        _QUIET_SECONDS.tick(world)
+        tick, has_work = _QUIET_SECONDS.skip(world, latest_ns, sink, may_be_stopped=may_be_stopped)
+        _begin_second(world, tick)
+        if has_work:
+            _QUIET_SECONDS.tick(world)
     else:
         _begin_second(world, world.guests.tick + 1)
         for work in PERIODIC_WORK:

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Collection, Iterable, Sequence
-from typing import NamedTuple
 
+import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -44,7 +44,7 @@ class RequestAction(enum.IntEnum):
     """These nodes shut down, and are expected to come back."""
 
 
-class Effect(NamedTuple):
+class Effect(msgspec.Struct, frozen=True, gc=False):
     """One action of a request, with its objects."""
 
     action: RequestAction

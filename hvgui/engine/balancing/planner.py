@@ -322,11 +322,17 @@ class Timing:
     @cached_property
     def usual_seconds(self) -> Column:
         """Return by VM the duration of a single migration on the fastest network from its node."""
-        of, vms = self._of, self._vms
-        guests = guests_of([vm.memory for vm in vms], of.memory_bytes.astype(np.int64).tolist(), self._timings)
+        return self.usual_seconds_of(np.arange(len(self._vms)))
+
+    def usual_seconds_of(self, rows: Rows) -> Column:
+        """Return `usual_seconds` of some VMs."""
+        of = self._of
+        memories = [self._vms[row].memory for row in rows.tolist()]
+        guests = guests_of(memories, of.memory_bytes[rows].astype(np.int64).tolist(), self._timings)
         best = of.rate.max(axis=2) if of.rate.size else np.zeros((1, of.nodes))
-        line = best[of.network, of.owner] if vms else np.zeros(0)
-        return predicted(guests, self._cluster.profile.pass_rule, self._timings, line, of.handover_seconds).seconds
+        line = best[of.network[rows], of.owner[rows]]
+        pass_rule = self._cluster.profile.pass_rule
+        return predicted(guests, pass_rule, self._timings, line, of.handover_seconds[rows]).seconds
 
     def of_steps(
         self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
@@ -727,7 +733,7 @@ class ReliefFinder:
             return None
         source_after = place.share[measure, source] - takes
         helps = source_after <= limits[watched]
-        seconds = self._timing.usual_seconds[vms] if helps.any() else 0.0
+        seconds = self._timing.usual_seconds_of(vms) if helps.any() else 0.0
         worst = (after / limits[:, np.newaxis]).max(axis=0)
         keys = (nodes, vms, worst, np.where(helps, seconds, source_after), ~helps)
         for candidate in np.lexsort(keys).tolist():

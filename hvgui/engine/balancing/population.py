@@ -8,6 +8,7 @@ VMs with the same requirements (owners, processor, disks) form a class, which is
 
 from __future__ import annotations
 
+from collections.abc import Container
 from operator import attrgetter
 
 import msgspec
@@ -139,9 +140,14 @@ def population(
     loads: Loads,
     emptied: frozenset[NodeId] = frozenset(),
     absent: frozenset[VmId] = frozenset(),
+    *,
+    sources: Container[NodeId] | None = None,
 ) -> Population:
-    """Return the tables of a cluster. `emptied`: nodes that are to be emptied; paused ones always are. `absent`: VMs
-    that must not move."""
+    """Return the tables of a cluster.
+
+    `emptied`: nodes that are to be emptied; paused ones always are. `absent`: VMs that must not move.
+    `sources`: only VMs of these nodes may leave, which saves finding out where the others could go. None: all may.
+    """
     nodes = [node for node in cluster.nodes.values() if node.is_up]
     row_of = {node.id: row for row, node in enumerate(nodes)}
     on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
@@ -164,7 +170,11 @@ def population(
         reserves = np.array([reserved_percent((vm,)) for vm in movable], dtype=np.float64)
         held.free_reserves -= np.bincount(owner, weights=reserves, minlength=len(nodes))
     fixed[BalancedColumns.MEMORY] += held.reserved_bytes * scale[BalancedColumns.MEMORY]
-    classes = [reach.class_of(vm) for vm in movable]
+    if sources is None:
+        classes = [reach.class_of(vm) for vm in movable]
+    else:
+        staying = reach.add_class_without_targets()
+        classes = [reach.class_of(vm) if vm.owner in sources else staying for vm in movable]
     apart, apart_from_fixed = _kept_apart(cluster.affinity, movable, stays, row_of)
     return Population(
         vm_ids=tuple(vm.id for vm in movable),
@@ -391,6 +401,12 @@ class Reach:
             self._rows.append(row)
             self._goes.append(row if wanted is None else row & self._among(wanted))
         return number
+
+    def add_class_without_targets(self) -> int:
+        """Return the index of a new class whose VMs go nowhere."""
+        for table in (self._rows, self._goes, self._starts, self._no_network):
+            table.append(self._nowhere)
+        return len(self._rows) - 1
 
     def _cut_off(self, vm: VirtualMachine) -> tuple[tuple[NodeId, ...], ...]:
         """Return the nodes on which the VM lacks a network: those that refuse its live migration, those that a failover

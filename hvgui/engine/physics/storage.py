@@ -13,6 +13,8 @@ makes it larger than the hot part.
 
 from __future__ import annotations
 
+from functools import cached_property
+
 import msgspec
 import numpy as np
 from numpy.typing import NDArray
@@ -30,7 +32,7 @@ MAX_UTILISATION = 0.98
 """At this utilisation latency stops rising: fifty times the base."""
 
 
-class StorageLayout(msgspec.Struct, frozen=True, eq=False):
+class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
     """Which guest uses which LUN. Each entry is one VM's share on one LUN."""
 
     vm: Rows
@@ -59,6 +61,28 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
     is_direct: bool = False
     """Whether every node has DIRECT access to the LUN of every entry."""
 
+    # While a state is saved, these are asked for in every second.
+
+    @cached_property
+    def san_of_entries(self) -> Rows:
+        """Return the SAN of each entry."""
+        return self.san[self.lun]
+
+    @cached_property
+    def bytes_per_io_of_entries(self) -> Column:
+        """Return the size of an operation for each entry."""
+        return self.bytes_per_io[self.vm]
+
+    @cached_property
+    def direct_ways(self) -> Rows:
+        """Return DIRECT for each entry."""
+        return np.full(len(self.vm), DIRECT, dtype=np.int64)
+
+    @cached_property
+    def san_of_paths(self) -> Rows:
+        """Return the SAN to which each path leads."""
+        return np.arange(len(self.path_bytes_per_second)) % len(self.san_iops)
+
 
 class Wanted(msgspec.Struct, frozen=True, eq=False):
     """The guests' disk demand at one moment."""
@@ -85,13 +109,13 @@ def wanted(layout: StorageLayout, vm_iops: Column, owner: Rows) -> Wanted:
     """Return what the guests need, given the operations per second and the owner of each."""
     node, iops = owner[layout.vm], vm_iops[layout.vm] * layout.share
     if layout.is_direct:
-        way, server = np.full(len(node), DIRECT, dtype=np.int64), node
+        way, server = layout.direct_ways, node
     else:
         way = layout.way[node, layout.lun].astype(np.int64)
         iops = np.where(way == NO_WAY, 0.0, iops)
         server = np.where(way == REDIRECTED, layout.coordinator[layout.lun], node)
-    path = server * len(layout.san_iops) + layout.san[layout.lun]
-    return Wanted(iops, iops * layout.bytes_per_io[layout.vm], node, way, path)
+    path = server * len(layout.san_iops) + layout.san_of_entries
+    return Wanted(iops, iops * layout.bytes_per_io_of_entries, node, way, path)
 
 
 def serve(
@@ -103,7 +127,7 @@ def serve(
     the share of redirected I/O that the cluster network can carry (1 for other entries).
     """
     sans = len(layout.san_iops)
-    san = layout.san[layout.lun]
+    san = layout.san_of_entries
     moving = want.bytes_per_second * network_part
     on_path = summed(want.path, moving, len(layout.path_bytes_per_second))
     path_part = _part(layout.path_bytes_per_second - taken_on_paths, on_path)

@@ -26,6 +26,7 @@ _MAX_VALUES, _MAX_SECONDS = 2**18, 1024
 _BRIEF_VALUES, _BRIEF_SECONDS = 24_000, 16
 """Most demands are only asked for while a task lasts, so their blocks stop growing at the larger of these sizes."""
 _FIRST_SECONDS, _SECONDS_FOR_TASK = 16, 64
+_FEWEST_INTERVALS = 32
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 _MAX_KEPT_VALUES = 2**22
@@ -44,6 +45,10 @@ class DemandBlock:
         """Return the demands of one of its seconds."""
         row: Column = self.values[self.ticks.index(tick)]
         return row
+
+    def has_all(self, ticks: range) -> bool:
+        """Return whether some seconds are consecutive rows."""
+        return ticks.step == self.ticks.step and ticks[0] in self.ticks and ticks[-1] in self.ticks
 
     def each_second_from(self, tick: int) -> Column:
         """Return the demands of one of its seconds, and of as many as follow it without a gap."""
@@ -164,6 +169,15 @@ class DemandBlocks:
             count = min(max(count, _FIRST_SECONDS), longest_block(all_vms))
             block = self._calculate(curves, range(tick, tick + count), seed)
         return block.values[block.ticks.index(tick) :]
+
+    def at_intervals(self, curves: Curves, ticks: range, seed: int) -> Column:
+        """Return the demands of evenly spaced seconds. The block also has the next ones, which usually follow."""
+        block = self._blocks.get(curves)
+        if block is None or block.seed != seed or not block.has_all(ticks):
+            end_tick = ticks.start + max(len(ticks), _FEWEST_INTERVALS) * ticks.step
+            block = self._calculate(curves, range(ticks.start, end_tick, ticks.step), seed)
+        first_row = block.ticks.index(ticks.start)
+        return block.values[first_row : first_row + len(ticks)]
 
     def _calculate(self, curves: Curves, ticks: range, seed: int) -> DemandBlock:
         """Return a block that has the first of these seconds. A kept one may begin earlier, and end at any time."""

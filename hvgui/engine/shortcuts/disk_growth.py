@@ -18,7 +18,6 @@ from hvgui.cluster.rules.thin_volumes import thin_leeway_bytes
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.storage import Column, Rows
-from hvgui.engine.shortcuts.demand_blocks import recent_demands
 from hvgui.engine.state.world import World
 from hvgui.engine.storage import growth
 from hvgui.engine.storage.growth import BOOKED_EVERY_SECONDS, FEW_VMS, growing_disks, rewrites, running_vms
@@ -67,9 +66,10 @@ def next_due(world: FastWorld, latest: int) -> int:
     first = world.next_multiple(BOOKED_EVERY_SECONDS)
     due = min(latest, first + _MINUTES_AT_ONCE * BOOKED_EVERY_SECONDS)
     minutes = range(first, due, BOOKED_EVERY_SECONDS)
-    if len(minutes) < 2 or world.cluster.vm_rows > FEW_VMS:
+    if not minutes or world.cluster.vm_rows > FEW_VMS:
         return min(first, latest)
-    rates = recent_demands(world.guests.demands.curves(Use.GROWTH, world.cluster), minutes, world.random_key)
+    demands = world.guests.demands
+    rates = demands.at_intervals(demands.curves(Use.GROWTH, world.cluster), minutes, world.random_key)
     world.growth_ahead = _quiet_growth(world, rates)
     return first if world.growth_ahead is None else due
 

@@ -41,12 +41,12 @@ def averaged(average: Column, demand: Column, at_once: NDArray[np.bool_]) -> Col
     # With an array instead of a number, numpy has nothing to convert in each second.
     share = np.full(len(average), AVERAGED_SHARE)
     subtract, multiply, add = np.subtract, np.multiply, np.add
-    for second, (wants, mean) in enumerate(zip(demand, found[1:], strict=True)):
-        subtract(wants, last, mean)
+    for second, mean in enumerate(found[1:]):
+        subtract(mean, last, mean)  # Until now, the row has the demand.
         multiply(mean, share, mean)
         add(mean, last, mean)
         if has_zeros or second in has_anew:
-            np.putmask(mean, at_once[second] | (last <= 0.0) if has_zeros else at_once[second], wants)
+            np.putmask(mean, at_once[second] | (last <= 0.0) if has_zeros else at_once[second], demand[second])
         last = mean
     found[1:, always] = demand[:, always]
     return found[1:]

@@ -68,28 +68,50 @@ class QuietSeconds:
         for tick in self._ticks:
             tick(world)
 
-    def skip(self, world: FastWorld, latest_ns: int, sink: Sink, *, may_be_stopped: bool) -> int:
-        """Jump over the quiet seconds, and return the next second that has to be calculated, by `latest_ns`."""
-        following, latest = world.guests.tick + 1, latest_ns // NANOSECONDS
+    def skip(self, world: FastWorld, latest_ns: int, sink: Sink, *, may_be_stopped: bool) -> tuple[int, bool]:
+        """Jump over quiet seconds. Returns the second to stop at, by `latest_ns`, and whether it needs a `tick`."""
+        following = world.guests.tick + 1
+        latest = latest_ns // NANOSECONDS
         if latest == following or world.undelivered_events or world.pending.has_consequences:
-            return following
-        if world.procedures and not _ignores_progress(sink, may_be_stopped=may_be_stopped):
-            return following
-        if every := _watched_every_seconds(sink, may_be_stopped=may_be_stopped):
-            at_once = 0 if world.procedures else getattr(sink, "samples_at_once", 0)
-            if at_once:
-                at_once = min(at_once, skipped_metrics.most_samples(world))
-            latest = min(latest, world.next_multiple(every) + at_once * every)
+            return following, True
+        if not world.procedures:
+            return self._skip_idle_seconds(world, latest, sink, may_be_stopped=may_be_stopped), True
+        if not _ignores_progress(sink, may_be_stopped=may_be_stopped):
+            return following, True
+        if every_seconds := _watched_every_seconds(sink, may_be_stopped=may_be_stopped):
+            latest = min(latest, world.next_multiple(every_seconds))
+        # Time stops before each step of a task, mostly in a second that is as quiet as those before it.
+        due = self._first_due(world, latest + 1)
+        self._skip_to(world, due)
+        return min(due, latest), due <= latest
+
+    def _skip_idle_seconds(self, world: FastWorld, latest: int, sink: Sink, *, may_be_stopped: bool) -> int:
+        """Jump while no task is in progress, and give a `SampleSink` the samples on the way."""
+        every_seconds = _watched_every_seconds(sink, may_be_stopped=may_be_stopped)
+        if every_seconds:
+            sample_count = getattr(sink, "samples_at_once", 0)
+            if sample_count:
+                sample_count = min(sample_count, skipped_metrics.most_samples(world))
+            latest = min(latest, world.next_multiple(every_seconds) + sample_count * every_seconds)
+        due = self._first_due(world, latest)
+        if every_seconds and (watched := range(world.next_multiple(every_seconds), due, every_seconds)):
+            cast("SampleSink", sink).take_skipped(skipped_metrics.samples_in(world, watched))
+        self._skip_to(world, due)
+        return due
+
+    def _first_due(self, world: FastWorld, latest: int) -> int:
+        """Return the next second, up to `latest`, in which any periodic work may affect anything else."""
+        following = world.guests.tick + 1
         for next_due in self._next_dues:
             if latest == following:
-                return following
+                break
             latest = next_due(world, latest)
-        if every and (watched := range(world.next_multiple(every), latest, every)):
-            cast("SampleSink", sink).take_skipped(skipped_metrics.samples_in(world, watched))
-        if latest > following:
-            for skip_to in self._skips:
-                skip_to(world, latest)
         return latest
+
+    def _skip_to(self, world: FastWorld, due: int) -> None:
+        if due > world.guests.tick + 1:
+            for skip_to in self._skips:
+                skip_to(world, due)
 
 
 def _ignores_progress(sink: Sink, *, may_be_stopped: bool) -> bool:

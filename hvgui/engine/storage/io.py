@@ -109,7 +109,7 @@ def share(world: World, *, with_repairs: bool = False) -> None:
     sans = len(layout.san_iops)
     on_paths = storage.summed(want.path, want.bytes_per_second, len(layout.path_bytes_per_second))
     # Summed node by node, so that an additional idle server doesn't change the last digit.
-    on_sans = storage.summed(np.arange(len(on_paths)) % sans, on_paths, sans)
+    on_sans = storage.summed(layout.san_of_paths, on_paths, sans)
     for number, san in enumerate(sorted(world.cluster.sans)):
         if san not in busy:
             continue
@@ -186,7 +186,7 @@ def background_of(world: World) -> dict[SanId, float]:
     """Return what guests need of each SAN, in bytes per second."""
     layout = layout_of(world)
     want = wanted_now(world, layout)
-    on_san = storage.summed(layout.san[layout.lun], want.bytes_per_second, len(layout.san_iops))
+    on_san = storage.summed(layout.san_of_entries, want.bytes_per_second, len(layout.san_iops))
     return {
         san: float(on_san[number]) + world.background.get(san, 0.0)
         for number, san in enumerate(sorted(world.cluster.sans))

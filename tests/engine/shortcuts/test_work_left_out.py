@@ -69,6 +69,18 @@ def test_restart_of_a_node_does_not_examine_the_vms_of_others() -> None:
 
 
 @pytest.mark.thorough
+def test_balancer_only_asks_where_the_vms_of_overloaded_nodes_can_go() -> None:
+    calls, _ = _maintenance()
+    assert 0 < calls["Reach.class_of"] < calls["Reach.network_of"]
+
+
+@pytest.mark.thorough
+def test_quiet_second_before_a_step_of_a_task_is_not_calculated() -> None:
+    calls, _ = _maintenance()
+    assert 0 < calls["QuietSeconds.tick"] < calls["QuietSeconds.skip"]
+
+
+@pytest.mark.thorough
 def test_restart_of_a_node_only_reads_the_disks_that_have_changed() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["_shares_by_lun"] <= VMS

@@ -433,7 +433,8 @@ def _balance(world: World, settings: AutoBalancer) -> None:
         return  # the common case, which avoids examining every VM
     if not _can_help(world, loads, nodes, limits[:, np.newaxis] - shares, scale):
         return
-    of = population(world.cluster, loads)
+    overloaded = {nodes[row].id for row in np.flatnonzero(excess > 0.0).tolist()}
+    of = population(world.cluster, loads, sources=overloaded)
     row_of = {node.id: row for row, node in enumerate(nodes)}
     order = [row_of[node] for node in of.node_ids]
     shares, excess = shares[:, order], excess[order]

@@ -38,6 +38,8 @@ def move_companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm, 
 
 def can_follow(world: World, request: LiveMigrate) -> bool:
     """Return whether the VMs that must stay with a VM can be live migrated too, so that no rule is broken."""
+    if not world.cluster.affinity.rules:
+        return True
     others = (LiveMigrate(other, request.to, queue=True) for other in _companions(world, request))
     return not any(blockers(move.check(world.cluster)) for move in others)
 
