@@ -26,7 +26,7 @@ from hvgui.engine import dynamic_memory
 from hvgui.engine.automation import automatic_moves, drain, failback
 from hvgui.engine.cluster_service import failover, isolation, joining, membership
 from hvgui.engine.cluster_service.restart import start_queued
-from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures import assumptions, dispatch
 from hvgui.engine.procedures.balancing import load_balancing, power_optimization
 from hvgui.engine.procedures.migration.live_migration import LiveMigration
 from hvgui.engine.procedures.migration.queue import start_waiting
@@ -41,7 +41,7 @@ from hvgui.engine.state.event_details import about_request
 from hvgui.engine.state.flows import NEVER, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Sink, World
-from hvgui.engine.storage import assumed_space, coordinators, growth, lost_access, pool, pool_repair
+from hvgui.engine.storage import coordinators, growth, lost_access, pool, pool_repair
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers
@@ -118,7 +118,7 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
         world.log_event("request-refused", text, Level.WARNING, details=about_request(request))
         _deliver(world, sink)
         return Outcome(False, stopped_by)
-    assumed_space.assume_more(world, problems)
+    assumptions.make_way(world, problems)
     task = dispatch.begin(world, request)
     operation = operations.begin(world, request) if task is None else None
     _work_out_consequences(world, sink, should_stop)

@@ -17,8 +17,11 @@ _SCSI_DVD_SLOTS = tuple((Controller.SCSI, 0, location) for location in range(1, 
 
 
 def is_imported(cluster: Cluster) -> bool:
-    """Return whether the lab stands for a real cluster, so that a fact can be unread."""
-    return cluster.gaps.is_recorded or bool(cluster.sources.origins)
+    """Return whether the lab stands for a real cluster, from an inventory or a table, so that a fact can be unread.
+
+    Labs of earlier versions have only some of these marks.
+    """
+    return cluster.gaps.is_recorded or bool(cluster.sources.origins or cluster.collected or cluster.readings.by_date)
 
 
 def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:

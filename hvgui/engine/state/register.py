@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, EventReason, Level
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.snapshots import taken_up_again
 from hvgui.cluster.records.storage import Lun, Volume
 from hvgui.cluster.records.tasks import EndedTask, MigrationResult, Phase, Task, TaskKind, TaskState
@@ -27,6 +28,7 @@ from hvgui.cluster.records.vms import (
     memory_file_volume,
 )
 from hvgui.cluster.releases.profiles import MigrationTimings
+from hvgui.cluster.rules.gaps import is_assumed_off, mark_entered
 from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.rules.quorum import is_witness_name
 from hvgui.cluster.rules.storage_access import attached_again, guest_slowdown, handover_delay_seconds
@@ -275,6 +277,9 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
 def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine:
     """Give a VM its memory and the processor features of its node, and return its new record. New integration services
     become active."""
+    if world.cluster.gaps.gaps and is_assumed_off(world.cluster, vm):
+        # From now on, its state is what the lab makes it.
+        mark_entered(world.cluster, Topic.VM_STATES, vm.id)
     processor = world.cluster.nodes[vm.owner].processor
     vm = replace(attached_again(vm), pending="", is_failed=False, starts_again=False)
     if state is VmState.RESTORING:

@@ -22,6 +22,7 @@ from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -50,7 +51,6 @@ from hvgui.lab.health.quorum import quorum_findings
 from hvgui.lab.health.since import compared
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.findings.conditions import (

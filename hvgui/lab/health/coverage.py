@@ -9,11 +9,11 @@ from hvgui.cluster.rules.gaps import gap_phrase, open_gaps
 from hvgui.cluster.rules.health_checks import HEALTH_CHECKS, HealthCheck
 from hvgui.cluster.rules.past_use import volume_trend
 from hvgui.cluster.rules.storage_access import luns_outside_pool
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.backups import backup_coverage
 from hvgui.lab.health.findings.replication import replication_coverage
-from hvgui.lab.validation.unknowns import is_imported
 from hvgui.requests.health.report import PATCH_NIGHT
 from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
 

@@ -26,11 +26,12 @@ from hvgui.cluster.results.validation import (
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import is_working, lun_is_online
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.lab.validation import bases
-from hvgui.lab.validation.unknowns import Basis, UnknownFact, is_assumed, is_imported, node_failures
+from hvgui.lab.validation.unknowns import Basis, UnknownFact, is_assumed, node_failures
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.verdicts.quorum_findings import no_witness

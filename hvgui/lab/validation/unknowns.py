@@ -50,11 +50,6 @@ Basis = Callable[[Cluster], Iterable[UnknownFact]]
 """Something that a test rests on. Returns what an imported cluster lacks of it."""
 
 
-def is_imported(cluster: Cluster) -> bool:
-    """Return whether the lab stands for a real cluster. Otherwise all of its values are simply given."""
-    return bool(cluster.sources.origins or cluster.gaps.is_recorded or cluster.collected)
-
-
 def is_assumed(cluster: Cluster, what: Input, subject: Subject) -> bool:
     """Return whether a value was neither read nor entered."""
     origin = origin_of(cluster, what, subject)

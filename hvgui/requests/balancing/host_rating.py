@@ -35,6 +35,7 @@ from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.start_checks import max_vcpus
+from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover_rules.order import hosts_anti_affined
@@ -202,6 +203,13 @@ class HostRatings:
         if stopped_by:
             code, why = stopped_by[0].code, str(stopped_by[0])
             return Target(node, 0.0, problems, why, code, left, lefts, policy=self.policy)
+        for problem in problems:
+            if isinstance(problem, NotKnown):
+                why = problem.message.removesuffix(".")
+                resource = scarcest.resource.value
+                return Target(
+                    node, MIN_STARS, problems, why, resource, left, lefts, policy=self.policy, is_cover_known=False
+                )
         stars, explanation = stars_of(scarcest.share, self.policy), _headroom_text(lefts)
         if hosts_anti_affined(cluster, replace(machine, owner=node), node):
             stars -= APART_STARS

@@ -1,31 +1,41 @@
 """What a check says if its answer would rest on a value that the import had to assume.
 
-Such a value neither refuses nor passes: the request is accepted with a warning. Some things can't be simulated, such as
-a VM in memory that the lab doesn't have. The refusal then says that it is only the lab's, and what to correct.
+Such a value neither refuses nor passes: the request is accepted with a warning. See `core/guesses.py`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.gaps import doubt_on_free_memory, gap_clause, gap_remedy, is_only_assumed, open_gaps_of
+from hvgui.cluster.rules.assumptions import Assumption, MoreNodeMemory, RunningVm, SmallerHostReserve, SmallerVms
+from hvgui.cluster.rules.corrections import with_node_memory
+from hvgui.cluster.rules.gaps import (
+    doubt_on_free_memory,
+    gap_clause,
+    gap_remedy,
+    is_assumed_off,
+    is_memory_unread,
+    is_only_assumed,
+    open_gaps_of,
+)
 from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.rules.switches import uncommon_switches
 from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import GIB, MIB, format_bytes
+from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.problems import Problem, Severity, warning
 
-RESTS_ON_ASSUMPTION = "assumption"
-"""The cause of a refusal that a real cluster may not share."""
+_MIN_HOST_RESERVE_BYTES = GIB
+"""No host is taken to get by with less. An estimate."""
+_MAX_SIZE_DIVISOR = 16
+"""No VM is taken to be that much smaller than assumed."""
 
 
 class AssumedSpaceWarning(Problem, frozen=True, kw_only=True):
@@ -51,19 +61,74 @@ def unless_space_is_assumed(cluster: Cluster, volume: VolumeId | None, needed_by
     return AssumedSpaceWarning("not-read", text, remedy, Severity.WARNING, volume=volume, needed_bytes=needed_bytes)
 
 
-def with_assumed_memory(cluster: Cluster, vm: VirtualMachine, node: NodeId, refusal: Problem) -> Problem:
-    """Return the refusal that a node lacks memory for a VM, reworded if one of its figures is assumed."""
-    gap = doubt_on_free_memory(cluster, node)
-    if gap is None and vm.unread_memory is not None:
-        gap = next(open_gaps_of(cluster, (Topic.VM_MEMORY,), (), vm.id), None)
-    if gap is None:
+def with_assumed_memory(
+    cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_bytes: int, refusal: Problem
+) -> Problem:
+    """Return the refusal that a node lacks memory for a VM, as a guessed one if other assumed values make it fit."""
+    if not cluster.sources.origins:
         return refusal
     name = cluster.nodes[node].name
-    text = (
-        f"It isn't known whether {name} has the memory for {vm.name}, because {gap_clause(cluster, gap)}. "
-        "The lab can't simulate it with the assumed values."
-    )
-    return replace(refusal, message=text, remedy=gap_remedy(cluster, gap), cause=RESTS_ON_ASSUMPTION)
+    question = f"It isn't known whether {name} has the memory for {vm.name}, because"
+    instead = _more_node_memory(cluster, node, missing_bytes) or _smaller_vms(cluster, vm, node, missing_bytes)
+    gap = doubt_on_free_memory(cluster, node) or next(open_gaps_of(cluster, (Topic.VM_MEMORY,), (), vm.id), None)
+    if instead is not None and gap is not None:
+        text = f"{question} {gap_clause(cluster, gap)}."
+        return GuessedRefusal(refusal.code, text, gap_remedy(cluster, gap), instead=instead)
+    instead = _smaller_reserve(cluster, node, missing_bytes)
+    if instead is None:
+        return refusal
+    question += " what it keeps for itself wasn't measured."
+    return GuessedRefusal(refusal.code, refusal.message, refusal.remedy, instead=instead, question=question)
+
+
+def _more_node_memory(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> Assumption | None:
+    if not is_memory_unread(cluster, node_id):
+        return None
+    node = cluster.nodes[node_id]
+    memory_bytes = 2 * node.memory_bytes
+    while memory_bytes <= cluster.profile.limits.host_memory_bytes:
+        if with_node_memory(node, memory_bytes).memory_for_vms_bytes >= node.memory_for_vms_bytes + missing_bytes:
+            return MoreNodeMemory(node_id, memory_bytes)
+        memory_bytes *= 2
+    return None
+
+
+def _smaller_vms(cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_bytes: int) -> Assumption | None:
+    there = (cluster.vms[other] for other in cluster.vms_on(node) if other != vm.id)
+    unread = [other for other in there if other.unread_memory and other.assigned_bytes and other.task is None]
+    known = cluster.vms.get(vm.id)
+    # Its own size doesn't count if it's new, or if the request changes it.
+    is_unchanged = known is not None and known.guid == vm.guid and known.memory is vm.memory
+    if is_unchanged and vm.unread_memory and not (vm.owner == node and vm.assigned_bytes):
+        unread.append(vm)
+    unread = [other for other in unread if not other.memory.settings.dynamic]
+    held_bytes = sum(other.memory_bytes for other in unread)
+    divisor = 2
+    while divisor <= _MAX_SIZE_DIVISOR:
+        if held_bytes - held_bytes // divisor >= missing_bytes:
+            return SmallerVms(tuple(other.id for other in unread), divisor)
+        divisor *= 2
+    return None
+
+
+def _smaller_reserve(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> Assumption | None:
+    node = cluster.nodes[node_id]
+    reserve_bytes = (node.root_reserve_bytes - missing_bytes) // MIB * MIB
+    if reserve_bytes < _MIN_HOST_RESERVE_BYTES or not is_guess(cluster, Input.HOST_RESERVE, node):
+        return None
+    return SmallerHostReserve(node_id, reserve_bytes)
+
+
+def with_assumed_state(cluster: Cluster, vm: VirtualMachine, refusal: Problem) -> Problem:
+    """Return the refusal that a VM isn't running, as a guessed one if its state wasn't read and it could be."""
+    if not is_assumed_off(cluster, vm) or not vm.can_run or not cluster.nodes[vm.owner].is_up:
+        return refusal
+    text = f"It isn't known whether {vm.name} is running, because its state wasn't read."
+    missing_bytes = vm.memory_bytes - cluster.free_bytes_on(vm.owner)
+    if missing_bytes > 0:
+        # It can only be running if its node has more room than the lab assumes.
+        return with_assumed_memory(cluster, vm, vm.owner, missing_bytes, refusal)
+    return GuessedRefusal(refusal.code, text, "Read the cluster again.", instead=RunningVm(vm.id))
 
 
 def is_model_unknown(cluster: Cluster, node: NodeId) -> bool:

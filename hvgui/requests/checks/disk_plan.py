@@ -32,6 +32,7 @@ from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.assumptions import MoreControllers
 from hvgui.cluster.rules.file_users import comparable_path, other_users
 from hvgui.cluster.rules.protection import disk_chains
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
@@ -41,8 +42,9 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
-from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, unless_space_is_assumed
+from hvgui.requests.checks.assumptions import unless_space_is_assumed
 from hvgui.requests.checks.volume_choice import volume_option
+from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import Problem, blockers, lun_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
@@ -667,10 +669,10 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
     if not 0 <= number < controllers:
         text = f"{vm.name} has no {label(kind)} controller {number}."
         remedy = "Shut down the virtual machine and add a controller first." if scsi else "Select another location."
-        if scsi and not are_controllers_known(cluster, vm):
+        if scsi and 0 <= number < limits.scsi_controllers and not are_controllers_known(cluster, vm):
             text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
             remedy = "Read the cluster again, or select another location."
-            return Problem("no-such-controller", text, remedy, cause=RESTS_ON_ASSUMPTION)
+            return GuessedRefusal("no-such-controller", text, remedy, instead=MoreControllers(vm.id, number + 1))
         return Problem("no-such-controller", text, remedy)
     if not 0 <= location < most:
         there = f"locations 0 to {most - 1} on Windows Server {cluster.profile.title}"

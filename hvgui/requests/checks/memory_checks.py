@@ -208,7 +208,7 @@ def _resizing_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) ->
     if more_bytes > free_bytes:
         text = f"Can't give {vm.name} {more} more memory: {cluster.nodes[vm.owner].name} has {free} free."
         refusal = Problem("memory", text, "Enter a smaller size, or move another virtual machine off the node first.")
-        yield with_assumed_memory(cluster, vm, vm.owner, refusal)
+        yield with_assumed_memory(cluster, vm, vm.owner, more_bytes - cluster.free_bytes_on(vm.owner), refusal)
     if file_room := memory_file_room(cluster, vm):
         place, room_bytes = file_room
         if more_bytes > room_bytes:

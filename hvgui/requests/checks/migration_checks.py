@@ -14,9 +14,9 @@ from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.assumptions import SharedDisk
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.file_users import real_path
-from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.live_migration import (
     has_multichannel,
     live_migration_default,
@@ -40,11 +40,11 @@ from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnot
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
 from hvgui.requests.checks.assumptions import (
-    RESTS_ON_ASSUMPTION,
     is_guess,
     is_model_unknown,
     is_model_unread,
     with_assumed_memory,
+    with_assumed_state,
 )
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
@@ -67,6 +67,7 @@ from hvgui.requests.checks.start_checks import (
     virtualisation_problems,
 )
 from hvgui.requests.checks.storage_checks import slow_storage_problems
+from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, lun_name, vm_names, warning
 from hvgui.requests.core.request import node_name, vm_name
@@ -216,7 +217,7 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     available, needed = format_compared_bytes(max(0, free), wanted)
     text = f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available."
     refusal = Problem("memory", text, f"Free memory on {node_name(cluster, to)}, or select another node.")
-    return (with_assumed_memory(cluster, vm, to, refusal),)
+    return (with_assumed_memory(cluster, vm, to, wanted - free, refusal),)
 
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -253,9 +254,13 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
 
 
 def _local_disk_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, home: NodeId, to: NodeId) -> Problem:
-    if is_imported(cluster) and not real_path(vm, disk):
-        text = f"The lab can't move {vm.name}, because the path of a disk wasn't read and is assumed to be local."
-        return Problem("local-disk", text, "Read the cluster again.", cause=RESTS_ON_ASSUMPTION)
+    if is_imported(cluster) and not real_path(vm, disk) and cluster.volumes:
+        text = (
+            f"It isn't known whether {node_name(cluster, to)} can access a disk of {vm.name}, whose path wasn't read."
+        )
+        volumes = [other.volume for other in vm.disks if other.volume is not None] or list(cluster.volumes)
+        instead = SharedDisk(vm.id, disk.slot, volumes[0])
+        return GuessedRefusal("local-disk", text, "Read the cluster again.", instead=instead)
     text = (
         f"{disk.name} of {vm.name} is on a local disk of {node_name(cluster, home)}, which "
         f"{node_name(cluster, to)} can't access."
@@ -749,10 +754,6 @@ def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None 
     """Check that a VM is running. `verb` is the action that needs this."""
     if vm.state is VmState.RUNNING:
         return ()
-    if cluster is not None and is_assumed_off(cluster, vm):
-        text = f"The lab can't {verb} {vm.name}, because its state wasn't read and is assumed to be off."
-        remedy = "Read the cluster again, or start it in the lab."
-        return (Problem("not-running", text, remedy, cause=RESTS_ON_ASSUMPTION),)
     remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
     if vm.is_replica or vm.is_template:  # Neither can be started.
         remedy = "Use Move."
@@ -760,10 +761,7 @@ def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None 
         remedy = "Wait until it runs."
     if cluster is not None and is_lost_unnoticed(cluster, vm):
         remedy = WAIT_FOR_ISOLATED_NODE
-    return (
-        Problem(
-            "not-running",
-            f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.",
-            remedy,
-        ),
-    )
+    refusal = Problem("not-running", f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.", remedy)
+    if cluster is None:
+        return (refusal,)
+    return (with_assumed_state(cluster, vm, refusal),)

@@ -154,7 +154,8 @@ def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
         text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
     elif could_give:
         text = f"{text} (its virtual machines could release {format_bytes(could_give)})"
-    return (with_assumed_memory(cluster, vm, node.id, Problem("memory", f"{text}.", _way_out(cluster))),)
+    refusal = Problem("memory", f"{text}.", _way_out(cluster))
+    return (with_assumed_memory(cluster, vm, node.id, wanted - free, refusal),)
 
 
 def _way_out(cluster: Cluster) -> str:

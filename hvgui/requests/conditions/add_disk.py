@@ -8,7 +8,6 @@ from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, PassThroughDisk
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.conditions import add_disk_fixes as fixes
@@ -131,7 +130,6 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
                 "ide-while-running",
                 "no-place",
                 "no-such-controller",
-                RESTS_ON_ASSUMPTION,
                 "controller-while-running",
                 "too-many-controllers",
                 "no-integration-components",

@@ -15,6 +15,7 @@ from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobCon
 from hvgui.requests.conditions.importing import IMPORT
 from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
 from hvgui.requests.conditions.migration import MIGRATE
+from hvgui.requests.core.guesses import NOT_KNOWN
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 
@@ -71,7 +72,9 @@ def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Prob
     checked = []
     for condition in conditions_of(request):
         own_problems = [problem for problem in problems if condition.covers(problem)]
-        if own_problems:
+        if own_problems and own_problems[0].code == NOT_KNOWN:
+            checked.append(CheckedCondition(condition, ConditionState.UNKNOWN, own_problems[0].message))
+        elif own_problems:
             checked.append(CheckedCondition(condition, ConditionState.NOT_MET, own_problems[0].message))
         elif condition.applies is None or condition.applies(cluster, request):
             checked.append(_without_own_problem(condition, cluster, request, problems))
@@ -141,7 +144,7 @@ def _line(checked: CheckedCondition) -> str:
 def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:
     """Return what hvgui can do about one problem of a request."""
     for condition in conditions_of(request):
-        if condition.fix is None or not condition.covers(problem):
+        if condition.fix is None or not condition.covers(problem) or problem.code == NOT_KNOWN:
             continue
         fix = condition.fix(cluster, request, problem)
         if fix is not None:

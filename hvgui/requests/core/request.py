@@ -15,6 +15,7 @@ from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.azure_arc import ArcLimit, arc_problems
+from hvgui.requests.core.guesses import unless_guessed
 from hvgui.requests.core.powershell import comment, on_node, quoted
 from hvgui.requests.core.problems import (
     Problem,
@@ -124,13 +125,17 @@ class FreeVmRequest(Request, frozen=True):
     """Whether snapshot files may keep merging during this request, because it touches no disk and starts no task."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return self._vm_problems(cluster)
+
+    def _vm_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
         holder = held_by(cluster, vm)
         if holder is not None:
             return (busy_problem(cluster, vm, holder),)
-        return self.with_arc_warning(cluster, vm, self.problems_of(cluster, vm))
+        problems = self.with_arc_warning(cluster, vm, self.problems_of(cluster, vm))
+        return unless_guessed(cluster, problems, self._vm_problems)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterable[Problem]:
         """Return the problems that only this request has."""

@@ -16,6 +16,7 @@ from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, kind_in_table
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.core.guesses import unless_guessed
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.drives import weak_drive_findings
@@ -75,7 +76,7 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
     """Return the problems of a request after the warnings of the findings that endanger it, unless it's refused."""
     problems = tuple(own_problems)
     if blockers(problems):
-        return problems
+        return unless_guessed(cluster, problems, request.check)
     findings = endangering(cluster, request.effects(cluster))
     if not findings:
         return problems

@@ -26,6 +26,7 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.assumptions import SmallerDisk
 from hvgui.cluster.rules.effects import (
     Effect,
     RequestAction,
@@ -34,15 +35,16 @@ from hvgui.cluster.rules.effects import (
 from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import is_replicated
-from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION, is_guess, unless_space_is_assumed
+from hvgui.requests.checks.assumptions import is_guess, unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.azure_arc import ArcLimit
+from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.powershell import comment, get_drive, get_vm, in_hyper_v_manager, is_2012, steps, stop_if
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
@@ -126,16 +128,15 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             *self._size_problems(cluster, seen.disk),
             *self._guest_problems(seen.disk, seen.contents),
             *_replica_warnings(vm, seen.disk),
+            *_unread_size_warnings(cluster, vm, seen.disk),
         )
         return blockers(found)[:1] or found
 
     def _size_problems(self, cluster: Cluster, disk: VirtualDisk) -> Iterator[Problem]:
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
-        if self.size_bytes <= disk.size_bytes and is_guess(cluster, Input.DISK_SIZES, cluster.vms[self.vm]):
-            text = f"The size of {disk.name} may not have been read, and the lab has {format_bytes(disk.size_bytes)}."
-            yield Problem("size", text, "Enter a larger size, or read the cluster again.", cause=RESTS_ON_ASSUMPTION)
-        elif self.size_bytes <= disk.size_bytes:
-            yield Problem("size", f"{disk.name} already has {format_bytes(disk.size_bytes)}.", "Enter a larger size.")
+        is_size_guessed = is_guess(cluster, Input.DISK_SIZES, cluster.vms[self.vm])
+        if self.size_bytes <= disk.size_bytes:
+            yield self._too_small(disk, is_size_guessed=is_size_guessed)
         elif self.new_bytes > most_bytes:
             text = f"A {'VHD' if is_vhd(cluster, disk) else 'VHDX'} file can't be larger than"
             yield Problem("size", f"{text} {format_bytes(most_bytes)}.", "Enter a smaller size, or add another disk.")
@@ -156,6 +157,16 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             if ahead_bytes > free_bytes - needed_bytes:
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")
+
+    def _too_small(self, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
+        smaller_bytes = self.size_bytes // 2 // MIB * MIB
+        if disk.kind is not DiskKind.FIXED:
+            smaller_bytes = max(smaller_bytes, disk.file_bytes)
+        if is_size_guessed and GIB <= smaller_bytes < self.size_bytes:
+            text = f"It isn't known whether {disk.name} is smaller than that, because its size may not have been read."
+            instead = SmallerDisk(self.vm, self.slot, smaller_bytes)
+            return GuessedRefusal("size", text, "Read the cluster again.", instead=instead)
+        return Problem("size", f"{disk.name} already has {format_bytes(disk.size_bytes)}.", "Enter a larger size.")
 
     def _guest_problems(self, disk: VirtualDisk, contents: DiskContents) -> Iterator[Problem]:
         if self.extend_volume and last_volume(contents) is None:
@@ -192,6 +203,12 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             f"if ((Get-VHD {file}).Size -lt {self.new_bytes}) {{ Resize-VHD {file} -SizeBytes {self.new_bytes} }}",
             in_guest,
         )
+
+
+def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
+    if is_guess(cluster, Input.DISK_SIZES, vm):
+        text = f"The size of {disk.name} may not have been read, so it isn't known by how much it grows."
+        yield warning("not-read", text, "Look that up first, or read the cluster again.")
 
 
 def _in_guest(vm: VirtualMachine, contents: DiskContents) -> str:

@@ -23,7 +23,7 @@ from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
-from hvgui.requests.checks.assumptions import heartbeat_warnings
+from hvgui.requests.checks.assumptions import heartbeat_warnings, with_assumed_memory, with_assumed_state
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
@@ -74,7 +74,10 @@ class VmRequest(Request, frozen=True):
         if holder is not None and vm.state is not VmState.STARTING:
             return (busy_problem(cluster, vm, holder),)
         if not self.fits(vm):
-            return (self._wrong_state(cluster, vm),)
+            refusal = self._wrong_state(cluster, vm)
+            if VmState.RUNNING in self.allowed:
+                refusal = with_assumed_state(cluster, vm, refusal)
+            return with_findings(self, cluster, (refusal,))
         problems = self.with_arc_warning(cluster, vm, self.further_problems(cluster, vm))
         return with_findings(self, cluster, problems)
 
@@ -306,7 +309,8 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
         text = f"{vm.name} needs another {needed_text} to start, and {name} has {free_text} available"
         if cluster.profile.features.smart_paging:
             return (warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest."),)
-        return (Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first."),)
+        refusal = Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first.")
+        return (with_assumed_memory(cluster, vm, vm.owner, more - cluster.free_bytes_on(vm.owner), refusal),)
 
 
 class DeleteSavedState(VmRequest, frozen=True, tag="delete-saved-state"):

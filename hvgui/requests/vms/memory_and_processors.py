@@ -20,6 +20,7 @@ from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.requests.checks.assumptions import with_assumed_memory
 from hvgui.requests.checks.host_rules import older_version
 from hvgui.requests.checks.memory_checks import (
     rounded_settings,
@@ -255,7 +256,8 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             yield from wrong
         elif more > max(0, cluster.free_bytes_on(vm.owner)):
             text = f"Can't give {vm.name} {format_bytes(more)} more memory because its node has less free."
-            yield Problem("memory", text, "Enter a smaller size.")
+            refusal = Problem("memory", text, "Enter a smaller size.")
+            yield with_assumed_memory(cluster, vm, vm.owner, more - cluster.free_bytes_on(vm.owner), refusal)
         else:
             yield warning("restart", f"{vm.name} would have to be shut down for this. The lab leaves that out.")
             yield from problems

@@ -19,6 +19,7 @@ from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.core.azure_arc import ArcLimit
+from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import FreeVmRequest, vm_name
@@ -41,16 +42,24 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         return SetMemory(self.vm, self.settings)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        if refusals := ShutDownVm(vm.id).refusals(cluster):
+        if refusals := obstacles(ShutDownVm(vm.id).check(cluster)):
             return refusals
         # Copying a large cluster takes time. What passes while the VM still holds its memory also passes without that.
         if not self._problems_while_off(cluster, _turned_off(vm)):
             return ()
-        return self.try_on(cluster.fork())
+        return self._try_on(cluster.fork())
 
     def try_on(self, scratch: Cluster) -> tuple[Problem, ...]:
         """Check all three steps, so that a VM isn't shut down if it couldn't start again. `scratch` is changed."""
-        if refusals := ShutDownVm(self.vm).refusals(scratch):
+        running = scratch.vms[self.vm]
+        problems = self._try_on(scratch)
+        if not blockers(problems):
+            return problems
+        scratch.put(running)
+        return unless_guessed(scratch, problems, self.try_on)
+
+    def _try_on(self, scratch: Cluster) -> tuple[Problem, ...]:
+        if refusals := obstacles(ShutDownVm(self.vm).check(scratch)):
             return refusals
         # The advice of a finding is that for the VM as it is now, while it runs.
         warnings = with_findings(self, scratch, ())

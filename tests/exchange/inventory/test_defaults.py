@@ -15,15 +15,20 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Controller, DiskKind
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.gaps import doubts, open_gaps
-from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.rules.sources import ENTERED, origin_of
+from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
+from hvgui.engine import run
+from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.hardware import assumed_features, is_recognized
 from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
-from hvgui.requests.checks.assumptions import RESTS_ON_ASSUMPTION
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.conditions.checked import ConditionState, check_conditions
+from hvgui.requests.core.guesses import NOT_KNOWN, obstacles
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -71,6 +76,21 @@ def silent_guests(inventory: Json) -> None:
 
 def nearly_full(inventory: Json) -> None:
     vm_in(inventory, "WEB").update(MemoryStartup=58 * GIB, MemoryAssigned=58 * GIB)
+
+
+def too_full_by_reserve(inventory: Json) -> None:
+    vm_in(inventory, "WEB").update(MemoryStartup=60 * GIB, MemoryAssigned=60 * GIB)
+
+
+def crowded_by_unread_vm(inventory: Json) -> None:
+    too_full_by_reserve(inventory)
+    neighbor = vm_in(inventory, "DYN")
+    for name in [name for name in neighbor if "Memory" in name]:
+        del neighbor[name]
+
+
+def no_release_or_versions(inventory: Json) -> None:
+    without("cluster.ClusterFunctionalLevel", "hosts.OperatingSystem", "vms.Version")(inventory)
 
 
 def processors(*models: str) -> Change:
@@ -133,6 +153,10 @@ def restart(cluster: Cluster) -> Request:
     return RestartWithMemory(WEB, replace(cluster.vms[WEB].memory.settings, startup_bytes=6 * GIB))
 
 
+def large_restart(cluster: Cluster) -> Request:
+    return RestartWithMemory(WEB, replace(cluster.vms[WEB].memory.settings, startup_bytes=100 * GIB))
+
+
 class Effect(enum.Enum):
     """What a default does to a request."""
 
@@ -141,8 +165,8 @@ class Effect(enum.Enum):
     WARNS = enum.auto()
     UNKNOWN = enum.auto()
     """It is accepted, and one of its conditions is listed as unknown."""
-    NOT_SIMULATED = enum.auto()
-    """The lab can't do it with that value, and says so."""
+    OTHER_VALUE = enum.auto()
+    """The default would refuse it. It is accepted as not known, and the lab assumes another value."""
 
 
 class Default(NamedTuple):
@@ -163,16 +187,24 @@ NO_RELEASE = without("cluster.ClusterFunctionalLevel", "hosts.OperatingSystem")
 NO_STATE = without("vms.State", "vms.MemoryAssigned", "groups.State")
 NEWER_UNKNOWN = processors("E-2236", "E-2388G", "E-2236")
 ONE_UNKNOWN = processors("Gold 6330", "Gold 6330", "W-3375")
-WARNS, UNKNOWN, NOT_SIMULATED = Effect.WARNS, Effect.UNKNOWN, Effect.NOT_SIMULATED
+WARNS, UNKNOWN, OTHER_VALUE = Effect.WARNS, Effect.UNKNOWN, Effect.OTHER_VALUE
 
 DEFAULTS = (
     Default(Input.VM_MEMORY, NO_MEMORY, migrate(WEB, OAK), UNKNOWN, "M1"),
     Default(Input.VM_PROCESSORS, without("vms.ProcessorCount", "vms.Processor"), migrate(WEB, OAK), UNKNOWN, "M2"),
-    Default(Input.DISK_SIZES, without("vms.HardDrives.Size"), expand(40), NOT_SIMULATED),
+    Default(Input.DISK_SIZES, without("vms.HardDrives.Size"), expand(40), OTHER_VALUE),
     Default(Input.MEMORY_DEMAND, without("vms.MemoryDemand"), memory(WEB, startup=4), WARNS, "memory-use-not-read"),
-    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, migrate(BIG, YEW), NOT_SIMULATED),
-    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, memory(WEB, startup=100), NOT_SIMULATED),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, migrate(BIG, YEW), OTHER_VALUE),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, memory(WEB, startup=100), OTHER_VALUE),
     Default(Input.NODE_MEMORY, NO_NODE_MEMORY, migrate(DYN, YEW), UNKNOWN, "M1"),
+    Default(Input.VM_MEMORY, crowded_by_unread_vm, migrate(WEB, OAK), OTHER_VALUE),
+    Default(Input.HOST_RESERVE, too_full_by_reserve, migrate(WEB, OAK), OTHER_VALUE),
+    Default(Input.RELEASE, no_release_or_versions, memory(WEB, startup=12), OTHER_VALUE),
+    Default("state", NO_STATE, lambda _: ShutDownVm(WEB), OTHER_VALUE),
+    Default("state", NO_STATE, lambda _: QuickMigrate(WEB, YEW), OTHER_VALUE),
+    Default("state", NO_STATE, restart, OTHER_VALUE),
+    Default(Input.NODE_MEMORY, NO_NODE_MEMORY, large_restart, OTHER_VALUE),
+    Default(Input.DISK_SIZES, without("vms.HardDrives.Size"), expand(100), WARNS, "not-read"),
     Default(Input.HOST_RESERVE, nearly_full, migrate(WEB, OAK), UNKNOWN, "M1"),
     Default(Input.NODE_PROCESSORS, without("hosts.Processors"), migrate(BIG, YEW), WARNS, "too-few-processors"),
     Default(Input.NODE_PROCESSORS, without("hosts.Processors"), copy(BIG), WARNS, "too-few-processors"),
@@ -199,10 +231,10 @@ DEFAULTS = (
     Default("nesting", without("vms.Processor"), memory(DYN, maximum=16), UNKNOWN, "Y4"),
     Default("generation", without("vms.Generation"), memory(IDLE, startup=2000), Effect.NOTHING),
     Default("version", without("vms.Version"), memory(WEB, startup=12), Effect.NOTHING),
-    Default("state", NO_STATE, migrate(WEB, YEW), NOT_SIMULATED),
+    Default("state", NO_STATE, migrate(WEB, YEW), OTHER_VALUE),
     Default("state", NO_STATE, memory(WEB, startup=12), UNKNOWN, "Y1"),
-    Default("disk path", without("vms.HardDrives.Path"), migrate(WEB, YEW), NOT_SIMULATED),
-    Default("controllers", without("vms.ScsiControllers"), add_disk(3, (Controller.SCSI, 1, 0)), NOT_SIMULATED),
+    Default("disk path", without("vms.HardDrives.Path"), migrate(WEB, YEW), OTHER_VALUE),
+    Default("controllers", without("vms.ScsiControllers"), add_disk(3, (Controller.SCSI, 1, 0)), OTHER_VALUE),
     Default("DVD drives", without("vms.DvdDrives"), add_disk(3), UNKNOWN, "D1"),
     Default("NUMA spanning", without("hosts.VMHost.NumaSpanningEnabled"), migrate(BIG, YEW), UNKNOWN, "M20"),
     Default("switches", without("hosts.Switches"), migrate(WEB, YEW), UNKNOWN, "M5"),
@@ -244,8 +276,9 @@ def test_default_decides_what_the_table_says(row: Default, tmp_path: Path) -> No
     cluster = cluster_of(tmp_path, row.change)
     request = row.probe(cluster)
     problems = request.check(cluster)
-    if row.effect is Effect.NOT_SIMULATED:
-        assert {problem.cause for problem in blockers(problems)} == {RESTS_ON_ASSUMPTION}
+    if row.effect is Effect.OTHER_VALUE:
+        assert NOT_KNOWN in {problem.code for problem in problems}
+        assert not blockers(problems)
         return
     assert not blockers(problems)
     if row.effect is Effect.WARNS:
@@ -296,8 +329,7 @@ def _paths(value: Any, above: str = "") -> Iterator[str]:
 def test_missing_property_neither_refuses_nor_passes(path: str, tmp_path: Path) -> None:
     cluster = cluster_of(tmp_path, without(path))
     for probe in ACCEPTED:
-        refusals = blockers(probe(cluster).check(cluster))
-        assert [problem for problem in refusals if problem.cause != RESTS_ON_ASSUMPTION] == []
+        assert blockers(probe(cluster).check(cluster)) == ()
     for probe in REFUSED:
         request = probe(cluster)
         assert request.check(cluster), request
@@ -311,6 +343,44 @@ def test_probes_are_accepted_and_refused_with_the_real_values(tmp_path: Path) ->
 
 
 # What the lab does with a default
+
+
+@pytest.mark.parametrize("row", [row for row in DEFAULTS if row.effect is OTHER_VALUE], ids=lambda row: str(row.what))
+def test_lab_carries_out_what_a_default_stood_against(row: Default, tmp_path: Path) -> None:
+    inventory = full_inventory()
+    row.change(inventory)
+    lab = imported(inventory, tmp_path)
+    cluster = lab.world.cluster
+    request = row.probe(cluster)
+    assert obstacles(request.check(cluster)), "what the cluster does by itself keeps to the present values"
+    recorder = Recorder()
+    assert run.apply(lab.world, request, recorder).accepted
+    run.advance_to(lab.world, lab.world.now_ns + 30 * MINUTE_NS, recorder)
+    assert {task.state for task in recorder.tasks} <= {TaskState.SUCCEEDED}
+    assert inconsistencies(cluster.record()) == ()
+    for node in cluster.nodes.values():
+        assert cluster.free_bytes_on(node.id) >= 0
+        assert origin_of(cluster, Input.NODE_MEMORY, node) != ENTERED
+        assert origin_of(cluster, Input.HOST_RESERVE, node) != ENTERED
+    assert origin_of(cluster, Input.RELEASE, cluster.profile) != ENTERED
+
+
+def test_refusal_stays_if_no_assumed_value_could_lift_it(tmp_path: Path) -> None:
+    cluster = cluster_of(tmp_path, NO_RELEASE, NO_STATE)
+    assert [problem.code for problem in blockers(LiveMigrate(WEB, ELM).check(cluster))] == ["same-node"]
+    cluster = cluster_of(tmp_path, crowded_by_unread_vm)
+    assert "memory" in [problem.code for problem in blockers(LiveMigrate(BIG, OAK).check(cluster))]
+
+
+def test_vm_that_the_lab_has_shut_down_is_known_to_be_off(tmp_path: Path) -> None:
+    inventory = full_inventory()
+    NO_STATE(inventory)
+    lab = imported(inventory, tmp_path)
+    lab.ask("start", vm="WEB")
+    lab.run_until_idle()
+    lab.ask("shut-down", vm="WEB")
+    lab.run_until_idle()
+    assert [problem.code for problem in blockers(LiveMigrate(WEB, YEW).check(lab.world.cluster))] == ["not-running"]
 
 
 def test_volume_of_unknown_size_takes_a_large_disk_and_stays_unknown(tmp_path: Path) -> None:

@@ -62,7 +62,7 @@ from hvgui.engine.procedures.balancing import power_optimization
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip, SetAutoBalancer, SetLoadWatch
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 if TYPE_CHECKING:
@@ -157,7 +157,7 @@ def _is_impossible(world: World, tip: Tip) -> bool:
     """Return whether the recommended migration isn't possible anymore."""
     if tip.vm is None or tip.target is None:
         return False
-    return bool(blockers(LiveMigrate(vm=tip.vm, to=tip.target, queue=True).check(world.cluster)))
+    return bool(obstacles(LiveMigrate(vm=tip.vm, to=tip.target, queue=True).check(world.cluster)))
 
 
 def _update_tips(world: World, watch: LoadWatch) -> None:
@@ -295,7 +295,7 @@ def _act(world: World) -> None:
             nodes = (tip.node, tip.target)
             request = LiveMigrate(vm=tip.vm, to=tip.target)
             busy = any(_is_in_migration(world, node) for node in nodes)
-            if not busy and not blockers(request.check(world.cluster)):
+            if not busy and not obstacles(request.check(world.cluster)):
                 implement_tip(world, tip)
 
 
@@ -475,7 +475,7 @@ def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale
 
 def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
     """Start a migration, and return whether it was possible."""
-    if blockers(move.check(world.cluster)):
+    if obstacles(move.check(world.cluster)):
         return False
     vm = world.cluster.vms[move.vm]
     source, target = world.cluster.nodes[vm.owner].name, world.cluster.nodes[move.to].name

@@ -53,7 +53,8 @@ from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.core.guesses import obstacles
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.placement import moving_group
 from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -306,7 +307,7 @@ def _fill(world: World, joined: list[NodeId]) -> None:
         world.log_event("power-filling", f"{cluster.nodes[node].name} is available again, and {vms} to it", node=node)
     for step in steps:
         request = LiveMigrate(of.vm_ids[step.vm], of.node_ids[step.target], queue=True)
-        if not blockers(request.check(cluster)):
+        if not obstacles(request.check(cluster)):
             make_optional(world, dispatch.begin(world, request))
 
 

@@ -73,6 +73,7 @@ from hvgui.requests.checks.maintenance_checks import (
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import heals_by_itself, turn_problems, unhealthy_problems, volume_names
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
@@ -220,7 +221,7 @@ def _why_not_drained(world: World) -> dict[NodeId, str]:
     """Return the nodes that keep the batch from beginning, with the reasons."""
     cluster, plan = world.cluster, world.cluster.maintenance
     for node in plan.batch:
-        if problems := blockers(DrainNode(node).check(cluster)):
+        if problems := obstacles(DrainNode(node).check(cluster)):
             return {node: problems[0].message}
         if interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts):
             return {node: interruption_text(cluster, interrupted)}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures import assumptions, dispatch
 from hvgui.engine.procedures.nodes.failures import power_on_node
 from hvgui.engine.state import operations
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
@@ -34,6 +34,8 @@ def _make_request(world: World, entry: RequestDue) -> None:
     request = entry.request
     if request.refusals(world.cluster):
         return  # Things have gone another way, such as for the start of a VM that already runs.
+    if world.cluster.sources.origins:
+        assumptions.make_way(world, request.check(world.cluster))
     if isinstance(request, PowerOnNode) and entry.boot_seconds > 0:
         power_on_node(world, request.node, entry.boot_seconds)
     elif dispatch.begin(world, request) is None:

@@ -19,7 +19,7 @@ from hvgui.engine.procedures import dispatch
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.event_details import about_request
 from hvgui.requests.catalogue import AnyRequest
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
 from hvgui.requests.network.cluster_networks import (
     CutLink,
@@ -118,7 +118,7 @@ def due(world: World, _entry: ChaosDue) -> None:
     kinds = chaos.kinds_with(has_pool=world.cluster.pool.exists)
     fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
     luck = uniform(_random_key(world), RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
-    if fault is not None and not blockers(fault[0].check(world.cluster)):
+    if fault is not None and not obstacles(fault[0].check(world.cluster)):
         world.log_event("chaos", f"Random failure: {fault[0].title(world.cluster)}", details=about_request(fault[0]))
         dispatch.begin(world, fault[0])
         if fault[1] is not None:
@@ -131,9 +131,9 @@ def due(world: World, _entry: ChaosDue) -> None:
 def end_failure(world: World, entry: MendDue) -> None:
     """End a random failure, unless that was already done."""
     request = entry.request
-    if isinstance(request, ReplaceDrive) and blockers(request.check(world.cluster)):
+    if isinstance(request, ReplaceDrive) and obstacles(request.check(world.cluster)):
         request = RestoreDrive(request.node, request.drive)  # a volume can't do without its data
-    if not blockers(request.check(world.cluster)):
+    if not obstacles(request.check(world.cluster)):
         dispatch.begin(world, request)
 
 

@@ -44,6 +44,7 @@ from hvgui.engine.state.in_progress import Shutdown, ShutdownStep
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
@@ -285,7 +286,7 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
         wanted = (TurnOffVm(vm.id), *wanted)
     elif action is StopAction.SHUT_DOWN:
         wanted = (ShutDownVm(vm.id), *wanted)
-    return next((action for action in wanted if not blockers(action.check(cluster))), None)
+    return next((action for action in wanted if not obstacles(action.check(cluster))), None)
 
 
 def _stop_action(vm: VirtualMachine) -> StopAction:

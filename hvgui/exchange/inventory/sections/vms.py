@@ -184,6 +184,7 @@ class InventoryVms:
         assigned = (entry.memory("MemoryAssigned") or settings.startup_bytes) if state.holds_memory else 0
         processor = self._nodes.records[owner].processor
         booted = state not in (VmState.OFF, VmState.CRITICAL)
+        may_be_running = state is VmState.RUNNING or self.assumed_off[-1:] == [vm]
         assumed_sizes = self._devices.assumed_sizes
         made = VirtualMachine(
             id=vm,
@@ -198,7 +199,7 @@ class InventoryVms:
             disks=self._devices.disks(entry, name, owner, clustered=clustered),
             adapters=self._devices.adapters(entry, name),
             guest=self._guest(entry, state),
-            clients=assumed_clients(KnownGuest(settings.startup_bytes, running=state is VmState.RUNNING)),
+            clients=assumed_clients(KnownGuest(settings.startup_bytes, running=may_be_running)),
             processor_compatibility=bool(
                 entry.child("Processor").flag("CompatibilityForMigrationEnabled")
                 or entry.flag("CompatibilityForMigrationEnabled")

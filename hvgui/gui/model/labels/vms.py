@@ -13,6 +13,7 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -270,11 +271,6 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
     if is_in_conflict(cluster, vm):
         return tr("{others} (conflict with those that are running in the same network)", others=named)
     return tr("{others} (run Sysprep before both run in the same network)", others=named)
-
-
-def is_imported(cluster: Cluster) -> bool:
-    """Return whether the VMs are real ones, from an inventory or a table. Neither says what is inside a guest."""
-    return bool(cluster.readings.by_date or cluster.sources.origins)
 
 
 def guest_system(guest: Guest) -> str:

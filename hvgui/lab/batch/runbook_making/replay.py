@@ -50,6 +50,7 @@ from hvgui.lab.batch.runbook_making.twins import DisconnectedTwins, with_safe_ch
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import ImplementTip
+from hvgui.requests.core.guesses import assumptions_of, with_assumptions
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import NodeRequest, Request
@@ -208,7 +209,7 @@ class RunbookReplay:
             in_turn = None
             del self._in_turn[vm]
         involved = cluster.vms if isinstance(meant, PatchNodes) else (vm, *saved, *(getattr(meant, "vms", None) or ()))
-        before = self._as_real(in_turn or self._world, *involved)
+        before = _as_assumed(self._as_real(in_turn or self._world, *involved), meant)
         asked = _ReplayedRequest(
             meant, command.title or request.title(cluster), command.time_ns, self._steps_of(meant, before)
         )
@@ -497,3 +498,13 @@ def _with_checks_for_later(step: RunbookStep, asked: _ReplayedRequest) -> Runboo
 
 def _is_busy(world: World, vm: VmId) -> bool:
     return vm in world.cluster.vms and world.cluster.vms[vm].task is not None
+
+
+def _as_assumed(cluster: Cluster, request: Request) -> Cluster:
+    """Return a cluster with what the lab has to assume for a request, so that its step checks that on the real one."""
+    if not cluster.sources.origins:
+        return cluster
+    assumptions = assumptions_of(request.check(cluster))
+    if not assumptions:
+        return cluster
+    return with_assumptions(cluster, assumptions)

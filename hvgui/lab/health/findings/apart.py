@@ -11,6 +11,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.rules.domain_controllers import may_be_controller, name_stem
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_rules import affinity_conflict
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.findings.join import findings_against_targets
@@ -158,7 +159,7 @@ def moves_apart(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMig
             staying.add(vm.owner)
             continue
         tried = (LiveMigrate(vm.id, node, queue=True) for node in nodes if not affinity_conflict(cluster, vm, node))
-        if move := next((move for move in tried if not move.refusals(cluster)), None):
+        if move := next((move for move in tried if not obstacles(move.check(cluster))), None):
             moves.append(move)
             nodes.remove(move.to)
     return moves

@@ -1,0 +1,65 @@
+"""Takes other assumed values where a default of the import stands in the way of a request: a guess never refuses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.assumptions import Assumed, Assumption, RunningVm, assume
+from hvgui.cluster.rules.gaps import mark_entered
+from hvgui.cluster.rules.sources import note_new_assumption, origin_of
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.state import register
+from hvgui.requests.checks.assumptions import AssumedSpaceWarning
+from hvgui.requests.core.guesses import NotKnown
+from hvgui.requests.core.problems import Problem
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def make_way(world: World, warnings: Iterable[Problem]) -> None:
+    """Assume what the warnings of an accepted request have announced."""
+    for problem in warnings:
+        if isinstance(problem, NotKnown):
+            _assume(world, problem.refusal.instead)
+        elif isinstance(problem, AssumedSpaceWarning):
+            _enlarge_volume(world, problem)
+
+
+def _assume(world: World, assumption: Assumption) -> None:
+    def put(record: Assumed) -> None:
+        if isinstance(record, VirtualMachine):
+            register.keep_vm(world, record)
+            world.pending.vm_changed(record.id)
+        else:
+            world.cluster.put(record)
+
+    text = f"The lab now assumes that {assumption.clause(world.cluster)}, which wasn't read"
+    assume(world.cluster, assumption, put)
+    if isinstance(assumption, RunningVm):
+        # Otherwise it would count as assumed again once it has been shut down.
+        mark_entered(world.cluster, Topic.VM_STATES, assumption.vm)
+    world.pending.placement_changed()
+    world.log_event("size-assumed", text)
+
+
+def _enlarge_volume(world: World, problem: AssumedSpaceWarning) -> None:
+    """Its size stays an assumption."""
+    cluster = world.cluster
+    volume = cluster.volumes[problem.volume]
+    origin = origin_of(cluster, Input.VOLUME_SIZE, volume)
+    larger = replace(volume, size_bytes=max(volume.size_bytes, volume.used_bytes) + problem.needed_bytes)
+    lun = cluster.luns[volume.lun]
+    cluster.put(replace(lun, size_bytes=lun.size_bytes + larger.size_bytes - volume.size_bytes))
+    cluster.put(larger)
+    if origin is not None:
+        note_new_assumption(cluster, Input.VOLUME_SIZE, larger)
+    world.pending.storage_changed(volume.lun)
+    text = f"The size of {volume.name} wasn't read. The lab now assumes {format_bytes(larger.size_bytes)}"
+    world.log_event("size-assumed", text)

@@ -1,0 +1,123 @@
+"""A guess never refuses: a refusal that only rests on a default of the import becomes a warning, "not known".
+
+A check reports such a refusal as a `GuessedRefusal`, with another value that would let the request through.
+`unless_guessed` checks again with that value. If nothing else refuses, the request is accepted, and the engine takes
+the new assumption. What the cluster does by itself, such as a drain, keeps to the present values: see `obstacles`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.assumptions import Assumption, LaterRelease, assume
+from hvgui.cluster.rules.sources import origin_of
+from hvgui.requests.core.problems import TEMPORARY_CODES, Problem, Severity, blockers
+
+NOT_KNOWN = "not-known"
+Check = Callable[[Cluster], tuple[Problem, ...]]
+
+_LOOK_IT_UP = "Look that up first, or read the cluster again."
+_SAME_IN_EVERY_RELEASE = TEMPORARY_CODES | {"memory", "same-node", "paused", "node-down", "not-running", "wrong-state"}
+"""Frequent refusals, for which trying other releases isn't worth the time."""
+
+
+class GuessedRefusal(Problem, frozen=True, kw_only=True):
+    """A refusal that the real cluster may not share."""
+
+    instead: Assumption
+    question: str = ""
+    """A sentence on what isn't known. Empty: the message says that."""
+
+
+class NotKnown(Problem, frozen=True, kw_only=True):
+    """The warning that takes the place of a guessed refusal. Its `cause` is the code of that refusal."""
+
+    refusal: GuessedRefusal
+
+
+def unless_guessed(cluster: Cluster, problems: tuple[Problem, ...], check: Check) -> tuple[Problem, ...]:
+    """Return the problems that `check` has found, without the refusals that rest on a guess."""
+    refusals = blockers(problems)
+    if not refusals or not cluster.sources.origins:
+        return problems
+    for refusal in refusals:
+        if isinstance(refusal, GuessedRefusal):
+            return _assuming(cluster, refusal, check)
+    if _may_be_of_release(cluster, refusals):
+        return _on_later_release(cluster, refusals[0], check) or problems
+    return problems
+
+
+def obstacles(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
+    """Return what stands in the way of a request with the lab's present values, whether or not those are guesses."""
+    if not problems:
+        return ()
+    guessed: tuple[Problem, ...] = tuple(problem.refusal for problem in problems if isinstance(problem, NotKnown))
+    return guessed + blockers(problems)
+
+
+def assumptions_of(problems: Iterable[Problem]) -> list[Assumption]:
+    """Return what has to be assumed for a request that was accepted with these warnings, in order."""
+    return [problem.refusal.instead for problem in problems if isinstance(problem, NotKnown)]
+
+
+def with_assumptions(cluster: Cluster, assumptions: Iterable[Assumption]) -> Cluster:
+    """Return a copy of a cluster with other assumed values."""
+    copy = cluster.fork()
+    for assumption in assumptions:
+        assume(copy, assumption, copy.put)
+    return copy
+
+
+def _assuming(cluster: Cluster, guessed: GuessedRefusal, check: Check) -> tuple[Problem, ...]:
+    """Return the problems with the other value. A refusal among them holds with either one."""
+    problems = check(with_assumptions(cluster, [guessed.instead]))
+    if blockers(problems):
+        return problems
+    question = guessed.question or guessed.message
+    not_known = NotKnown(
+        NOT_KNOWN,
+        f"{question} The lab assumes that {guessed.instead.clause(cluster)}.",
+        _LOOK_IT_UP,
+        Severity.WARNING,
+        guessed.cause or guessed.code,
+        refusal=guessed,
+    )
+    return (not_known, *problems)
+
+
+def _may_be_of_release(cluster: Cluster, refusals: tuple[Problem, ...]) -> bool:
+    if any(refusal.code in _SAME_IN_EVERY_RELEASE for refusal in refusals):
+        return False
+    origin = origin_of(cluster, Input.RELEASE, cluster.profile)
+    return origin is not None and origin.source is Source.ASSUMED
+
+
+def _on_later_release(cluster: Cluster, refusal: Problem, check: Check) -> tuple[Problem, ...]:
+    """Return the problems on the oldest release that accepts the request, if any. The import assumes an old one."""
+    level = cluster.profile.functional_level
+    later = [profile.name for profile in PROFILES.values() if profile.functional_level > level]
+    question = f"It isn't known whether that is possible, because the release of {cluster.name} wasn't read."
+
+    def problems_on(release: str) -> tuple[Problem, ...]:
+        guessed = GuessedRefusal(
+            refusal.code,
+            refusal.message,
+            refusal.remedy,
+            cause=refusal.cause,
+            instead=LaterRelease(release),
+            question=question,
+        )
+        return _assuming(cluster, guessed, check)
+
+    if not later or blockers(problems_on(later[-1])):
+        return ()
+    # If the next release refuses too, its own check goes on to the one after it.
+    problems = problems_on(later[0])
+    releases = [assumption.name for assumption in assumptions_of(problems) if isinstance(assumption, LaterRelease)]
+    if len(releases) > 1:
+        return problems_on(releases[-1])
+    return problems
