@@ -265,7 +265,7 @@ class Questions:
             chosen = chosen_tests(names) if names else ALL_TESTS
         except ValueError as error:
             raise WrongArgumentError(str(error)) from None
-        report = validate(self.world.cluster, ValidationPlan(chosen, lab_time_ns=self.world.now_ns))
+        report = validate(self.world.cluster, ValidationPlan(chosen, lab_time_ns=self.world.now_ns), world=self.world)
         return with_summary(LabValidation, report, validation_summary(report))
 
 

@@ -97,7 +97,7 @@ def run_validate(options: argparse.Namespace) -> int:
         raise BadInputError(str(error)) from None
     plan = ValidationPlan(tests, _offline_luns(source.cluster, options.offline), lab_time_ns=source.time_ns)
     with progress(f"Validating {source.cluster.name}") as bar:
-        report = validate(source.cluster, plan, _TerminalProgress(bar, len(tests)))
+        report = validate(source.cluster, plan, _TerminalProgress(bar, len(tests)), world=source.world)
     caveat = lab_caveat(source.cluster)
     if options.html is not None:
         _write_report(report, options, caveat)
@@ -156,7 +156,7 @@ def _text_lines(report: ValidationReport) -> Iterator[str]:
     for result in report.results:
         for finding in result.findings:
             if finding.verdict in (Verdict.WARNING, Verdict.FAILED):
-                yield f"{label(finding.verdict)}: {result.title}: {finding}"
+                yield f"{finding.severity.capitalize() or label(finding.verdict)}: {result.title}: {finding}"
     yield from _not_checked_lines(report)
     yield f"{report.totals}."
     yield report.conclusion

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+POOL_AT_RISK = "pool-at-risk"
 NODE_NEEDED = "node-needed"
 """The kind of the finding that no other node may fail while one is away."""
 _WORST_FIRST = ("critical", "warning", "info")
@@ -27,13 +28,15 @@ class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):
     def of(self, key: str) -> AcceptedRisk | None:
         """Return the accepted risk with this key, if there is one."""
         own = next((risk for risk in self.risks if risk.key == key), None)
+        if own is not None:
+            return own
+        # Until 0.6, these were part of the finding on the state of their node or pool, and made that critical.
         kind, _, name = key.partition(":")
-        if own is None and kind == NODE_NEEDED:
-            # Until 0.6, this was part of the finding on the node's state, and made that critical.
-            of_node = self.of(f"node:{name}")
-            if of_node is not None and of_node.severity == _WORST_FIRST[0]:
-                return of_node
-        return own
+        former_key = {NODE_NEEDED: f"node:{name}", POOL_AT_RISK: "pool:degraded"}.get(kind)
+        former = self.of(former_key) if former_key else None
+        if former is not None and former.severity == _WORST_FIRST[0]:
+            return former
+        return None
 
     def covers(self, key: str, severity: str) -> bool:
         """Return whether a finding was accepted, and hasn't become more serious since."""

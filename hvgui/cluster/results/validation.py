@@ -69,7 +69,7 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     """A problem that a test found, with the object, the cause and the remedy."""
 
     verdict: Verdict
-    """SUCCESS: good to know, nothing is wrong."""
+    """What it makes of its test. SUCCESS: good to know, nothing is wrong."""
     about: str
     sentence: str
     remedy: str = ""
@@ -82,6 +82,8 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     consequence: str = ""
     fails_test: bool = False
     """Whether its test fails although it's only a warning: nothing stops yet, but the test requires the opposite."""
+    severity: str = ""
+    """How serious it is, as in Health: `critical`, `warning` or `info`. Empty: nothing is wrong."""
 
     def __str__(self) -> str:
         return f"{self.sentence} {self.remedy}".rstrip()

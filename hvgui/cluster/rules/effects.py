@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, memory_file_volume, reserves_memory_file
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
 
@@ -60,6 +60,21 @@ class Effect(msgspec.Struct, frozen=True, gc=False):
 def starting(vm: VirtualMachine, node: NodeId) -> Effect:
     """Return the effect of starting or stopping a VM on a node."""
     return Effect(RequestAction.START, (vm,), (node,))
+
+
+def stopping(vms: Sequence[VirtualMachine]) -> list[Effect]:
+    """Return the effects of a failure that stops VMs, which later start where they were."""
+    if not vms:
+        return []
+    return [Effect(RequestAction.START, vms, {vm.owner for vm in vms})]
+
+
+def saving(cluster: Cluster, vm: VirtualMachine) -> list[Effect]:
+    """Return the effects of saving a VM. That takes no new space if it has reserved a file for its memory."""
+    effects = [Effect(RequestAction.SAVE, (vm,), (vm.owner,))]
+    if not reserves_memory_file(cluster.profile, vm):
+        effects.append(writing(vm.owner, (memory_file_volume(vm),)))
+    return effects
 
 
 def starting_new(vm: VirtualMachine) -> Effect:

@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO
+from typing import IO, NamedTuple
 
 import msgspec
 
@@ -60,48 +60,59 @@ class ScriptError(InventoryError):
         self.obstacle = obstacle
 
 
-_REASONS: tuple[tuple[ReadingObstacle, int, str, str], ...] = (
-    (
+class _Reason(NamedTuple):
+    """How an obstacle shows, and what to say about it."""
+
+    obstacle: ReadingObstacle
+    exit_code: int
+    """That of the collector. 0: it has none for this."""
+    error_ids: str
+    """A pattern for PowerShell's output without its spaces, because PowerShell wraps its lines anywhere."""
+    cause: str
+    remedy: str
+
+
+_REASONS = (
+    _Reason(
         ReadingObstacle.SCRIPTS_BLOCKED,
         0,
         r"about_Execution_Policies|PSSecurityException",
-        "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts. Run the "
-        "collector on a computer where scripts are allowed, and open its file here.",
+        "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts.",
+        "Run the collector on a computer where scripts are allowed, and open its file here.",
     ),
-    (
+    _Reason(
         ReadingObstacle.CONSTRAINED,
         7,
         r"ConstrainedLanguage|DotSourceNotSupported",
         "Can't read {cluster} because application control restricts PowerShell on this computer to constrained "
-        "language, as Azure Local does by default. Run the collector on a management computer, and open its file here.",
+        "language, as Azure Local does by default.",
+        "Run the collector on a management computer, and open its file here.",
     ),
-    (
+    _Reason(
         ReadingObstacle.NO_TOOLS,
         3,
         r"Modules_ModuleNotFound",
-        "Can't read {cluster} because the management tools for failover clusters aren't installed on this "
-        f"computer. To install them, run {_INSTALL} on a server. On a desktop, add the optional feature "
+        "Can't read {cluster} because the management tools for failover clusters aren't installed on this computer.",
+        f"To install them, run {_INSTALL} on a server. On a desktop, add the optional feature "
         "Rsat.FailoverCluster.Management.Tools and the Windows feature Microsoft-Hyper-V-Management-PowerShell.",
     ),
-    (
+    _Reason(
         ReadingObstacle.DENIED,
         5,
         r"ClusterAccessDenied|PermissionDenied|0x80070005",
-        "Can't read {cluster} because access was denied. Start hvgui with an account that is a local "
-        "administrator on all nodes. On a node, start it with Run as administrator.",
+        "Can't read {cluster} because access was denied.",
+        "Start hvgui with an account that is a local administrator on all nodes. On a node, start it with Run as "
+        "administrator.",
     ),
-    (
+    _Reason(
         ReadingObstacle.NOT_FOUND,
         4,
         r"ClusterRpcConnection|0x800706BA",
-        "Can't read {cluster} because no cluster with that name is responding. Check the name, or enter the name "
-        "of one of its nodes. Allow RPC through the firewall: TCP port 135 and the dynamic ports.",
+        "Can't read {cluster} because no cluster with that name is responding.",
+        "Check the name, or enter the name of one of its nodes. Allow RPC through the firewall: TCP port 135 and the "
+        "dynamic ports.",
     ),
 )
-"""Each obstacle with the collector's exit code, error IDs in PowerShell's output, and its message.
-
-IDs are matched without spaces, because PowerShell wraps its lines anywhere.
-"""
 
 
 class CollectorOptions(msgspec.Struct, frozen=True):
@@ -309,15 +320,20 @@ def console_text(data: bytes) -> str:
 
 def obstacle_error(cluster: str, obstacle: ReadingObstacle, windows_words: str = "") -> ScriptError:
     """Return the error for an obstacle that a running PowerShell has met."""
-    sentence = next(sentence for known, _, _, sentence in _REASONS if known is obstacle)
-    return ScriptError(sentence.format(cluster=cluster), obstacle, windows_words)
+    return ScriptError(" ".join(cause_and_remedy(cluster, obstacle)), obstacle, windows_words)
+
+
+def cause_and_remedy(cluster: str, obstacle: ReadingObstacle) -> tuple[str, str]:
+    """Return the two parts of an obstacle's message."""
+    reason = next(reason for reason in _REASONS if reason.obstacle is obstacle)
+    return reason.cause.format(cluster=cluster), reason.remedy
 
 
 def script_error(cluster: str, code: int, said: str, unexplained: str) -> ScriptError:
     """Return why a script has ended, from its exit code and output. `unexplained` ends the message if neither tells."""
     squeezed = re.sub(r"\s+", "", said)
-    by_code = (obstacle for obstacle, known, _, _ in _REASONS if known and known == code)
-    by_signs = (obstacle for obstacle, _, signs, _ in _REASONS if re.search(signs, squeezed, re.IGNORECASE))
+    by_code = (reason.obstacle for reason in _REASONS if reason.exit_code and reason.exit_code == code)
+    by_signs = (reason.obstacle for reason in _REASONS if re.search(reason.error_ids, squeezed, re.IGNORECASE))
     obstacle = next(by_code, None) or next(by_signs, None)
     if obstacle is not None:
         return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(said)))

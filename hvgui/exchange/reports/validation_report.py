@@ -16,6 +16,8 @@ _COLORS = {
     Verdict.NOT_APPLICABLE: "muted",
     Verdict.CANCELLED: "muted",
 }
+_OF_SEVERITY = {"critical": ("bad", "✖"), "warning": ("warning", "⚠"), "info": ("muted", "i")}
+"""The color and the sign of a finding."""
 _SIGNS = {
     Verdict.SUCCESS: "✔",
     Verdict.WARNING: "⚠",
@@ -43,6 +45,7 @@ def validation_html_pieces(report: ValidationReport, caveat: str = "") -> Iterat
         categories=categories,
         colors=_COLORS,
         signs=_SIGNS,
+        of_severity=_OF_SEVERITY,
     )
 
 

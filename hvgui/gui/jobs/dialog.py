@@ -24,6 +24,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
 from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request, vm_name
 
@@ -89,6 +90,9 @@ class JobDialog(GraphDialog, Generic[J]):
         """Return the remedy for the problem that the answer leads with."""
         if brief.code not in self._fixes:
             self._fixes[brief.code] = self.job.draft.fix_for(self.job.cluster, brief.code)
+        view = self.context.cluster_view
+        if self._fixes[brief.code] is None and view is not None and not view.health.is_outdated:
+            return self.job.draft.fix_of_health(self.job.cluster, brief.code, view.health.report)
         return self._fixes[brief.code]
 
     # From the user to the job
@@ -114,6 +118,11 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def apply_fix(self, fix: Fix) -> None:
         """Change the lab or the form as a remedy says. For a real cluster, the window offers a lab instead."""
+        if fix.question:
+            question = Question(self, fix.question, name="confirm fix", verb=fix.label)
+            question.accepted.connect(partial(self.apply_fix, Fix(fix.label, fix.first)))
+            question.open()
+            return
         self._focus_for_phase()
         self.bridge.submit_all(fix.first, starts_clock=True)
         if fix.instead is not None:

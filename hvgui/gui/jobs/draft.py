@@ -11,10 +11,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Detail
 from hvgui.gui.style.translate import tr
-from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for
+from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
+from hvgui.requests.health.report import HealthReport
 
 _MAX_WRITTEN_AT_ONCE = 20
 _MAX_LISTED_CHECKS = 100
@@ -95,4 +96,12 @@ class Draft:
             for problem in problems:
                 if problem.code == code:
                     return fix_for(cluster, request, problem)
+        return None
+
+    def fix_of_health(self, cluster: Cluster, code: str, report: HealthReport | None) -> Fix | None:
+        """Return Health's remedy for the first problem with this code."""
+        for request, problems in self.checks:
+            for problem in problems:
+                if problem.code == code:
+                    return fix_of_health(cluster, request, problem, report)
         return None

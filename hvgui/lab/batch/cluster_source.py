@@ -7,6 +7,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.engine.state.world import World
 from hvgui.exchange.building.sample_catalog import available_samples, sample_named
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.recognition import FileKind, kind_of
@@ -23,6 +24,8 @@ class LoadedCluster(msgspec.Struct, frozen=True):
 
     cluster: Cluster
     time_ns: int = 0
+    world: World | None = None
+    """The simulation, if it comes from a lab."""
 
 
 def load_cluster(named: str) -> LoadedCluster:
@@ -35,7 +38,7 @@ def load_cluster(named: str) -> LoadedCluster:
         return LoadedCluster(Cluster(load_sample(named).record))
     if kind_of(path) is FileKind.LAB:
         world = last_saved_world(path)
-        return LoadedCluster(world.cluster, world.now_ns)
+        return LoadedCluster(world.cluster, world.now_ns, world)
     if not path_exists(path) or not path.is_file():
         raise LabError(f"There is no file or sample named '{named}'. Available samples: {available_samples()}.")
     return LoadedCluster(Cluster(import_inventory(path).record))

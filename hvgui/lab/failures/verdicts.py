@@ -37,6 +37,16 @@ def verdict_of_trial(verdicts: FailureVerdicts, outcome: WhatIfOutcome, by_rule:
     return verdicts.of(failure, replace(by_rule, offline=by_rule.offline or simulated.offline))
 
 
+def loss_as_tried(verdicts: FailureVerdicts, outcome: WhatIfOutcome, by_rule: LossResult) -> LossResult:
+    """Return the rule's result if it names the same VMs as a trial, and else that of the trial."""
+    tried = loss_in(verdicts, outcome)
+    if tried.offline.keys() == by_rule.offline.keys():
+        return by_rule
+    # Only the rule has codes for the reasons, from which findings take their causes.
+    reasons = {vm: why for vm, why in by_rule.reasons.items() if vm in tried.offline}
+    return replace(tried, reasons=reasons, unclustered=by_rule.unclustered)
+
+
 def _agree(by_rule: LossResult, simulated: LossResult) -> bool:
     # An answer from totals names no VMs.
     if by_rule.offline and by_rule.offline.keys() != simulated.offline.keys():

@@ -124,7 +124,7 @@ def _simulated(world: World, on_progress: Progress) -> HealthEvidence:
 def first_look_from_state(data: bytes, on_progress: Progress) -> HealthReport:
     """Return `first_look` for a saved state. This runs in a separate process."""
     world = saved_world.restore(data)
-    evidence = HealthEvidence(world.cluster, world.now_ns)
+    evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
     evidence.pause = partial(on_progress, 0.0)
     return _first_report(evidence, None)
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cached_property
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
@@ -19,8 +17,10 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.state.world import World
 from hvgui.lab.capacity.report import capacity_report
-from hvgui.lab.failures.verdicts import loss_in, verdict_of_trial
+from hvgui.lab.failures.crashes import ClusterState, try_harmful_crashes
+from hvgui.lab.failures.verdicts import loss_as_tried, verdict_of_trial
 from hvgui.lab.maintenance.night import Tried
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.stays import Stay
@@ -32,6 +32,8 @@ from hvgui.requests.verdicts.failure_text import (
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_VMS_AT_FIRST_LOOK = 100
+_MAX_VMS_TRIED = 500
+"""How many VMs the trials of a first look simulate together."""
 COST_OF_HOMELESS = 10
 """A VM that finds no node is tried again and again, which takes about as long as placing so many others."""
 
@@ -39,7 +41,10 @@ COST_OF_HOMELESS = 10
 class HealthEvidence:
     """The answers of the shared rules, and the simulations that the complete check adds. Each is calculated once."""
 
-    def __init__(self, cluster: Cluster, time_ns: int = 0, *, is_complete: bool = False) -> None:
+    def __init__(
+        self, cluster: Cluster, time_ns: int = 0, *, is_complete: bool = False, world: World | None = None
+    ) -> None:
+        self._state = ClusterState(cluster, time_ns, world)
         self.cluster, self.time_ns, self.is_complete = cluster, time_ns, is_complete
         self.pause: Callable[[], None] = lambda: None
         """Called during long work. It may raise an exception to cancel."""
@@ -79,17 +84,17 @@ class HealthEvidence:
     @cached_property
     def losses(self) -> dict[NodeId, LossResult]:
         """Return what the failure of each node does. If it was simulated, these are the VMs that the trial names."""
-        return {node: self._as_tried(node, by_rule) for node, by_rule in self._losses_by_rule.items()}
+        losses = dict(self._losses_by_rule)
+        for node, outcome in self._trials.items():
+            losses[node] = loss_as_tried(self.verdicts, outcome, losses[node])
+        return losses
 
-    def _as_tried(self, node: NodeId, by_rule: LossResult) -> LossResult:
-        if node not in self.crashes:
-            return by_rule
-        tried = loss_in(self.verdicts, self.crashes[node])
-        if tried.offline.keys() == by_rule.offline.keys():
-            return by_rule
-        # Only the rule has codes for the reasons, from which findings take their causes.
-        reasons = {vm: why for vm, why in by_rule.reasons.items() if vm in tried.offline}
-        return replace(tried, reasons=reasons, unclustered=by_rule.unclustered)
+    @cached_property
+    def _trials(self) -> dict[NodeId, WhatIfOutcome]:
+        """A first look only tries the failures that the rule doesn't find harmless."""
+        if self.crashes or self.verdicts.is_unsettled:
+            return self.crashes
+        return try_harmful_crashes(self._state, self._losses_by_rule, _MAX_VMS_TRIED, self.pause)
 
     @cached_property
     def _losses_by_rule(self) -> dict[NodeId, LossResult]:
@@ -123,7 +128,7 @@ class HealthEvidence:
         verdicts, by_node = self.verdicts, {}
         for node, loss in self._losses_by_rule.items():
             by_rule = verdicts.loss_of(Failure((node,))) if verdicts.is_unsettled else loss
-            trial = self.crashes.get(node)
+            trial = self._trials.get(node)
             by_node[node] = (
                 verdict_of_trial(verdicts, trial, by_rule) if trial else verdicts.of(Failure((node,)), by_rule)
             )

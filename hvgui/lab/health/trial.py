@@ -110,7 +110,7 @@ def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], Non
 
 
 def _evidence(world: World, pause: Callable[[], None]) -> HealthEvidence:
-    evidence = HealthEvidence(world.cluster, world.now_ns)
+    evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
     evidence.pause = pause
     return evidence
 
@@ -156,7 +156,10 @@ def _after_failure(then: HealthEvidence, first: HealthObject) -> FixFigure:
     node = vm.owner if vm is not None else NodeId(first.id)
     if node not in then.losses or (vm is not None and not vm.state.holds_memory):
         return FixFigure(_AFTER, "Other nodes can start it.", Rating.GOOD)
-    result, start = then.spare.in_detail((node,)), f"If {cluster.nodes[node].name} fails,"
+    result = then.losses[node]
+    if result.is_harmless and not result.restarts:
+        result = then.spare.in_detail((node,))
+    start = f"If {cluster.nodes[node].name} fails,"
     if vm is not None and vm.id in result.restarts:
         text = f"{start} {vm.name} restarts on {cluster.nodes[result.restarts[vm.id]].name}"
         if vm.id in result.stopped.values():

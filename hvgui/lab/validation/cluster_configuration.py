@@ -136,10 +136,11 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     now = quorum_status(cluster)
     statement = quorum_statement(cluster)
-    if statement.code in ("no-quorum", "quorum-forced") or (
-        statement.code == "no-spare-vote" and len(subject.members) > 1
-    ):
+    if statement.code in ("no-quorum", "quorum-forced"):
         yield from_statement(statement, cluster.name)
+    elif statement.code == "no-spare-vote" and len(subject.members) > 1:
+        # The cluster has quorum, which is all that this test requires.
+        yield replace(from_statement(statement, cluster.name), verdict=Verdict.WARNING)
     yield from _advice(subject, now.model)
     if now.active:
         yield info_finding(cluster.name, f"{label(now.model)}: {now.tally}.", code="votes")
@@ -148,7 +149,7 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[ValidationFinding]:
     cluster, nodes = subject.cluster, len(subject.members)
     if nodes == 1:
-        # Windows supports such a cluster, so it passes validation.
+        # The finding is as serious as in Health, but Windows supports such a cluster, so its test doesn't fail.
         yield replace(from_finding(single_node(cluster), "single-node"), verdict=Verdict.WARNING)
     elif model is QuorumModel.DISK_ONLY:
         text = "Only the disk witness has a vote."

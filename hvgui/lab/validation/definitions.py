@@ -30,6 +30,7 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
+from hvgui.lab.failures.crashes import ClusterState
 from hvgui.lab.validation import bases
 from hvgui.lab.validation.unknowns import Basis, UnknownFact, is_assumed, node_failures
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
@@ -61,14 +62,16 @@ class ValidatedCluster:
         take_offline: frozenset[LunId] = frozenset(),
         *,
         is_formed: bool = True,
+        state: ClusterState | None = None,
         yield_control: Callable[[], None] = lambda: None,
     ) -> None:
         self.cluster = cluster
         self.take_offline = take_offline
+        self.state = state or ClusterState(cluster)
         self.is_formed = is_formed
         """False: the servers aren't a cluster yet."""
         self.is_imported = is_imported(cluster)
-        self._yield_control = yield_control
+        self.yield_control = yield_control
         self._unknown: dict[Basis, tuple[UnknownFact, ...]] = {}
 
     def each(self, items: Iterable[T]) -> Iterator[T]:
@@ -77,7 +80,7 @@ class ValidatedCluster:
 
     def _batches(self, items: Iterator[T]) -> Iterator[tuple[T, ...]]:
         while batch := tuple(islice(items, _BETWEEN_BREATHS)):
-            self._yield_control()
+            self.yield_control()
             yield batch
 
     @cached_property

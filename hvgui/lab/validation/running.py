@@ -24,8 +24,10 @@ from hvgui.cluster.results.validation import (
 )
 from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.ids import LunId
+from hvgui.engine.state.world import World
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.validation_report import validation_html_pieces
+from hvgui.lab.failures.crashes import ClusterState
 from hvgui.lab.validation import (
     cluster_configuration,
     inventory,
@@ -36,6 +38,7 @@ from hvgui.lab.validation import (
     vms,
 )
 from hvgui.lab.validation.bases import ANYTHING, BASES, FROM_ASSUMPTION
+from hvgui.lab.validation.causes import with_severity
 from hvgui.lab.validation.definitions import APPLIES_BY, ValidatedCluster, ValidationTest, failure_finding
 from hvgui.lab.validation.reported_states import reported_state_findings
 from hvgui.lab.validation.unknowns import UnknownFact
@@ -87,11 +90,20 @@ class ValidationProgress:
         """Called every few milliseconds, and may wait. Raises ValidationCanceledError to cancel the validation."""
 
 
-def validate(cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None) -> ValidationReport:
-    """Run the tests on a cluster that doesn't change meanwhile. Tests that didn't run are canceled."""
+def validate(
+    cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None, *, world: World | None = None
+) -> ValidationReport:
+    """Run the tests on a cluster that doesn't change meanwhile. Tests that didn't run are canceled.
+
+    `world`: the cluster's simulation, if the caller has it. Failures are tried on copies of it.
+    """
     watching = watcher or ValidationProgress()
     subject = ValidatedCluster(
-        cluster, plan.take_offline, is_formed=plan.is_formed, yield_control=watching.yield_control
+        cluster,
+        plan.take_offline,
+        is_formed=plan.is_formed,
+        state=ClusterState(cluster, plan.lab_time_ns, world),
+        yield_control=watching.yield_control,
     )
     started, began = wall_time(), time.monotonic()
     results: list[ValidationResult] = []
@@ -157,7 +169,7 @@ def _bounded(test: ValidationTest, subject: ValidatedCluster) -> Iterator[Valida
     findings = chain(reported_state_findings(subject, test.id), test.check(subject))
     for number, finding in enumerate(finding for finding in findings if not _is_assumed(finding, subject)):
         if number < MAX_FINDINGS:
-            yield finding
+            yield with_severity(subject.cluster, finding)
             continue
         beyond += 1
         worst = min(worst, Verdict.FAILED if finding.fails_test else finding.verdict, key=GRAVEST_FIRST.index)

@@ -8,6 +8,7 @@ from hvgui.cluster.results.assessment import Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
 from hvgui.lab.validation.definitions import Examined, examined
+from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthFinding
 
 
@@ -25,6 +26,7 @@ def from_statement(
         statement.title,
         statement.consequence or statement.sentence,
         fails_test,
+        severity_of(statement.rating).value,
     )
 
 
@@ -47,6 +49,7 @@ def from_finding(finding: HealthFinding, code: str, about: str = "", *, fails_te
         finding.title,
         finding.consequence,
         fails_test,
+        finding.severity.value,
     )
 
 

@@ -14,7 +14,6 @@ from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import (
-    drive_name,
     health,
     pool_volume_name,
     why_offline,
@@ -33,8 +32,7 @@ from hvgui.lab.validation.definitions import (
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_finding, from_statement
-from hvgui.requests.core.problems import capitalized
-from hvgui.requests.findings.drives import weak_drive
+from hvgui.requests.findings.drives import failed_drives, weak_drive
 from hvgui.requests.verdicts.pool_statements import MORE_RESERVE, pool_reserve_statements, pool_space_statements
 
 SMALL_POOL_NODES = 3
@@ -90,15 +88,8 @@ def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     detail=detail,
                     of=subject.named((name,)),
                 )
-    for drive in pool.drives:
-        if drive.state is not DriveState.OK:
-            name = capitalized(drive_name(subject.cluster, drive.key))
-            if drive.state is DriveState.FAILED:
-                yield failure_finding(name, f"{name} has failed.", "Replace the drive.", code="drive-failed")
-            else:
-                yield warning_finding(
-                    name, f"{name} has failed.", "Replace the drive.", code="drive-failed", detail="It was retired."
-                )
+    for drive, finding in failed_drives(subject.cluster):
+        yield from_finding(finding, "drive-failed", fails_test=drive.state is DriveState.FAILED)
     for drive in pool.weak_drives:
         if drive.node in subject.cluster.nodes:
             yield from_finding(weak_drive(subject.cluster, drive), "drive-failing")

@@ -15,6 +15,8 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.lab.failures.crashes import try_harmful_crashes
+from hvgui.lab.failures.verdicts import loss_as_tried, verdict_of_trial
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
     ValidationTest,
@@ -27,12 +29,15 @@ from hvgui.lab.validation.definitions import (
 from hvgui.lab.validation.shared_findings import from_finding
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.findings.tied_vms import has_one_owner, local_disk, local_file, local_iso, missing_switch, one_owner
 from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
+_MAX_VMS_TRIED = 32_000
+"""How many VMs the trials of node failures simulate together."""
 _MORE_MEMORY = "Add memory or a node, or shut down less important virtual machines."
 
 
@@ -162,15 +167,27 @@ def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
+def _loss_by_rule(verdicts: FailureVerdicts, node: NodeId) -> LossResult:
+    loss = verdicts.loss_of(Failure((node,)))
+    if loss.is_harmless or verdicts.is_unsettled:
+        return loss
+    return verdicts.spare.in_detail((node,))
+
+
 def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Report the verdict on each node whose failure has a price, isn't sustained, or isn't known to be."""
     verdicts = FailureVerdicts(subject.cluster)
+    losses = {node.id: _loss_by_rule(verdicts, node.id) for node in subject.each(subject.nodes)}
+    trials = {}
+    if not verdicts.is_unsettled:
+        trials = try_harmful_crashes(subject.state, losses, _MAX_VMS_TRIED, subject.yield_control)
     for node in subject.each(subject.nodes):
-        failure = Failure((node.id,))
-        loss = verdicts.loss_of(failure)
-        if not loss.is_harmless and not verdicts.is_unsettled:
-            loss = verdicts.spare.in_detail(failure.nodes)
-        verdict = verdicts.of(failure, loss)
+        loss = losses[node.id]
+        if node.id in trials:
+            verdict = verdict_of_trial(verdicts, trials[node.id], loss)
+            loss = loss_as_tried(verdicts, trials[node.id], loss)
+        else:
+            verdict = verdicts.of(Failure((node.id,)), loss)
         # A fact that wasn't read is named for the whole test, which then isn't checked.
         if not verdict.reasons or verdict.reasons[0].gap is not None:
             continue

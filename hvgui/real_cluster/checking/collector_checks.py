@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.rules.gap_topics import TOPICS
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError, obstacle_error
+from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError, cause_and_remedy
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, InventoryError, PsObject
 from hvgui.exchange.inventory.format.properties import failed_queries
 from hvgui.real_cluster.checking.report import ConnectionCheck
@@ -57,8 +57,8 @@ def script_failure(cluster: str, name: str, error: InventoryError, missing: str)
     if error.obstacle is ReadingObstacle.NO_POWERSHELL:
         remedy = "Run hvgui on a Windows computer in the cluster's domain, or try the practice cluster."
         return replace(check, result="Windows PowerShell isn't available on this computer.", remedy=remedy)
-    cause, _, remedy = str(obstacle_error("the cluster", error.obstacle)).partition(". ")
-    return replace(check, result=f"{cause}.", details=error.windows_words, remedy=remedy)
+    cause, remedy = cause_and_remedy("the cluster", error.obstacle)
+    return replace(check, result=cause, details=error.windows_words, remedy=remedy)
 
 
 def collector_checks(cluster: str, root: PsObject, seconds: float) -> Iterator[ConnectionCheck]:

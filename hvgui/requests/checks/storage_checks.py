@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Lun, San, StoragePath, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_lun, memory_file_volume, reserves_memory_file
+from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.storage_access import (
     Access,
     disk_access,
@@ -300,6 +301,12 @@ def loss_warnings(
         text = f"{vm_names(cluster, slower)} will use redirected access through the coordinator, which is slower."
         found.append(warning("redirected", text))
     return tuple(found)
+
+
+def losing_storage(cluster: Cluster, vms: tuple[VmId, ...], failed: San | Lun | StoragePath) -> list[Effect]:
+    """Return the effects of a failure of storage. The VMs that lose their disks may have to start again."""
+    lost = changed_access(cluster, vms, failed).get(Access.NONE, ())
+    return stopping([cluster.vms[vm] for vm in lost])
 
 
 def _duration_text(seconds: float) -> str:

@@ -110,15 +110,20 @@ def real_space_problems(cluster: Cluster, volume: VolumeId | None) -> Iterator[P
 
 def real_file_size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Yield a warning if it isn't known how much there is to copy when a VM's files move."""
+    if has_unread_file_size(cluster, vm):
+        text = f"The size of a disk file of {vm.name} wasn't read, so the move can take more space and time."
+        yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
+
+
+def has_unread_file_size(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the lab only assumes how large one of a VM's disk files is."""
     if not cluster.gaps.is_recorded:
-        return
+        return False
     files = [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
     # Only the file of a checkpoint starts empty. A fixed disk is as large as its size, which may be assumed too.
     has_empty_file = any(not disk.file_bytes and not disk.parent for disk in files)
     has_fixed_disk = any(disk.kind is DiskKind.FIXED for disk in files)
-    if has_empty_file or (has_fixed_disk and is_guess(cluster, Input.DISK_SIZES, vm)):
-        text = f"The size of a disk file of {vm.name} wasn't read, so the move can take more space and time."
-        yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
+    return has_empty_file or (has_fixed_disk and is_guess(cluster, Input.DISK_SIZES, vm))
 
 
 def _has_unread_parent(vm: VirtualMachine) -> bool:

@@ -18,6 +18,8 @@ from hvgui.requests.conditions.migration import MIGRATE
 from hvgui.requests.core.guesses import NOT_KNOWN
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.findings.join import finding_behind
+from hvgui.requests.health.report import HealthReport
 
 WHAT_WAS_CHECKED = "What was checked"
 JOBS: tuple[JobConditions[Any], ...] = (MIGRATE, ADD_DISK, IMPORT, DYNAMIC_MEMORY)
@@ -139,6 +141,17 @@ def _line(checked: CheckedCondition) -> str:
     if not holds.startswith(_PRODUCT_NAMES):
         holds = holds[0].lower() + holds[1:]
     return f"Whether {holds}. {checked.why}".rstrip()
+
+
+def fix_of_health(cluster: Cluster, request: Request, problem: Problem, report: HealthReport | None) -> Fix | None:
+    """Return the button that Health has for the finding behind a warning."""
+    behind = finding_behind(request, cluster, problem)
+    if behind is None or report is None:
+        return None
+    finding = report.finding(behind.key)
+    if finding is None or not finding.fix.requests:
+        return None
+    return Fix(finding.fix.label, finding.fix.requests, question=finding.fix.question)
 
 
 def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:

@@ -40,6 +40,8 @@ class Fix:
     """Requests that change the lab, so that the job can go ahead."""
     instead: Request | None = None
     """The job's request with other choices. It only changes the form."""
+    question: str = ""
+    """What to confirm first. Empty: nothing."""
 
 
 @dataclass(frozen=True)

@@ -19,9 +19,11 @@ from hvgui.cluster.records.quorum import (
     survivable_losses,
 )
 from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, voters, witness_lun
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
+from hvgui.requests.checks.isolation_checks import Isolation
 from hvgui.requests.checks.site_checks import site_problems, sites_of
 from hvgui.requests.core.powershell import (
     NOTHING,
@@ -36,6 +38,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, lun_name, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 
 _SWITCHES_OF_2008_R2 = {
     QuorumModel.NODE_MAJORITY: "-NodeMajority",
@@ -311,7 +314,15 @@ class FailWitnessShare(Request, frozen=True, tag="fail-witness-share"):
         return "Simulate failure of the cloud witness" if is_in_cloud(cluster) else self.title_text
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return () if cluster.quorum.share_up else (Problem("down-already", "The witness is already unavailable."),)
+        if not cluster.quorum.share_up:
+            return (Problem("down-already", "The witness is already unavailable."),)
+        return with_findings(self, cluster, self._isolation(cluster).warnings())
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return self._isolation(cluster).effects()
+
+    def _isolation(self, cluster: Cluster) -> Isolation:
+        return Isolation(cluster, (replace(cluster.quorum, share_up=False),))
 
     def powershell(self, cluster: Cluster) -> str:
         if is_in_cloud(cluster):

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage_pool import Drive, DriveState
+from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import drive_name, drive_warning, offline_without
+from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.pool_checks import volume_names
@@ -40,6 +40,27 @@ def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = No
         consequence = f"If it fails, the volumes are degraded {how_long}, and no node can be drained."
     title = capitalized(drive_warning(cluster, drive))
     return drive_finding(cluster, drive, title, consequence, is_critical=True)
+
+
+def failed_drives(cluster: Cluster) -> Iterator[tuple[Drive, HealthFinding]]:
+    """Yield the drives that have failed, each with its finding. They're critical until the volumes are healthy."""
+    failed = [
+        drive for drive in cluster.pool.drives if drive.state is not DriveState.OK and drive.node in cluster.nodes
+    ]
+    if not failed:
+        return
+    is_degraded = any(state is not Health.HEALTHY for state in health(cluster).values())
+    if is_degraded and not has_room_for_repair(cluster.pool):
+        consequence = "The pool has no room to rebuild it, so its volumes stay degraded."
+    elif is_degraded:
+        consequence = "The volumes are degraded until it's rebuilt. Don't take out a node meanwhile."
+    elif has_room_for_repair(cluster.pool, one_more=True):
+        consequence = "All volumes are healthy, but the pool has less room."
+    else:
+        consequence = "The pool has no room left to rebuild another drive."
+    for drive in failed:
+        title = f"{capitalized(drive_name(cluster, drive.key))} has failed"
+        yield drive, drive_finding(cluster, drive, title, consequence, is_critical=is_degraded)
 
 
 def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, *, is_critical: bool) -> HealthFinding:

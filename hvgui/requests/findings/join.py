@@ -14,6 +14,7 @@ from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, kind_in_table
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.guesses import unless_guessed
@@ -86,9 +87,19 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
     return tuple(dict.fromkeys((*untold, *problems)))
 
 
+def finding_behind(request: Request, cluster: Cluster, problem: Problem) -> HealthFinding | None:
+    """Return the finding that a warning of a request tells, if it tells one."""
+    if problem.cause not in CHECK_OF_KIND:
+        return None
+    for warning in warnings_of(endangering(cluster, request.effects(cluster))):
+        if warning.problem == problem:
+            return warning.findings[0]
+    return None
+
+
 def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFinding]:
     """Return the findings that endanger these effects, each once and the worst first."""
-    finders = _FINDERS_OF_REAL_CLUSTERS if _was_read(cluster) else _FINDERS_OF_OWN_LABS
+    finders = _FINDERS_OF_REAL_CLUSTERS if is_imported(cluster) else _FINDERS_OF_OWN_LABS
     findings: dict[tuple[str, str], HealthFinding] = {}
     for effect in effects:
         for finder in finders[effect.action]:
@@ -99,10 +110,6 @@ def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFindi
         return []
     worst_first = list(HealthSeverity)
     return sorted(findings.values(), key=lambda finding: worst_first.index(finding.severity))
-
-
-def _was_read(cluster: Cluster) -> bool:
-    return cluster.gaps.is_recorded or bool(cluster.collected)
 
 
 def warnings_of(findings: Iterable[HealthFinding]) -> list[FindingWarning]:
@@ -131,7 +138,7 @@ def _warning(kind: str, findings: Sequence[HealthFinding]) -> FindingWarning:
 
 def findings_against_targets(cluster: Cluster, vm: VirtualMachine) -> dict[NodeId, HealthFinding]:
     """Return the worst finding that endangers the move of a VM to each node, and that another target may not have."""
-    if not _was_read(cluster):
+    if not is_imported(cluster):
         return {}
 
     def of_moves_to(targets: Sequence[NodeId]) -> list[HealthFinding]:

@@ -10,8 +10,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import (
     Effect,
-    RequestAction,
     moving,
+    saving,
     starting,
 )
 from hvgui.cluster.rules.vm_wording import vm_state_words
@@ -71,7 +71,7 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
         yield from moving((vm,), (vm.owner,), (self.to,), is_live=False)
-        yield Effect(RequestAction.SAVE, (vm,))
+        yield from saving(cluster, vm)
         yield starting(vm, self.to)
 
     def powershell(self, cluster: Cluster) -> str:

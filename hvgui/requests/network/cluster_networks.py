@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import ipaddress
 from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network, NetworkRole
+from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.requests.checks.isolation_checks import Isolation
 from hvgui.requests.core.powershell import comment, get
 from hvgui.requests.core.problems import Problem, capitalized, vm_names, warning
 from hvgui.requests.core.request import LinkRequest, Request, node_name
+from hvgui.requests.findings.join import with_findings
 
 MAX_LATENCY_SECONDS = 10.0
 """Longer than any timeout."""
@@ -123,14 +130,31 @@ class CutLink(LinkRequest, frozen=True, tag="cut-link"):
     def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
         if not up:
             return (Problem("cut-already", f"{capitalized(self.place(cluster))} is already down."),)
-        running = (vm for one in cluster.vms_on(self.node) if (vm := cluster.vms[one]).is_running)
-        users = [vm.id for vm in running if any(one.network == self.network for one in vm.adapters)]
-        if not users:
+        return with_findings(self, cluster, (*self._isolation(cluster).warnings(), *self._vm_warnings(cluster)))
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.refusals. There are only warnings while it's up."""
+        link = cluster.links.get((self.node, self.network))
+        if link is not None and link.up:
             return ()
-        text = f"{vm_names(cluster, users)} will lose {'its' if len(users) == 1 else 'their'} network."
+        return super().refusals(cluster)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return self._isolation(cluster).effects()
+
+    def _isolation(self, cluster: Cluster) -> Isolation:
+        return Isolation(cluster, (replace(cluster.links[self.node, self.network], up=False),))
+
+    def _vm_warnings(self, cluster: Cluster) -> Iterator[Problem]:
+        there = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
+        running = (vm for vm in there if vm.is_running)
+        users = [vm.id for vm in running if any(adapter.network == self.network for adapter in vm.adapters)]
+        if not users:
+            return
+        text = f"{vm_names(cluster, users)} will lose {plural(len(users), 'its', 'their')} network."
         if protects_networks(cluster.profile):
             text = f"{text} Clustered VMs with a protected network are moved to nodes that have it."
-        return (warning("vms-cut-off", text),)
+        yield warning("vms-cut-off", text)
 
 
 class RestoreLink(LinkRequest, frozen=True, tag="restore-link"):
@@ -217,7 +241,14 @@ class PartitionNetwork(Request, frozen=True, tag="partition-network"):
         if not all(self.groups) or len(self.groups) + (len(counted) < len(cluster.nodes)) < 2:
             text = "A partition needs at least two groups of nodes."
             return (Problem("no-partition", text, "Select the nodes to separate from the others."),)
-        return ()
+        return with_findings(self, cluster, self._isolation(cluster).warnings())
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return self._isolation(cluster).effects()
+
+    def _isolation(self, cluster: Cluster) -> Isolation:
+        networks = networks_meant(cluster, self.network)
+        return Isolation(cluster, (replace(network, partition=self.groups) for network in networks))
 
     def powershell(self, cluster: Cluster) -> str:
         return comment(f"No cmdlet partitions {network_name(cluster, self.network)}.")

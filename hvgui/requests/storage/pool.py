@@ -23,6 +23,7 @@ from hvgui.cluster.records.storage_pool import (
 from hvgui.cluster.rules.effects import (
     Effect,
     RequestAction,
+    stopping,
 )
 from hvgui.cluster.rules.pool_capacity import (
     REPAIR_SPEED_FROM,
@@ -34,11 +35,19 @@ from hvgui.cluster.rules.pool_capacity import (
     usual_resiliency,
     why_unavailable,
 )
-from hvgui.cluster.rules.pool_health import PoolOutage, drive_name, has_data, pool_quorum, present_outage
+from hvgui.cluster.rules.pool_health import (
+    PoolOutage,
+    drive_name,
+    has_data,
+    offline_without,
+    pool_quorum,
+    present_outage,
+)
 from hvgui.cluster.rules.thin_volumes import promised_bytes, why_not_thin
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.requests.checks.pool_checks import offline_warnings, unhealthy_problems, volume_names
+from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.powershell import cim_session, comment, on_drives, quoted, steps
 from hvgui.requests.core.problems import Problem, Severity, blockers, capitalized, warning
 from hvgui.requests.core.request import Request, node_name, node_names
@@ -350,11 +359,16 @@ class FailDrive(DriveRequest, frozen=True, tag="fail-drive"):
     def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
         if drive.state is not DriveState.OK:
             return (Problem("failed-already", f"{name} has already failed."),)
-        found = offline_warnings(cluster, drives=(drive.key,))
-        if found or drive.is_cache or has_room_for_repair(cluster.pool, without=(drive.key,)):
-            return found
-        text = "The pool has no room to rebuild its data. The volumes stay degraded until the drive is replaced."
-        return (warning("no-room-for-repair", text),)
+        warnings = offline_warnings(cluster, drives=(drive.key,))
+        if not warnings and not drive.is_cache and not has_room_for_repair(cluster.pool, without=(drive.key,)):
+            text = "The pool has no room to rebuild its data. The volumes stay degraded until the drive is replaced."
+            warnings = (warning("no-room-for-repair", text),)
+        return with_findings(self, cluster, warnings)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        luns = offline_without(cluster, (), ((self.node, self.drive),))
+        vms = (cluster.vms[vm] for lun in luns for vm in vms_above(cluster, lun))
+        return stopping([vm for vm in vms if vm.state.holds_memory])
 
 
 class RestoreDrive(DriveRequest, frozen=True, tag="restore-drive"):

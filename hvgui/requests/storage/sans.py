@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, San, StoragePath
+from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.requests.checks.isolation_checks import Isolation
 from hvgui.requests.checks.pool_checks import san_only_problems
-from hvgui.requests.checks.storage_checks import loss_warnings, vms_above, vms_on_san
+from hvgui.requests.checks.storage_checks import losing_storage, loss_warnings, vms_above, vms_on_san
 from hvgui.requests.core.powershell import comment
 from hvgui.requests.core.problems import Problem, capitalized, lun_name, san_name, warning
 from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.network.cluster_networks import latency_problems, network_name
 
 
@@ -33,6 +38,14 @@ class SanRequest(Request, frozen=True):
         raise NotImplementedError
 
 
+def _failure_warnings(
+    request: Request, cluster: Cluster, vms: tuple[VmId, ...], failed: San | Lun | StoragePath
+) -> tuple[Problem, ...]:
+    """The storage may also hold the witness."""
+    warnings = (*Isolation(cluster, (failed,)).warnings(), *loss_warnings(cluster, vms, failed))
+    return with_findings(request, cluster, warnings)
+
+
 class FailSan(SanRequest, frozen=True, tag="fail-san"):
     """Simulate failure of a whole SAN: no node can access its LUNs."""
 
@@ -43,7 +56,10 @@ class FailSan(SanRequest, frozen=True, tag="fail-san"):
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
         if not san.up:
             return (Problem("failed-already", f"{san.name} has already failed."),)
-        return loss_warnings(cluster, vms_on_san(cluster, san.id), replace(san, up=False))
+        return _failure_warnings(self, cluster, vms_on_san(cluster, san.id), replace(san, up=False))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return losing_storage(cluster, vms_on_san(cluster, self.san), replace(cluster.sans[self.san], up=False))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
@@ -89,7 +105,10 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
             return refused
         if not lun.up:
             return (Problem("failed-already", f"{lun.name} has already failed."),)
-        return loss_warnings(cluster, vms_above(cluster, lun.id), replace(lun, up=False))
+        return _failure_warnings(self, cluster, vms_above(cluster, lun.id), replace(lun, up=False))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return losing_storage(cluster, vms_above(cluster, self.lun), replace(cluster.luns[self.lun], up=False))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
@@ -150,7 +169,10 @@ class FailPath(PathRequest, frozen=True, tag="fail-path"):
     def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
         if not path.up:
             return (Problem("failed-already", f"{capitalized(self.place(cluster))} has already failed."),)
-        return loss_warnings(cluster, vms_on_san(cluster, self.san), replace(path, up=False))
+        return _failure_warnings(self, cluster, vms_on_san(cluster, self.san), replace(path, up=False))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return losing_storage(cluster, vms_on_san(cluster, self.san), replace(self.path(cluster), up=False))
 
 
 class RestorePath(PathRequest, frozen=True, tag="restore-path"):

@@ -192,8 +192,10 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
 
 
 def as_side_effect(statement: Statement) -> Statement:
-    """Return lost N-1 capacity as a warning: like a drain of one of two nodes, the change takes nothing down."""
-    return replace(statement, rating=Rating.WARNING) if statement.aspect is Aspect.N_MINUS_1 else statement
+    """Return a lost reserve as a warning: like a drain of one of two nodes, the change takes nothing down."""
+    if statement.aspect is Aspect.N_MINUS_1 or statement.code == "no-spare-vote":
+        return replace(statement, rating=Rating.WARNING)
+    return statement
 
 
 def placement_troubles(cluster: Cluster, nodes: Iterable[NodeId], cpu_shares: CpuShares) -> tuple[Statement, ...]:

@@ -10,13 +10,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
-from hvgui.cluster.records.quorum import Tally
+from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.quorum import (
     has_lost_witness,
+    model_of,
     shown_quorum_status,
     witness_node,
 )
@@ -180,9 +181,12 @@ def quorum_statement(cluster: Cluster) -> Statement:
 
 def _known_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
     if tally.spare <= 0:
+        # While nodes are away, that is the fact to mend. Otherwise one node stops the cluster as it was built.
+        is_whole = all(node.takes_vms or node.saves_power for node in cluster.nodes.values() if node.is_member)
+        is_critical = is_whole and model_of(cluster) is not QuorumModel.DISK_ONLY
         return Statement(
             Aspect.QUORUM,
-            Rating.WARNING,
+            Rating.BAD if is_critical else Rating.WARNING,
             f"{votes}, none to spare",
             f"The cluster has {votes}, and stops if one more is lost.",
             f"The cluster will have {votes}, and will stop if one more is lost.",

@@ -28,9 +28,8 @@ from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds
 from hvgui.requests.checks.pool_checks import offline_cause, rounded, volume_names
-from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name
-from hvgui.requests.findings.drives import weak_drive
+from hvgui.requests.findings.drives import failed_drives, weak_drive
 from hvgui.requests.findings.parts import as_statement
 
 MORE_RESERVE = "Add drives, or make volumes smaller, until one drive per node is unallocated, up to four."
@@ -74,17 +73,11 @@ def _pool_health(cluster: Cluster) -> Iterator[Statement]:
 
 
 def _pool_drives(cluster: Cluster) -> Iterator[Statement]:
-    """Return a statement on each drive with a warning, and on retired ones that no degraded volume points to."""
-    for drive in cluster.pool.weak_drives:
-        if drive.node in cluster.nodes:
-            statement = as_statement(weak_drive(cluster, drive), Aspect.POOL_DRIVES)
-            yield replace(statement, subject=drive_name(cluster, drive.key), node=drive.node)
-    retired = [drive_name(cluster, drive.key) for drive in cluster.pool.drives if drive.state is DriveState.RETIRED]
-    if retired and all(state is Health.HEALTHY for state in health(cluster).values()):
-        names, has = capitalized(list_names(retired)), plural(len(retired), "has", "have")
-        title = f"{names} has failed" if len(retired) == 1 else f"{len(retired):,} drives have failed"
-        sentence = f"{names} {has} failed. All volumes are healthy, but the pool has less room."
-        yield Statement(Aspect.POOL_DRIVES, Rating.WARNING, title, sentence, subject="retired", amount=len(retired))
+    """Return a statement on each drive that has failed, or has a warning."""
+    weak = [(drive, weak_drive(cluster, drive)) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes]
+    for drive, finding in (*failed_drives(cluster), *weak):
+        statement = as_statement(finding, Aspect.POOL_DRIVES)
+        yield replace(statement, subject=drive_name(cluster, drive.key), node=drive.node)
 
 
 def _are(luns: Sequence[LunId]) -> str:

@@ -18,6 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import (
     Effect,
     RequestAction,
+    saving,
 )
 from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
@@ -234,7 +235,6 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Save"
-    actions = (RequestAction.START, RequestAction.SAVE)
     allowed = (VmState.RUNNING, VmState.PAUSED)
     from_states = _AT_REST
     cmdlet = "Save-VM"
@@ -244,6 +244,9 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
         """Check that the VM uses no device of its node, which couldn't be saved with it, and that there is room."""
         storage = (*save_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
         return (*super().further_problems(cluster, vm), *device_problems(cluster, vm), *storage)
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return (*super().effects(cluster), *saving(cluster, cluster.vms[self.vm]))
 
 
 class PauseVm(VmRequest, frozen=True, tag="pause"):

@@ -12,10 +12,11 @@ from collected_inventories import GIB, Json
 from dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, both, setting
 from fault_product import OBSTACLES, imported, spoiled
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.snapshots import Snapshot
-from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.storage import DiskKind, StoragePath
+from hvgui.cluster.records.vm_settings import MemorySettings, StopAction
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.quorum import with_assigned_votes
@@ -24,6 +25,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
@@ -32,6 +34,7 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.pool import EnableStorageMaintenance
+from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, cloned
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
@@ -47,11 +50,11 @@ _STOP_SERVICE = _LIVE | {RequestAction.DRAIN, RequestAction.TAKE_OUT}
 _RESTART = _STOP_SERVICE | {RequestAction.RESTART_NODE}
 ACTIONS: dict[type[Request], set[RequestAction]] = {
     LiveMigrate: _LIVE,
-    QuickMigrate: _MOVE | _START | {RequestAction.SAVE},
+    QuickMigrate: _MOVE | _START | _WRITE | {RequestAction.SAVE},
     MoveVm: _MOVE | _START,
     MoveStorage: _REWRITE | _WRITE,
     **dict.fromkeys((StartVm, ShutDownVm, TurnOffVm, ResetVm, RestartWithMemory, ResizeVm), _START),
-    SaveVm: _START | {RequestAction.SAVE},
+    SaveVm: _START | _WRITE | {RequestAction.SAVE},
     TakeSnapshot: _WRITE | {RequestAction.CHECKPOINT},
     **dict.fromkeys((ApplySnapshot, RevertVm), _REWRITE | _START),
     **dict.fromkeys((DeleteSnapshot, MergeSnapshots, ExpandDisk), _REWRITE | _WRITE),
@@ -60,6 +63,7 @@ ACTIONS: dict[type[Request], set[RequestAction]] = {
     RecordExport: {RequestAction.COPY},
     **dict.fromkeys((CrashNode, HangClusterService), _START),
     CrashClusterService: set(),
+    **dict.fromkeys((PartitionNetwork, CutLink, FailSan, FailLun, FailPath), _START),
     ResumeNode: _LIVE,
     DrainNode: _LIVE | {RequestAction.DRAIN},
     StopClusterService: _STOP_SERVICE,
@@ -74,11 +78,12 @@ add-readings add-switch assign-device bring-volume-online cancel-add-disks cance
 cancel-maintenance cancel-memory-change cancel-migration cancel-snapshot cancel-storage change-drive-letter
 change-tags clear-quarantine confirm-table correct-memory-writes correct-node-memory correct-node-processors
 correct-san-speed correct-vm-size correct-volume-size create-lun create-partition
-create-volume cut-link delete-disk-file delete-partition delete-saved-state delete-vm disable-storage-maintenance
-dismiss-tip enable-csv enter-copy-time enter-migration-time extend-lun extend-volume fail-drive fail-fault-domain
-fail-lun fail-path fail-san fail-witness-share force-quorum format-partition generalise
+create-volume delete-disk-file delete-partition delete-saved-state delete-vm disable-storage-maintenance
+dismiss-tip enable-csv enter-copy-time enter-migration-time extend-lun extend-volume fail-fault-domain
+fail-drive fail-witness-share
+force-quorum format-partition generalise
 heal-network implement-tip initialise-disk install-integration-services install-updates make-highly-available
-misconfigure-node move-coordinator move-lun new-server partition-network pause pause-node power-on-node present-lun
+misconfigure-node move-coordinator move-lun new-server pause pause-node power-on-node present-lun
 release-devices remove-adapter remove-affinity-rule remove-controller remove-csv remove-disk remove-group-set
 remove-server remove-switch rename-snapshot rename-vm replace-drive replace-processors restore-drive
 restore-fault-domain restore-link restore-lun restore-path restore-san restore-witness-share resume set-adapter
@@ -120,6 +125,27 @@ def requests_in(cluster: Cluster) -> Iterator[tuple[Request, Cluster]]:
         yield ResumeNode(node, failback=True), _with(cluster, drained)
     for request in (PatchNodes(), UpgradeNodes(), ShutDownCluster()):
         yield request, cluster
+    yield from _failures(cluster)
+
+
+def _failures(cluster: Cluster) -> Iterator[tuple[Request, Cluster]]:
+    """Yield the other failures, each in a state in which it stops VMs."""
+    for san in cluster.sans:
+        yield FailSan(san), cluster
+        for node in cluster.nodes:
+            other_paths = (StoragePath(other, san, 1e9, up=False) for other in cluster.nodes if other != node)
+            yield FailPath(node, san), _with(cluster, *other_paths)
+    for lun in cluster.luns:
+        yield FailLun(lun), cluster
+    for node in cluster.nodes:
+        yield PartitionNetwork(((node,),)), cluster
+        links = [link for link in cluster.links.values() if link.node == node]
+        roles = {link.network: cluster.networks[link.network].role for link in links}
+        last = next(link for link in links if roles[link.network] is not NetworkRole.NONE)
+        yield (
+            CutLink(node, last.network),
+            _with(cluster, *(replace(link, up=False) for link in links if link is not last)),
+        )
 
 
 def _of_vm(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[Request, Cluster]]:
@@ -128,6 +154,10 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[Request, Clus
             yield move(vm.id, to), cluster
     for kind in (ShutDownVm, TurnOffVm, ResetVm, SaveVm, TakeSnapshot):
         yield kind(vm.id), cluster
+    without_memory_file = replace(vm, automatic=replace(vm.automatic, stop=StopAction.SHUT_DOWN))
+    yield SaveVm(vm.id), _with(cluster, without_memory_file)
+    for to in cluster.nodes.keys() - {vm.owner}:
+        yield QuickMigrate(vm.id, to), _with(cluster, without_memory_file)
     yield StartVm(vm.id), _with(cluster, _off(vm))
     yield RestartWithMemory(vm.id, MemorySettings(2 * GIB)), cluster
     yield ResizeVm(vm.id, 2 * GIB), cluster

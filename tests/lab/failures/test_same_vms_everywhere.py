@@ -11,6 +11,7 @@ import pytest
 from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import VmId
@@ -22,6 +23,7 @@ from hvgui.lab.forecasts.recovery import forecast_recovery
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.maintenance import risks
 from hvgui.lab.replay.script import ReplayScript, play
+from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
 from hvgui.lab.what_if.trial import requests_of, run_trial
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.sans import FailSan
@@ -121,6 +123,9 @@ def _of_clustered_vms(world: World, outcome: WhatIfOutcome) -> Iterator[tuple[st
     evidence = HealthEvidence(world.cluster, world.now_ns, is_complete=True)
     evidence.crashes[node] = run_trial(world, outcome.case)
     yield "Health", set(evidence.losses[node].offline)
+    first_look = HealthEvidence(world.cluster, world.now_ns, world=world)
+    if not first_look.verdicts.is_unsettled:
+        yield "Health's first look", set(first_look.losses[node].offline)
     if outcome.clustered_down:
         yield "the plan", set(risks._harm(world.cluster, outcome, "meanwhile", is_example=False).vms)
 
@@ -161,6 +166,16 @@ def test_every_place_names_the_stopped_vms_of_a_sample(sample: str, state: str) 
     lab = Lab.load(sample)
     STATES[state](lab, dice)
     check_every_place(lab, dice, most_cases=3)
+
+
+def test_validate_does_not_blame_a_node_for_vms_that_are_down(tmp_path: Path) -> None:
+    lab = lab_of(drawn_inventory(0, 3, ["full"]), tmp_path)
+    plan = ValidationPlan((BY_ID["cluster.spare-memory"],))
+    assert validate(lab.world.cluster, plan).verdict is Verdict.FAILED
+    assert run.apply(lab.world, FailSan(next(iter(lab.world.cluster.sans))), Silent()).accepted
+    lab.run(minutes=5)
+    (result,) = validate(lab.world.cluster, plan).results
+    assert [finding for finding in result.findings if finding.verdict is Verdict.FAILED] == []
 
 
 @pytest.mark.thorough

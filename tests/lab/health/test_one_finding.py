@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import combinations
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
 from endangered_requests import AILMENTS
+from every_place import drawn_inventory, lab_of
 from fault_product import imported, spoiled
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.storage import StoragePath, VolumeState
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationFinding, ValidationResult, Verdict
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.lab.health.check import first_look
-from hvgui.lab.health.findings.validated_causes import KEYS_OF_CAUSES
+from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
+from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.nodes.failures import MisconfigureNode
@@ -113,6 +118,46 @@ def test_health_shows_the_words_of_validate(test: str) -> None:
                 title = finding.title.partition(" (and ")[0]
                 assert finding.consequence
                 assert any(sentence.startswith(f"{title}. {finding.consequence}") for sentence in sentences)
+
+
+def assert_rated_alike(cluster: Cluster) -> None:
+    """Whatever has the same title in two places has the same rating there."""
+    of_health = {finding.title.partition(" (and ")[0]: finding.severity for finding in first_look(cluster).findings}
+    of_overview = {statement.title: severity_of(statement.rating) for statement in assess(cluster).troubles}
+    of_validate = {found.title: HealthSeverity(found.severity) for found in validated(cluster) if found.severity}
+    for first, second in combinations((of_health, of_overview, of_validate), 2):
+        assert [title for title in first.keys() & second.keys() if first[title] is not second[title]] == []
+
+
+@pytest.mark.quick_cases("cluster.integration")
+@pytest.mark.parametrize("test", FAULTS)
+def test_each_fault_of_validate_has_one_rating(test: str) -> None:
+    for fault in FAULTS[test]:
+        assert_rated_alike(Cluster(fault.change(healthy_record())))
+
+
+@pytest.mark.quick_cases("drive-failing")
+@pytest.mark.parametrize("kind", AILMENTS)
+def test_each_finding_of_health_has_one_rating(kind: str) -> None:
+    assert_rated_alike(AILMENTS[kind].clusters()[1])
+
+
+@pytest.mark.quick_cases("0")
+@pytest.mark.parametrize("minutes", [0, 20, 24 * 60])
+def test_failed_drive_has_one_wording_and_one_rating(minutes: int) -> None:
+    lab = Lab.sample("hyperconverged")
+    lab.ask("fail-drive", node=lab.world.cluster.nodes[NodeId(0)].name, drive=3)
+    lab.run(minutes=minutes)
+    assert_three_agree(lab.world.cluster, "drive-failed")
+    assert_rated_alike(lab.world.cluster)
+
+
+def test_one_node_is_critical_everywhere_although_its_test_does_not_fail(tmp_path: Path) -> None:
+    cluster = lab_of(drawn_inventory(0, 1, ["no witness"]), tmp_path).world.cluster
+    (of_validate,) = (found for found in validated(cluster) if found.code == "single-node")
+    assert (of_validate.verdict, of_validate.severity) == (Verdict.WARNING, "critical")
+    assert first_look(cluster).finding("single-node").severity is HealthSeverity.CRITICAL
+    assert assess(cluster).about(Aspect.QUORUM)[0].rating is Rating.BAD
 
 
 def test_test_still_fails_on_a_warning_that_it_forbids() -> None:

@@ -19,9 +19,9 @@ from hvgui.engine.new_world import new_world
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.validated_causes import KEYS_OF_CAUSES
 from hvgui.lab.health.questions import with_questions
 from hvgui.lab.maintenance.real_night import real_night_findings
+from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
 

@@ -33,10 +33,12 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import EvictNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.vms.lifecycle import SaveVm
 
 KESSEL, ITS_NEIGHBOR, ON_HV2, ON_THE_SHARE = VmId(0), VmId(1), VmId(2), VmId(4)
 HV1, HV2, HV3 = NodeId(0), NodeId(1), NodeId(2)
 NOT_CONCERNED = {
+    ("storage", SaveVm): "No VM runs on a volume that is offline.",
     ("node", ResumeNode): "That is its fix.",
     ("not-clustered", ResumeNode): "No drain has moved such a VM.",
     ("no-spare-vote", EvictNode): "An evicted node no longer counts among the votes.",

@@ -157,7 +157,7 @@ def test_processor_use_comes_from_a_sample_or_from_the_running_vms() -> None:
     [
         (3, 0, (), GOOD, "3 of 3 votes", "has 3 of 3 votes, and 1 more vote can be lost", ""),
         (5, 1, (), WARNING, "4 of 5 votes", "has 4 of 5 votes, and 1 more vote can be lost", ""),
-        (1, 0, (), WARNING, "1 of 1 vote, none to spare", "has 1 of 1 vote, and stops if one more is lost", "will"),
+        (1, 0, (), BAD, "1 of 1 vote, none to spare", "has 1 of 1 vote, and stops if one more is lost", "will"),
         (3, 2, (), BAD, "No quorum: 1 of 3 votes", "has stopped because it lost quorum", "will stop"),
         (3, 2, (2,), WARNING, "Forced quorum: 1 of 3 votes", "runs with forced quorum: 1 of 3 votes", "will run"),
     ],
@@ -425,12 +425,12 @@ def test_weak_and_retired_drives() -> None:
     cluster, title = change_drives(pool(), (NODE2, 3), state=DriveState.RETIRED), "Drive 3 of NODE2 has failed"
     sentence = f"{title}. All volumes are healthy, but the pool has less room."
     assert about(cluster, Aspect.POOL_DRIVES) == [
-        Statement(Aspect.POOL_DRIVES, WARNING, title, sentence, subject="retired", amount=1)
+        Statement(Aspect.POOL_DRIVES, WARNING, title, sentence, subject="drive 3 of NODE2", node=NODE2)
     ]
-    (found,) = about(change_drives(cluster, (NODE3, 1), state=DriveState.RETIRED), Aspect.POOL_DRIVES)
-    assert found.title == "2 drives have failed"
-    assert found.sentence.startswith("Drive 3 of NODE2 and drive 1 of NODE3 have failed.")
-    assert about(with_repairs(cluster, Repair(NODE2, 3, True)), Aspect.POOL_DRIVES) == []
+    both = about(change_drives(cluster, (NODE3, 1), state=DriveState.RETIRED), Aspect.POOL_DRIVES)
+    assert [statement.title for statement in both] == [title, "Drive 1 of NODE3 has failed"]
+    (until_rebuilt,) = about(with_repairs(cluster, Repair(NODE2, 3, True)), Aspect.POOL_DRIVES)
+    assert (until_rebuilt.title, until_rebuilt.rating) == (title, BAD)
 
 
 def test_pool_runs_out_of_space_only_with_thin_volumes() -> None:

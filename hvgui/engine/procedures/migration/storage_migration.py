@@ -41,6 +41,7 @@ from hvgui.engine.storage import growth
 from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWriting, links_to, write
 from hvgui.requests.checks.migration_checks import memory_problems, migration_network, target_problems
 from hvgui.requests.checks.storage_checks import lost_disk
+from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import blockers, lun_name, volume_name
 from hvgui.requests.core.request import node_name
 from hvgui.requests.migration.storage_migration import MoveStorage, Relocation, busy_nodes, relocation
@@ -108,7 +109,10 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         register.keep_vm(world, replace(vm, owner=self.target))
         growth.update_lun_owners(world, before, world.cluster.vms[self.vm])
         took = format_seconds(seconds_since(world, self.started_ns))
-        _end(world, self, TaskState.SUCCEEDED, f"succeeded in {took}: {format_bytes(self.going.size_bytes)} moved")
+        result = f"succeeded in {took}: {format_bytes(self.going.size_bytes)} moved"
+        if has_unread_file_size(world.cluster, before):
+            result = "succeeded. Its size and time aren't known, because the size of a file wasn't read"
+        _end(world, self, TaskState.SUCCEEDED, result)
         storage_site_timer.check_storage_site(world, self.vm)
 
     def cancel(self, world: World) -> None:

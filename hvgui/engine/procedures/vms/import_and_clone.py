@@ -90,7 +90,7 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
             return
         problems = blockers(start_problems(world.cluster, world.cluster.vms[self.vm]))
         if problems:
-            world.log_event("not-started", f"{vm.name} is {label(vm.state)}. {problems[0]}", vm=vm.id, node=vm.owner)
+            world.log_event("not-started", str(problems[0]), vm=vm.id, node=vm.owner)
         else:
             lifecycle.start(world, vm.id)
 

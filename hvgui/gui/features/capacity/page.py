@@ -31,7 +31,7 @@ from hvgui.gui.widgets.controls import hbox, link_button, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.finding_list import AT_FIRST
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
-from hvgui.lab.capacity.report import MORE_HISTORY, TOO_LITTLE_HISTORY
+from hvgui.lab.capacity.report import TOO_LITTLE_HISTORY
 from hvgui.lab.messages.errors import REHEARSAL_CANCELED
 
 if TYPE_CHECKING:
@@ -274,11 +274,14 @@ class CapacityPage(QWidget):
 
 def _brief_of(report: CapacityReport) -> Brief:
     """Return the answer with a link for the reasoning behind the room."""
-    # Readings can only be added to a lab, so the advice differs on a followed cluster.
-    advice = MORE_HISTORY if is_simulated() else tr("Enter a growth above the chart.")
-    remarks = (replace(one, text=one.text.replace(MORE_HISTORY, advice)) for one in report.answer.remarks)
-    sentence = report.answer.sentence.replace(MORE_HISTORY, advice)
-    answer = replace(report.answer, sentence=sentence, remarks=tuple(remarks))
+    answer = report.answer
+    if not is_simulated():
+        # Readings can only be added to a lab, so the advice differs on a followed cluster.
+        text = tr("There is too little history to tell all growth. Enter a growth above the chart.")
+        remarks = (replace(old, text=text) if old.code == TOO_LITTLE_HISTORY else old for old in answer.remarks)
+        answer = replace(answer, remarks=tuple(remarks))
+        if answer.code == TOO_LITTLE_HISTORY:
+            answer = replace(answer, sentence=text)
     if (room := report.room) is None:
         return answer
     in_all = tr("As long as nothing fails, the room is {count}.", count=f"{room.in_all:,}")

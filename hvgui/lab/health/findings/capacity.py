@@ -23,8 +23,8 @@ from hvgui.cluster.rules.switches import unbound_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent
+from hvgui.lab.failures.crashes import harm_of
 from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
-from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
@@ -160,9 +160,7 @@ def _too_full(
     evidence: HealthEvidence, short: Mapping[NodeId, LossResult], explained: Collection[VmId]
 ) -> HealthFinding:
     cluster = evidence.cluster
-    worst = max(
-        short, key=lambda node: (short[node].answer == "no", len(short[node].offline), len(short[node].stopped))
-    )
+    worst = max(short, key=lambda node: harm_of(short[node]))
     result, nodes = short[worst], [cluster.nodes[node] for node in dict.fromkeys((worst, *short))]
     reasons = list(result.offline.values())[:1]
     is_memory = result.lacks_memory
@@ -225,7 +223,7 @@ def _sustaining_amounts(
         smallest_bytes = min(cluster.nodes[node].memory_bytes for node in nodes)
         for more_bytes in (gib * GIB for gib in _STEPS_GIB if 8 * gib * GIB >= smallest_bytes):
             requests = [AddNodeMemory(node, cluster.nodes[node].memory_bytes + more_bytes) for node in nodes]
-            if to_try < 0 or any(obstacles(request.check(cluster)) for request in requests):
+            if to_try < 0 or any(request.refusals(cluster) for request in requests):
                 break
             larger = cluster.fork()
             for request in requests:

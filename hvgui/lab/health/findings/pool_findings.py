@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage_pool import Drive, DriveState, Health, Resiliency
-from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.records.accepted_risks import POOL_AT_RISK
+from hvgui.cluster.records.storage_pool import Drive, Resiliency
+from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
-from hvgui.cluster.rules.pool_health import drive_name, health
+from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.thin_volumes import is_above_alert
 from hvgui.cluster.values.names import plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.pool_checks import volume_names
-from hvgui.requests.core.problems import capitalized
-from hvgui.requests.findings.drives import drive_finding, go_offline, weak_drive
+from hvgui.requests.findings.drives import failed_drives, go_offline, weak_drive
 from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
@@ -45,36 +45,40 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         )
     if not cluster.pool.exists:
         return
-    present = [drive for drive in cluster.pool.drives if drive.node in cluster.nodes]
-    failed = [drive for drive in present if drive.state is not DriveState.OK]
-    yield from (_failed_drive(evidence, drive) for drive in failed)
-    yield from (_weak_drive(evidence, drive) for drive in cluster.pool.weak_drives if drive in present)
-    is_explained = bool(failed) or any(not node.is_up for node in evidence.absent)
-    for found in assessment.about(Aspect.POOL_HEALTH):
-        is_offline = found.rating is Rating.BAD
-        if is_offline or not is_explained:
-            advice = "Restore the missing nodes and drives." if is_offline else _until_healthy(cluster)
-            yield HealthFinding(
-                key_of("pool", found.subject),
-                CRITICAL if is_offline or _at_risk(evidence) else WARNING,
-                found.title,
-                found.sentence if is_offline else _at_risk(evidence) or "Don't take out a node until they are healthy.",
-                (of_pool(cluster),),
-                HealthFix(advice),
-                Urgency.NOW,
-                details=() if is_offline else (found.sentence,),
-            )
+    failed = [_failed_drive(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
+    yield from failed
+    yield from (_weak_drive(evidence, drive) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes)
+    is_explained = any(finding.severity is CRITICAL for finding in failed)
+    is_explained = is_explained or any(not node.is_up for node in evidence.absent)
+    for statement in assessment.about(Aspect.POOL_HEALTH):
+        if statement.rating is Rating.BAD or not is_explained:
+            yield _unhealthy_volumes(cluster, statement)
     yield from _space_findings(evidence)
     if not failed:
         for found in assessment.about(Aspect.POOL_RESERVE):
             finding = as_finding(found, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
             fix = more_drives_fix(cluster, _has_reserve) or finding.fix
             yield replace(finding, fix=fix, explains=("pool-reserve",))
-    is_told = is_explained or assessment.about(Aspect.POOL_HEALTH) or evidence.without_quorum
-    if not is_told and (risk := _at_risk(evidence)):
-        title, fix = "The pool can't lose every node or drive", HealthFix("Add a witness, nodes or drives.")
-        yield HealthFinding("pool-at-risk", CRITICAL, title, risk, (of_pool(cluster),), fix, Urgency.ON_FAILURE)
+    unhealthy = assessment.about(Aspect.POOL_HEALTH)
+    is_offline = any(statement.rating is Rating.BAD for statement in unhealthy)
+    if not (is_explained or is_offline or evidence.without_quorum) and (risk := _at_risk(evidence)):
+        # That one more failure takes volumes offline is another fact, which is more serious than their state.
+        fix = HealthFix(_until_healthy(cluster) if unhealthy else "Add a witness, nodes or drives.")
+        title = "The pool can't lose every node or drive"
+        yield HealthFinding(POOL_AT_RISK, CRITICAL, title, risk, (of_pool(cluster),), fix, Urgency.ON_FAILURE)
     yield from _two_copies(cluster)
+
+
+def _unhealthy_volumes(cluster: Cluster, statement: Statement) -> HealthFinding:
+    finding = as_finding(statement, key_of("pool", statement.subject), (of_pool(cluster),))
+    if statement.rating is Rating.BAD:
+        return replace(finding, fix=HealthFix("Restore the missing nodes and drives."))
+    return replace(
+        finding,
+        consequence="Don't take out a node until they are healthy.",
+        fix=HealthFix(_until_healthy(cluster)),
+        details=(statement.sentence,),
+    )
 
 
 def _two_copies(cluster: Cluster) -> Iterator[HealthFinding]:
@@ -138,23 +142,11 @@ def _at_risk(evidence: HealthEvidence) -> str:
     return next((statement.sentence for statement in found), "")
 
 
-def _failed_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
-    cluster, risk = evidence.cluster, _at_risk(evidence)
-    is_degraded = any(state is not Health.HEALTHY for state in health(cluster).values())
-    is_stuck = is_degraded and not has_room_for_repair(cluster.pool)
-    if risk:
-        consequence = risk
-    elif is_stuck:
-        consequence = "The pool has no room to rebuild it, so its volumes stay degraded."
-    elif is_degraded:
-        consequence = "The volumes are degraded until it's rebuilt. Don't take out a node meanwhile."
-    elif has_room_for_repair(cluster.pool, one_more=True):
-        consequence = "All volumes are healthy, but the pool has less room."
-    else:
-        consequence = "The pool has no room left to rebuild another drive."
-    title = f"{capitalized(drive_name(cluster, drive.key))} has failed"
-    finding = drive_finding(cluster, drive, title, consequence, is_critical=bool(risk) or is_degraded)
-    return with_button(cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)])
+def _failed_drive(evidence: HealthEvidence, drive: Drive, finding: HealthFinding) -> HealthFinding:
+    """While the drive is critical, its finding also tells what a further failure does."""
+    if finding.severity is CRITICAL and (risk := _at_risk(evidence)):
+        finding = replace(finding, consequence=f"{finding.consequence} {risk}")
+    return with_button(evidence.cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)])
 
 
 def _weak_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:

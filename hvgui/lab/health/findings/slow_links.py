@@ -9,22 +9,19 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SLOW_LINK, Link
 from hvgui.cluster.results.validation import ValidationFinding
-from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_link_speed
-from hvgui.requests.checks.migration_checks import migration_network
-from hvgui.requests.findings.parts import WARNING, about, of_node
+from hvgui.lab.validation.causes import carries_migrations, carries_pool_traffic, links_of
+from hvgui.requests.findings.parts import about, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix
-
-SLOW_LINK_CODES = ("slow-link", "uneven-links")
 
 
 def with_cost_of_slow_link(
     cluster: Cluster, finding: HealthFinding, troubles: Sequence[ValidationFinding]
 ) -> HealthFinding:
     """Return the finding on Validate's troubles with the speed of links, told for the slowest ones."""
-    slow = [link for trouble in troubles for link in _links_of(cluster, trouble)]
-    worst = min(slow, key=lambda link: (not _carries_migrations(cluster, link), link.bytes_per_second))
+    slow = [link for trouble in troubles for link in links_of(cluster, trouble)]
+    worst = min(slow, key=lambda link: (not carries_migrations(cluster, link), link.bytes_per_second))
     network, speed = cluster.networks[worst.network], worst.bytes_per_second
     slowest = [link for link in slow if (link.network, link.bytes_per_second) == (network.id, speed)]
     fastest = max(SLOW_LINK, *(link.bytes_per_second for link in cluster.links.values() if link.network == network.id))
@@ -35,30 +32,17 @@ def with_cost_of_slow_link(
         title += f" (and {others:,} more)"
     factor = round(fastest / speed, 1)
     cost = f"Transfers over it take up to {factor:,g} times as long as at {format_link_speed(fastest)}."
-    if migrating := [link for link in slowest if _carries_migrations(cluster, link)]:
+    if migrating := [link for link in slowest if carries_migrations(cluster, link)]:
         cost = _drain_cost(cluster, max(migrating, key=lambda link: cluster.assigned_bytes_on(link.node)), fastest)
-    is_of_pool = cluster.pool.exists and any(link.network in storage_networks(cluster, link.node) for link in slow)
+    is_of_pool = any(carries_pool_traffic(cluster, link) for link in slow)
     return replace(
         finding,
-        severity=WARNING if migrating or is_of_pool else finding.severity,
         title=title,
         consequence=f"{cost} The pool's writes and repairs are slower too." if is_of_pool else cost,
         objects=tuple(dict.fromkeys((*map(of_node, nodes), *finding.objects))),
         fix=HealthFix(f"Check the cable, the switch port and the adapter of {names}, or use a faster adapter."),
         explains=("slow-storage-network",) if is_of_pool else (),
     )
-
-
-def _links_of(cluster: Cluster, trouble: ValidationFinding) -> list[Link]:
-    ends = {(thing.kind, thing.id) for thing in trouble.objects}
-    return [link for link in cluster.links.values() if {("node", link.node), ("network", link.network)} <= ends]
-
-
-def _carries_migrations(cluster: Cluster, link: Link) -> bool:
-    vms = [cluster.vms[vm] for vm in cluster.vms_on(link.node) if cluster.vms[vm].is_running]
-    targets = (node.id for node in cluster.nodes.values() if node.id != link.node and node.is_member)
-    networks = (migration_network(cluster, vm, target) for target in targets for vm in vms[:1])
-    return any(network is not None and network.id == link.network for network in networks)
 
 
 def _drain_cost(cluster: Cluster, link: Link, fast_bytes_per_second: float) -> str:

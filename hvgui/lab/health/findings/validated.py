@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.slow_links import SLOW_LINK_CODES, with_cost_of_slow_link
-from hvgui.lab.health.findings.validated_causes import KEYS_OF_CAUSES, URGENT_CAUSES
+from hvgui.lab.health.findings.slow_links import with_cost_of_slow_link
+from hvgui.lab.validation.causes import KEYS_OF_CAUSES, SLOW_LINK_CODES, URGENT_CAUSES
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
-from hvgui.requests.findings.parts import INFO, WARNING, key_of, of_cluster
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.findings.parts import key_of, of_cluster
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity, Urgency
 
 _MAX_DETAILS = 20
 
@@ -34,15 +34,19 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
         keys = KEYS_OF_CAUSES[result.id]
         by_key: dict[str, list[ValidationFinding]] = {}
         for trouble in result.findings:
-            if trouble.code in keys and trouble.code not in explained:
+            if trouble.severity and trouble.code in keys and trouble.code not in explained:
                 by_key.setdefault(keys[trouble.code], []).append(trouble)
         for key, troubles in by_key.items():
-            troubles.sort(key=lambda trouble: trouble.verdict is not Verdict.FAILED)
+            troubles.sort(key=_worst_first)
             finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), troubles)
             if troubles[0].code in SLOW_LINK_CODES:
                 finding = with_cost_of_slow_link(evidence.cluster, finding, troubles)
             explained.update(finding.explains)
             yield finding
+
+
+def _worst_first(trouble: ValidationFinding) -> tuple[int, bool]:
+    return list(HealthSeverity).index(HealthSeverity(trouble.severity)), trouble.verdict is not Verdict.FAILED
 
 
 def _finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> HealthFinding:
@@ -57,7 +61,7 @@ def _finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> H
     objects = dict.fromkeys(thing for trouble in troubles for thing in trouble.objects)
     return HealthFinding(
         key,
-        WARNING if worst.verdict is Verdict.FAILED or worst.fails_test or urgency is not Urgency.SOMEDAY else INFO,
+        HealthSeverity(worst.severity),
         f"{title} (and {others:,} more)" if others else title,
         worst.consequence,
         tuple(HealthObject(thing.kind, thing.name, thing.id) for thing in objects) or (of_cluster(cluster),),

@@ -113,8 +113,8 @@ def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
 
 
 def _failed_starts(preview: Preview) -> list[str]:
-    """Return why each VM isn't started. Its event begins with a sentence on its state."""
-    return [event.message.partition(". ")[2] for event in preview.events if event.code == "not-started"]
+    """Return why each VM isn't started."""
+    return [event.message for event in preview.events if event.code == "not-started"]
 
 
 def _expected_result(cluster: Cluster, plan: CopyPlan, preview: Preview) -> str:

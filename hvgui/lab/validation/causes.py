@@ -1,11 +1,18 @@
-"""The causes that only Validate looks for, by test and by code. Health shows them in Validate's words.
+"""The causes that only Validate looks for, by test and by code, and how serious they are. Health shows them too.
 
 Validate also shows findings that Health has anyway, such as nodes and links that are down. Those aren't listed here.
 """
 
 from __future__ import annotations
 
-from hvgui.requests.health.report import Urgency
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.results.validation import ValidationFinding, Verdict
+from hvgui.cluster.rules.storage_access import storage_networks
+from hvgui.requests.checks.migration_checks import migration_network
+from hvgui.requests.health.report import HealthSeverity, Urgency
 
 KEYS_OF_CAUSES: dict[str, dict[str, str]] = {
     "network.configuration": {
@@ -93,4 +100,52 @@ URGENT_CAUSES = {
     "workgroup": Urgency.IN_MAINTENANCE,
     "disk-only-quorum": Urgency.ON_FAILURE,
 }
-"""These are warnings in Health even if their test doesn't fail. The others are notes then."""
+"""These are warnings even if their test doesn't fail. The others are notes then."""
+SLOW_LINK_CODES = ("slow-link", "uneven-links")
+_OWN_CODES = {code for keys in KEYS_OF_CAUSES.values() for code in keys} | {
+    "lun-inaccessible",
+    "coordinator-inaccessible",
+}
+"""Windows requires or recommends the opposite, but no VM is down or about to stop."""
+
+
+def with_severity(cluster: Cluster, finding: ValidationFinding) -> ValidationFinding:
+    """Return a finding with its severity. Those that come from Health or the overview already have one."""
+    if finding.severity or finding.verdict not in (Verdict.FAILED, Verdict.WARNING):
+        return finding
+    return replace(finding, severity=_severity(cluster, finding).value)
+
+
+def _severity(cluster: Cluster, finding: ValidationFinding) -> HealthSeverity:
+    is_failure = finding.verdict is Verdict.FAILED
+    if finding.code not in _OWN_CODES:
+        return HealthSeverity.CRITICAL if is_failure else HealthSeverity.WARNING
+    if is_failure or finding.code in URGENT_CAUSES:
+        return HealthSeverity.WARNING
+    if finding.code in SLOW_LINK_CODES:
+        for link in links_of(cluster, finding):
+            if carries_migrations(cluster, link) or carries_pool_traffic(cluster, link):
+                return HealthSeverity.WARNING
+    return HealthSeverity.INFO
+
+
+def links_of(cluster: Cluster, finding: ValidationFinding) -> list[Link]:
+    """Return the links between the nodes and the networks of a finding."""
+    ends = {(thing.kind, thing.id) for thing in finding.objects}
+    return [link for link in cluster.links.values() if {("node", link.node), ("network", link.network)} <= ends]
+
+
+def carries_migrations(cluster: Cluster, link: Link) -> bool:
+    """Return whether a drain of a link's node uses that link."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(link.node))
+    vm = next((vm for vm in vms if vm.is_running), None)
+    if vm is None:
+        return False
+    targets = (node.id for node in cluster.nodes.values() if node.id != link.node and node.is_member)
+    networks = (migration_network(cluster, vm, target) for target in targets)
+    return any(network is not None and network.id == link.network for network in networks)
+
+
+def carries_pool_traffic(cluster: Cluster, link: Link) -> bool:
+    """Return whether Storage Spaces Direct uses a link."""
+    return cluster.pool.exists and link.network in storage_networks(cluster, link.node)
