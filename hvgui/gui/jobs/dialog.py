@@ -92,7 +92,8 @@ class JobDialog(GraphDialog, Generic[J]):
             self._fixes[brief.code] = self.job.draft.fix_for(self.job.cluster, brief.code)
         view = self.context.cluster_view
         if self._fixes[brief.code] is None and view is not None and not view.health.is_outdated:
-            return self.job.draft.fix_of_health(self.job.cluster, brief.code, view.health.report)
+            draft: Draft = self.job.draft
+            return draft.fix_of_health(self.job.cluster, brief.code, view.health.report)
         return self._fixes[brief.code]
 
     # From the user to the job

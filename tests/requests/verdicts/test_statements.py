@@ -429,7 +429,7 @@ def test_weak_and_retired_drives() -> None:
     ]
     both = about(change_drives(cluster, (NODE3, 1), state=DriveState.RETIRED), Aspect.POOL_DRIVES)
     assert [statement.title for statement in both] == [title, "Drive 1 of NODE3 has failed"]
-    (until_rebuilt,) = about(with_repairs(cluster, Repair(NODE2, 3, True)), Aspect.POOL_DRIVES)
+    until_rebuilt, _ = about(with_repairs(cluster, Repair(NODE2, 3, True)), Aspect.POOL_DRIVES)
     assert (until_rebuilt.title, until_rebuilt.rating) == (title, BAD)
 
 
