@@ -155,8 +155,10 @@ def _text_lines(report: ValidationReport) -> Iterator[str]:
     yield ""
     for result in report.results:
         for finding in result.findings:
-            if finding.verdict in (Verdict.WARNING, Verdict.FAILED):
-                yield f"{finding.severity.capitalize() or label(finding.verdict)}: {result.title}: {finding}"
+            if finding.verdict is Verdict.WARNING and finding.severity:
+                yield f"{finding.severity.capitalize()}: {result.title}: {finding}"
+            elif finding.verdict in (Verdict.WARNING, Verdict.FAILED):
+                yield f"{label(finding.verdict)}: {result.title}: {finding}"
     yield from _not_checked_lines(report)
     yield f"{report.totals}."
     yield report.conclusion
