@@ -27,6 +27,7 @@ import hvgui.requests.nodes.maintenance
 import hvgui.requests.nodes.membership
 import hvgui.requests.nodes.pause_and_drain
 import hvgui.requests.nodes.random_failures
+import hvgui.requests.nodes.repairs
 import hvgui.requests.nodes.servers
 import hvgui.requests.nodes.servicing
 import hvgui.requests.nodes.shutdown

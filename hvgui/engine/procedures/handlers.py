@@ -24,6 +24,7 @@ import hvgui.engine.procedures.nodes.membership
 import hvgui.engine.procedures.nodes.pause_and_drain
 import hvgui.engine.procedures.nodes.planned_requests
 import hvgui.engine.procedures.nodes.random_failures
+import hvgui.engine.procedures.nodes.repairs
 import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.servicing
 import hvgui.engine.procedures.nodes.shutdown

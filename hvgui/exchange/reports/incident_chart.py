@@ -27,6 +27,10 @@ INCIDENT_COLORS = {
     "down": ("#f4c4c4", "#6b2f2e"),
     "waiting": ("#f8dcae", "#634a1c"),
     "starting": ("#b9d3f6", "#2b4d7e"),
+    "pale-up": ("#eef7f1", "#1f2e28"),
+    "pale-down": ("#fceeee", "#3a2628"),
+    "pale-waiting": ("#fdf4e5", "#372f22"),
+    "pale-starting": ("#eaf2fc", "#222f43"),
     "hatching": ("#aab2bf", "#66707f"),
 }
 """For a light and for a dark background."""
@@ -36,6 +40,13 @@ class _StateLook(NamedTuple):
     fill: str
     edge: str
     """The color of its forecast."""
+
+    @property
+    def pale_fill(self) -> str:
+        """The fill of its forecast."""
+        if self.fill not in INCIDENT_COLORS:
+            return self.fill
+        return f"pale-{self.fill}"
 
 
 _LOOKS = {
@@ -166,7 +177,7 @@ class _IncidentDrawing(MarkDrawing):
         self._now_ns = now_ns
         self._clock = clock
         self._room = room
-        self._is_growing = is_growing(account)
+        self._is_growing = is_growing(account) or any(row.is_foreseen for row in rows)
         self._bar_height = round(1.55 * room.line_height)
         self._legend: dict[str, _Bar] = {}
         self._captioned: set[str] = set()
@@ -275,18 +286,22 @@ class _IncidentDrawing(MarkDrawing):
         self._marks.append(ChartPath([arrow], fill="muted"))
 
     def _bars_of(self, row: IncidentRow) -> Iterator[_Bar]:
-        if not row.spans:
+        if not row.spans and not row.ending:
             return
         until_ns = min(self._now_ns, self._scale.end_ns)
         spans = row.spans
-        if self._account.began_earlier and self._scale.start_ns < spans[0].began_ns <= self._account.began_ns:
+        if spans and self._account.began_earlier and self._scale.start_ns < spans[0].began_ns <= self._account.began_ns:
             spans = (StateSpan(SpanState.UNKNOWN, self._scale.start_ns, spans[0].began_ns), *spans)
         for bar in _bars(spans, self._scale.start_ns, until_ns):
             if bar.span is not None or row.is_up_otherwise:
                 yield bar
-        if row.coming and until_ns < self._scale.end_ns:
-            for bar in _bars(row.coming, max(until_ns, row.coming[0].began_ns), self._scale.end_ns):
-                yield bar._replace(is_forecast=True)
+        if until_ns >= self._scale.end_ns or not (row.coming or row.is_foreseen):
+            return
+        from_ns = until_ns
+        if not row.is_foreseen:
+            from_ns = max(until_ns, row.coming[0].began_ns)
+        for bar in _bars(row.coming, from_ns, self._scale.end_ns):
+            yield bar._replace(is_forecast=True)
 
     def _caption(self, bar: _Bar, width: float) -> str:
         """Return the longest caption that fits. The legend explains a state that has none anywhere."""
@@ -296,6 +311,9 @@ class _IncidentDrawing(MarkDrawing):
         texts = [word]
         if bar.is_forecast:
             self._legend["Forecast"] = bar._replace(span=None)
+            if bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
+                wait = duration_text(in_seconds(bar.span.ended_ns - bar.began_ns))
+                texts = [f"{word}: the cluster waits {wait}", word]
         elif bar.state is SpanState.QUARANTINED and bar.span.ended_ns is not None:
             texts = [f"{word} for {duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))}", word]
         elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
@@ -307,14 +325,14 @@ class _IncidentDrawing(MarkDrawing):
             if self._measure(text, False) + 2 * _PADDING <= width:
                 self._captioned.add(word)
                 return text
-        self._legend[word] = bar._replace(is_forecast=False)
+        self._legend[word] = bar
         return ""
 
     def _add_bar(self, bar: _Bar, box: ChartBox, caption: str = "") -> None:
         look = _LOOKS[bar.state]
         outline = ChartBox(box.x + 0.5, box.y + 0.5, box.width - 1, box.height - 1, "base", radius=2.0)
         if bar.is_forecast:
-            self._marks.append(outline._replace(edge=look.edge, is_dashed=True))
+            self._marks.append(outline._replace(fill=look.pale_fill, edge=look.edge, is_dashed=True))
         elif bar.state is SpanState.UNKNOWN:
             self._marks.append(outline._replace(edge="hatching"))
             taken = self._measure(caption, False) + 2 * _PADDING if caption else 0.0
@@ -328,9 +346,11 @@ class _IncidentDrawing(MarkDrawing):
     def _back_ns(self, row: IncidentRow) -> int | None:
         """Return from when a row is up for good, or is expected to be."""
         spans = row.coming or row.spans
-        if not spans:
-            return None
-        return spans[-1].ended_ns
+        if spans:
+            return spans[-1].ended_ns
+        if row.ending:
+            return self._account.began_ns
+        return None
 
     def _add_ending(self, row: IncidentRow, y: float) -> None:
         back_ns = self._back_ns(row)

@@ -55,7 +55,7 @@ class RowFold(NamedTuple):
 
 
 class IncidentRow(NamedTuple):
-    """A row without spans has no bar."""
+    """A row without spans has no bar, unless it has an ending: then it's up all the time."""
 
     key: str
     title: str
@@ -65,6 +65,8 @@ class IncidentRow(NamedTuple):
     """The forecast, which continues the span that lasts."""
     ending: str = ""
     """The caption after the last span."""
+    is_foreseen: bool = False
+    """Whether its spans are a forecast themselves, as far as they lie ahead."""
     is_up_otherwise: bool = True
     """False: nothing is said about the time outside its spans."""
     is_part: bool = False

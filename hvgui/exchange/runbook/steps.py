@@ -93,6 +93,7 @@ from hvgui.requests.nodes.pause_and_drain import (
     ResumeNode,
 )
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
@@ -136,7 +137,7 @@ from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, RenameS
 ONLY_SIMULATED: tuple[type[Request], ...] = (
     *(CrashNode, CutLink, PowerOnNode, RestoreLink, SetLinkSpeed, SetLoad, SetClients, StartChaos, StopChaos),
     *(CrashClusterService, HangClusterService, FailWitnessShare, RestoreWitnessShare),
-    *(HealNetwork, PartitionNetwork, SetHeartbeatLoss, FailDrive, RestoreDrive),
+    *(HealNetwork, PartitionNetwork, SetHeartbeatLoss, FailDrive, RestoreDrive, RestoreLater),
     *(FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan, SetPathSpeed, SetLinkLatency, SetSanLatency),
     *(MisconfigureNode, SetNodeRight, FailPlace, RestorePlace, SetSanFaultDomain, SetDomainController),
 )

@@ -16,6 +16,7 @@ from hvgui.gui.cards.picture import ClusterPicture, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
 from hvgui.gui.widgets.graph_dialog import PictureArea
@@ -132,6 +133,7 @@ class _JobCards(CardsView):
     def __init__(self, maker: PictureMaker, parent: QWidget) -> None:
         super().__init__(parent)
         self._maker = maker
+        keep_space(self)
 
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.base)

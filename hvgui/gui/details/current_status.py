@@ -504,13 +504,13 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
         if san.up:
             return None
         text = tr("No node can access its LUNs.")
-        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", ways=_restore("san.restore", me))
+        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", ways=_restore(me))
     if ref.kind is Kind.LUN:
         lun = cluster.luns[LunId(ref.number)]
         words, tone = lun_text(cluster, lun)
         if tone not in ("warning", "bad"):
             return None
-        ways = () if lun.up else _restore("lun.restore", me)
+        ways = () if lun.up else _restore(me)
         text = tr(_UNAVAILABLE if tone == "bad" else _WAIT)
         return Status(tr("{name}: {state}", name=lun.name, state=words), text, tone, ALERT, ways=ways)
     volume = cluster.volumes[VolumeId(ref.number)]
@@ -518,7 +518,7 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
     if tone not in ("warning", "bad"):
         return None
     has_failed = not cluster.luns[volume.lun].up and cluster.pool.volume(volume.lun) is None
-    ways = _restore("lun.restore", (Ref(Kind.LUN, volume.lun),)) if has_failed else ()
+    ways = _restore((Ref(Kind.LUN, volume.lun),)) if has_failed else ()
     if not has_failed and volume.state is not VolumeState.DIRECT:
         ways = (StatusAction(tr("Change access..."), "volume.settings", me),)
     text = _volume_text(cluster, volume)
@@ -558,11 +558,11 @@ def _of_link(cluster: Cluster, ref: Ref) -> Status | None:
         return None
     node, network = node_name(cluster, link.node), cluster.networks[link.network].name
     text = tr("{node} can't communicate over {network}.", node=node, network=network)
-    return Status(tr("The link is down"), text, "bad", "plug-off", ways=_restore("link.restore", (ref,)))
+    return Status(tr("The link is down"), text, "bad", "plug-off", ways=_restore((ref,)))
 
 
-def _restore(command: str, refs: tuple[Ref, ...]) -> tuple[StatusAction, ...]:
-    return (StatusAction(tr("Restore"), command, refs, is_main=True),)
+def _restore(refs: tuple[Ref, ...]) -> tuple[StatusAction, ...]:
+    return (StatusAction(tr("Restore"), "failure.restore", refs, is_main=True),)
 
 
 _UNAVAILABLE = "Virtual machines with disks on it are unavailable until it is restored."

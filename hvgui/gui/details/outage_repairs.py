@@ -23,7 +23,11 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.old_events import failed_objects
 from hvgui.requests.checks.storage_checks import full_place
-from hvgui.requests.storage.sans import RestorePath
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import RestorePlace
+from hvgui.requests.failover.quorum import RestoreWitnessShare
+from hvgui.requests.network.cluster_networks import HealNetwork, RestoreLink
+from hvgui.requests.storage.sans import RestoreLun, RestorePath, RestoreSan
 
 _Id = TypeVar("_Id")
 _Record = TypeVar("_Record")
@@ -153,8 +157,13 @@ def _failed(name: str, refs: Iterable[Ref], way: StatusAction | None) -> OpenRep
     return OpenRepairs(frozenset(refs), tr("{name} is still down.", name=name), (way,))
 
 
-def _restore(name: str, command: str, ref: Ref) -> StatusAction:
-    return StatusAction(tr("Restore {name}", name=name), command, (ref,))
+def _repair(title: str, kind: str, *requests: Request) -> StatusAction:
+    """Repairs of one `kind` share a button."""
+    return StatusAction(title, kind, (), requests=requests)
+
+
+def _restore(name: str, kind: str, request: Request) -> StatusAction:
+    return _repair(tr("Restore {name}", name=name), kind, request)
 
 
 def _stored_on(cluster: Cluster, luns: list[Lun]) -> Iterator[Ref]:
@@ -180,7 +189,7 @@ def _san(cluster: Cluster, event: Event) -> OpenRepairs | None:
     san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None:
         return None
-    way = None if san.up else _restore(san.name, "san.restore", Ref(Kind.SAN, san.id))
+    way = None if san.up else _restore(san.name, "san.restore", RestoreSan(san.id))
     return _failed(san.name, _of_san(cluster, san.id), way)
 
 
@@ -188,7 +197,7 @@ def _lun(cluster: Cluster, event: Event) -> OpenRepairs | None:
     lun = _first(cluster.luns, failed_objects(cluster, event).luns)
     if lun is None:
         return None
-    way = None if lun.up else _restore(lun.name, "lun.restore", Ref(Kind.LUN, lun.id))
+    way = None if lun.up else _restore(lun.name, "lun.restore", RestoreLun(lun.id))
     return _failed(lun.name, _stored_on(cluster, [lun]), way)
 
 
@@ -197,7 +206,7 @@ def _path(cluster: Cluster, event: Event) -> OpenRepairs | None:
     if san is None or event.node is None or (event.node, san.id) not in cluster.paths:
         return None
     name = tr("The path from {node} to {san}", node=node_name(cluster, event.node), san=san.name)
-    way = StatusAction(tr("Restore path"), "path.restore", (), requests=(RestorePath(event.node, san.id),))
+    way = _repair(tr("Restore path"), "path.restore", RestorePath(event.node, san.id))
     refs = (node_ref(event.node), Ref(Kind.SAN, san.id))
     return _failed(name, refs, None if cluster.paths[event.node, san.id].up else way)
 
@@ -208,25 +217,23 @@ def _link(cluster: Cluster, event: Event) -> OpenRepairs | None:
         return None
     ref = link_ref(event.node, network.id)
     name = tr("The link from {node} to {network}", node=node_name(cluster, event.node), network=network.name)
-    way = None if cluster.links[ref.link].up else StatusAction(tr("Restore link"), "link.restore", (ref,))
+    way = None if cluster.links[ref.link].up else _repair(tr("Restore link"), "link.restore", RestoreLink(*ref.link))
     return _failed(name, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), way)
 
 
 def _partition(cluster: Cluster, event: Event) -> OpenRepairs:
     networks = _existing(cluster.networks, failed_objects(cluster, event).networks)
     refs = frozenset(Ref(Kind.NETWORK, one.id) for one in networks)
-    if not any(one.partition for one in networks):
+    repairs = [HealNetwork(network.id) for network in networks if network.partition]
+    if not repairs:
         return OpenRepairs(refs)
-    return OpenRepairs(
-        refs,
-        tr("The partition is still in effect."),
-        (StatusAction(tr("Remove partition"), "network.heal", ()),),
-    )
+    way = _repair(tr("Remove partition"), "network.heal", *repairs)
+    return OpenRepairs(refs, tr("The partition is still in effect."), (way,))
 
 
 def _witness(cluster: Cluster, event: Event) -> OpenRepairs:
     name = tr("The cloud witness") if event.code == "cloud-witness-failed" else tr("The file share witness")
-    way = StatusAction(tr("Restore witness"), "cluster.restore-share", (Ref(Kind.CLUSTER),))
+    way = _repair(tr("Restore witness"), "witness.restore", RestoreWitnessShare())
     return _failed(name, (), None if cluster.quorum.share_up else way)
 
 
@@ -238,9 +245,8 @@ def _place(cluster: Cluster, event: Event) -> OpenRepairs | None:
     within = f" in {place.site}" if place.site and place.name != place.site else ""
     nodes, sans = nodes_in(cluster, place), sans_in(cluster, place)
     refs = (place_ref(place), *map(node_ref, nodes), *(ref for san in sans for ref in _of_san(cluster, san)))
-    is_off = any(cluster.nodes[node].state is NodeState.DOWN for node in nodes)
-    is_off = is_off or any(not cluster.sans[san].up for san in sans)
-    way = _restore(place.name, "place.restore", refs[0]) if is_off else None
+    repair = RestorePlace(place.site, place.rack, place.chassis)
+    way = _restore(place.name, "place.restore", repair) if repair.parts(cluster) else None
     return _failed(f"The {place.kind} {place.name}{within}", refs, way)
 
 

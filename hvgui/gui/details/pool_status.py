@@ -180,5 +180,5 @@ def _ways(view: ClusterView) -> tuple[StatusAction, ...]:
         replace = counted(len(drives), "Replace drive", "Replace {count} drives")
         restore = counted(len(drives), "Restore drive", "Restore {count} drives")
         ways.append(StatusAction(replace, "drive.replace", drives, tip=tr("Puts in a new, empty drive.")))
-        ways.append(StatusAction(restore, "drive.restore", drives, tip=tr("The same drive is back with its data.")))
+        ways.append(StatusAction(restore, "failure.restore", drives, tip=tr("The same drive is back with its data.")))
     return tuple(ways[:_MAX_WAYS])

@@ -18,7 +18,7 @@ from hvgui.gui.jobs.button_row import JobButtons
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
-from hvgui.gui.jobs.offers import TRY_AGAIN, anyway, offers_of
+from hvgui.gui.jobs.offers import TRY_AGAIN, Offers, anyway, offers_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
@@ -78,6 +78,10 @@ class JobDialog(GraphDialog, Generic[J]):
     def show_phase(self) -> None:
         """Adapt the page to the job's phase. It's called at first, and after each change of the phase."""
         self.page.setEnabled(self.job.phase is JobPhase.DRAFTING)
+
+    def offers(self) -> Offers:
+        """Return the buttons of the bottom row."""
+        return offers_of(self.job, self._rating)
 
     def reset_form(self, *, was_done: bool) -> None:
         """Prepare the form for another job. If the last one `was_done`, its names and places are taken."""
@@ -152,7 +156,7 @@ class JobDialog(GraphDialog, Generic[J]):
         is_drafting = self.job.phase is JobPhase.DRAFTING
         if is_drafting:
             self._rate_draft()
-        self.buttons.show_offers(offers_of(self.job, self._rating))
+        self.buttons.show_offers(self.offers())
         if is_drafting and self.job.draft is not self._shown_draft:
             self._describe_draft(self.job.draft)
         has_sent_commands = self.job.phase.is_over and self.job.draft is self._shown_draft

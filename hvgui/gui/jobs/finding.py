@@ -19,6 +19,7 @@ JOB_TASK_KINDS = frozenset(
         TaskKind.LIVE_MIGRATION,
         TaskKind.QUICK_MIGRATION,
         TaskKind.MOVE,
+        TaskKind.FAILOVER,
         TaskKind.ADD_DISKS,
         TaskKind.EXPAND_DISK,
         TaskKind.IMPORT,

@@ -268,6 +268,11 @@ class Job(QObject, Generic[D]):
         self.phase_changed.emit()
 
     @property
+    def has_current_forecast(self) -> bool:
+        """Whether the forecast of the draft has arrived."""
+        return self.forecast.is_current
+
+    @property
     def wants_forecasts(self) -> bool:
         """Whether a forecast can be made, and would be seen."""
         return self.is_watched and not self.why_frozen() and not self.has_lost_its_vms

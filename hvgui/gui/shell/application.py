@@ -107,6 +107,8 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.features.vms.import_vm.plan",
     "hvgui.gui.features.vms.import_vm.form",
     "hvgui.gui.features.vms.import_vm.dialog",
+    "hvgui.gui.features.failures.form",
+    "hvgui.gui.features.failures.dialog",
     "hvgui.gui.shell.menus.command_palette",
     "hvgui.gui.features.migration.comparison",
     "hvgui.exchange.reports.maintenance_chart",

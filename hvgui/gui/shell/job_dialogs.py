@@ -10,6 +10,8 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.features.failures import dialog as failures
+from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.nodes.drain import dialog as drain
@@ -34,6 +36,7 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     MigrateJob: migrate_dialog.dialog_of_job,
     DrainJob: drain.dialog_of_job,
     FailbackJob: drain.dialog_of_job,
+    FailureJob: failures.dialog_of_job,
     MemoryJob: memory.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""

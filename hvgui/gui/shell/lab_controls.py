@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import discard_assemblies
-from hvgui.gui.features.nodes.random_failure_commands import band_text
+from hvgui.gui.features.failures.random_failures import band_text
 from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.model.terms import clock_text, use_terms_for

@@ -104,6 +104,9 @@ QPushButton:focus { border-color: $accent; }
 QPushButton:pressed, QPushButton:checked { background: $selected; color: $on_selected; border-color: $accent; }
 QPushButton:default, QPushButton[role="main"] { background: $accent; color: $on_accent; border-color: $accent;
     font-weight: 600; }
+QPushButton[role="option"] { background: $base; text-align: left; padding: 5px 10px; }
+QPushButton[role="option"]:checked { background: $selected; font-weight: 600; }
+QPushButton[role="option"]:focus { border-color: $text; }
 QPushButton[role="find"] { background: $base; color: $muted; border-color: $field_edge; text-align: left;
     padding: 4px 10px; }
 QComboBox { padding-right: 2px; }

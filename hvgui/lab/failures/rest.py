@@ -42,8 +42,9 @@ class RestWatch(Silent):
 
     ignores_progress = True
 
-    def __init__(self, world: World, sink: Sink) -> None:
+    def __init__(self, world: World, sink: Sink, not_before_ns: int = 0) -> None:
         self.is_at_rest = False
+        self._not_before_ns = not_before_ns
         self._world = world
         self._sink = sink
         self._released = ReleasedMemory(world)
@@ -66,12 +67,20 @@ class RestWatch(Silent):
     def tick(self, world: World) -> None:
         """See Sink.tick."""
         self._released.look()
+        if world.now_ns <= self._not_before_ns:
+            return
         self.is_at_rest = not is_reacting(world) and not self._released.is_worth_waiting_for()
 
 
-def run_to_rest(world: World, sink: Sink, should_stop: Callable[[], bool], max_seconds: float = MAX_SECONDS) -> bool:
+def run_to_rest(
+    world: World,
+    sink: Sink,
+    should_stop: Callable[[], bool],
+    max_seconds: float = MAX_SECONDS,
+    min_seconds: float = 0.0,
+) -> bool:
     """Let time pass until the cluster is at rest, and return whether it is. `should_stop` may end that early."""
-    watch = RestWatch(world, sink)
+    watch = RestWatch(world, sink, world.now_ns + nanoseconds(min_seconds))
 
     def is_over() -> bool:
         return should_stop() or watch.is_at_rest

@@ -43,10 +43,12 @@ def try_failure(
     requests: Sequence[Request],
     should_stop: Callable[[], bool] = lambda: False,
     max_seconds: float = MAX_SECONDS,
+    min_seconds: float = 0.0,
 ) -> FailureTrial:
     """Return what the requests do if they are made at once. The simulation isn't changed.
 
     `should_stop` is called between steps. It may sleep, raise an exception, or end the trial early.
+    `min_seconds` pass even if the cluster rests meanwhile, such as until a planned repair.
     """
     copy = undisturbed_copy(world)
     recorder = Recorder()
@@ -55,7 +57,7 @@ def try_failure(
         answer = run.apply(copy, request, recorder)
         if not answer.accepted:
             return FailureTrial(world, copy, recorder, answer, is_at_rest=False)
-    is_at_rest = run_to_rest(copy, recorder, should_stop, max_seconds)
+    is_at_rest = run_to_rest(copy, recorder, should_stop, max_seconds, min_seconds)
     return FailureTrial(world, copy, recorder, answer, is_at_rest=is_at_rest)
 
 

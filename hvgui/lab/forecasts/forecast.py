@@ -40,7 +40,7 @@ from hvgui.engine.new_world import narrowed
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state import register
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.failures.trial import try_failure
+from hvgui.lab.failures.trial import FailureTrial, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of, failure_brief
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
 from hvgui.lab.forecasts.finding_remarks import critical_warnings, restart_warnings, with_warnings
@@ -262,7 +262,15 @@ def _forecast_failure(
         return clock() >= began + MAX_SECONDS_FOLLOWED
 
     trial = try_failure(world, requests, is_late, horizon_seconds)
-    request = requests[-1]
+    result = forecast_of_trial(trial, requests[-1], failure_in(world.cluster, requests), is_whole=is_whole)
+    return replace(result, seconds_of_work=clock() - began)
+
+
+def forecast_of_trial(
+    trial: FailureTrial, request: Request, failure: Failure | None, *, is_whole: bool = True
+) -> Forecast:
+    """Return a trial as a forecast. `request`: the last that it has tried. `failure`: what gets a verdict."""
+    before = trial.before
     result = ForecastRun(trial.answer.accepted, trial.answer.problems, task=None, begun=False, ended=(), message="")
     if result.accepted:
         course = failure_forecast(trial, request)
@@ -273,17 +281,16 @@ def _forecast_failure(
             message=events[0].message if events else "",
             course=course,
             followed_seconds=course.seconds,
-            consequences=consequences(world.cluster, trial.world, trial.recorder.tasks, failures=is_whole),
+            consequences=consequences(before, trial.world, trial.recorder.tasks, failures=is_whole),
         )
         if course.restarts is not None:
-            aftermath = aftermath_of(world.cluster, trial.world, trial.offline)
-            failure = _failure_in(world.cluster, requests)
+            aftermath = aftermath_of(before, trial.world, trial.offline)
             brief = failure_brief(trial, aftermath, course.restarts, result.consequences, failure)
             result = replace(result, aftermath=aftermath, brief=brief)
-    return _summary(world.cluster, request, [result], clock() - began, None)
+    return _summary(before, request, [result], 0.0, None)
 
 
-def _failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None:
+def failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None:
     """Return what fails, if the requests crash nodes or a place."""
     first = requests[0]
     if isinstance(first, FailPlace):

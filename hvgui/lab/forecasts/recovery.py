@@ -15,6 +15,7 @@ from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
+from hvgui.engine.procedures.nodes.random_failures import MendDue
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.failures.rest import RestWatch
 from hvgui.lab.forecasts.nodes import MAX_MILESTONE_SECONDS
@@ -33,7 +34,7 @@ def forecast_recovery(
     waiting: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
     of_nodes: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
     of_vms: dict[VmId, ComingCourse] = {}
-    watch = RestWatch(fork, Silent())
+    watch = RestWatch(fork, Silent(), _last_planned_repair_ns(fork))
     watch.tick(fork)
     while True:
         for node, spans in of_nodes.items():
@@ -53,6 +54,13 @@ def forecast_recovery(
         on_progress(used_share)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, watch)
     return RecoveryForecast(of_vms, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
+
+
+def _last_planned_repair_ns(world: World) -> int:
+    """Return when the last failure ends that was given a time. Random failures never run out of those."""
+    if world.cluster.chaos.faults_per_hour:
+        return 0
+    return max((time_ns for time_ns, _, _, entry in world.agenda.heap if isinstance(entry, MendDue)), default=0)
 
 
 def _stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:

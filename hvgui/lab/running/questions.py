@@ -43,6 +43,7 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 if TYPE_CHECKING:
+    from hvgui.cluster.results.failure_preview import FailurePreview
     from hvgui.cluster.results.recovery import RecoveryForecast
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
@@ -50,6 +51,7 @@ if TYPE_CHECKING:
     from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
     from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.what_if.background import Study, StudyRunner
+    from hvgui.requests.core.request import Request
 
 _T = TypeVar("_T")
 _Data = TypeVar("_Data")
@@ -73,7 +75,6 @@ class QuestionsOnCopies(ABC):
         self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
         self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
         self._job_ends: LongQuestions[JobEnds] = LongQuestions(pool, reader)
-        self._recoveries: LongQuestions[RecoveryForecast] = LongQuestions(pool, reader)
         self._first_looks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._healths: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._health_pages: LongQuestions[str] = LongQuestions(pool, reader)
@@ -193,8 +194,13 @@ class QuestionsOnCopies(ABC):
         return self._long(self._job_ends, worker_calls.job_ends)
 
     def recovery(self, vms: Sequence[VmId]) -> Future[RecoveryForecast]:
-        """Return when these VMs will start and run again. A newer call cancels an older one."""
-        return self._long(self._recoveries, partial(worker_calls.recovery, vms=tuple(vms)))
+        """Return when these VMs will start and run again. The caller cancels an outdated question."""
+        return self._long(LongQuestions(self._pool, self._reader), partial(worker_calls.recovery, vms=tuple(vms)))
+
+    def failure_preview(self, requests: Sequence[Request]) -> Future[FailurePreview]:
+        """Return what failures would do. The caller cancels an outdated question."""
+        work = partial(worker_calls.failure_preview, requests=tuple(requests))
+        return self._long(LongQuestions(self._pool, self._reader), work)
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""

@@ -16,6 +16,7 @@ from hvgui.engine.saving import saved_world
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
+    from hvgui.cluster.results.failure_preview import FailurePreview
     from hvgui.cluster.results.night_comparison import NightComparison
     from hvgui.cluster.results.recovery import RecoveryForecast
     from hvgui.cluster.results.what_if import (
@@ -35,6 +36,7 @@ if TYPE_CHECKING:
     from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.workers.process_pool import ProgressCallback
     from hvgui.requests.capacity_options import CapacityOption, OptionWish
+    from hvgui.requests.core.request import Request
     from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 
@@ -98,6 +100,13 @@ def try_case(data: bytes, on_progress: ProgressCallback, *, case: WhatIfCase) ->
     from hvgui.lab.what_if.trial import run_trial_from_state
 
     return run_trial_from_state(data, on_progress, case=case)
+
+
+def failure_preview(data: bytes, on_progress: ProgressCallback, *, requests: Sequence[Request]) -> FailurePreview:
+    """Return what failures would do."""
+    from hvgui.lab.what_if.failure_preview import preview_failure
+
+    return preview_failure(saved_world.restore(data), requests, partial(on_progress, 0.0))
 
 
 def room_left(data: bytes, on_progress: ProgressCallback, *, like: VmId | None) -> RoomLeft | None:

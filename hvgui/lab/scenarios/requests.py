@@ -37,6 +37,7 @@ from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.nodes.repairs import Repair
 from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
 from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.storage.shared_volumes import CreateLun
@@ -158,6 +159,14 @@ def _made(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualM
         if value is not None or field.required:
             values[field.name] = table.needed(key_of(field.name), value)
     return kind(**values)
+
+
+def _repair(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> Request | None:
+    """Read the request that `repair` names. Its keys are in the same table."""
+    kind = table.choice("repair", {name: kind for name, kind in REQUEST_TYPES.items() if issubclass(kind, Repair)})
+    if kind is None:
+        return None
+    return _made(kind, table, record, None)
 
 
 def _queues(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> bool:
@@ -283,6 +292,7 @@ READERS: dict[str, Reader] = {
     "drive_size_bytes": lambda table, _record, _vm: table.drive_size("drive_size", 0),
     "queue": _queues,
     "load_watch": lambda table, _record, _vm: read_load_watch(table),
+    "repair": _repair,
     "snapshot": lambda table, _record, _vm: snapshot_number(table),
     **COPY_READERS,
     **FAILOVER_READERS,

@@ -138,11 +138,11 @@ def _failure(world: World, case: WhatIfCase, pause: Pause) -> tuple[World, WhatI
     trial = try_failure(world, requests_of(case, world.cluster), should_stop)
     outcome = trial.outcome(case)
     if case.kind is WhatIfKind.DRIVE and outcome.is_survived and outcome.has_room_for_repair:
-        outcome = _with_repair(outcome, trial.world, trial.began_ns, pause)
+        outcome = with_repair(outcome, trial.world, trial.began_ns, pause)
     return trial.world, outcome
 
 
-def _with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Pause) -> WhatIfOutcome:
+def with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Pause) -> WhatIfOutcome:
     """Follow a failed drive until its repair has begun. The rest is calculated from the repair's speed."""
     sink = Silent()
     _follow(world, RETIRED_AFTER_SECONDS + MIN_SECONDS, sink, pause, lambda: not present_outage(world.cluster).drives)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref, vm_ref
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.vm_settings.window import SettingsWindow
-from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.pool import FailDrive
@@ -31,9 +31,9 @@ class FailureScene(Scene):
 
         panes.reveal(node_ref(node.id))
         self._take_drain()
-        self._take_forecast("failure-forecast", "node.crash")
+        self._take_failure("failure-forecast")
         panes.reveal(place_ref(FaultDomain("North")))
-        self._take_forecast("site-forecast", "place.fail")
+        self._take_failure("site-forecast")
         panes.reveal(cluster)
         self._take_what_if(panes)
         panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.owner == node.id)))
@@ -49,20 +49,19 @@ class FailureScene(Scene):
         self._take("quorum", panes.page)
         panes.show_tab(cluster, panes.details.overview.objectName())
 
-    def _take_forecast(self, name: str, command: str) -> None:
-        dialog, answers = self._open(command), []
-        (panel,) = dialog.findChildren(ForecastPanel)
-        panel.answered.connect(answers.append)
-        self._wait(lambda: bool(answers))
-        self._settle(600)
-        self._take(name, dialog)
-        dialog.reject()
-
     def _take_drain(self) -> None:
         dialog = self._open("node.drain", DrainDialog)
         self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(600)
         self._take("drain", dialog)
+        dialog.reject()
+
+    def _take_failure(self, name: str) -> None:
+        dialog = self._open("failure.simulate", FailureDialog)
+        dialog.resize(dialog.opening_size)  # The offscreen screen is smaller than a typical one.
+        self._wait(lambda: dialog.job.has_current_forecast)
+        self._settle(600)
+        self._take(name, dialog)
         dialog.reject()
 
     def _take_what_if(self, panes: LabPanes) -> None:

@@ -105,6 +105,9 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     by_dialog |= {"add-switch", "set-switch", "set-adapter", "add-adapter", "remove-adapter"}
     by_dialog |= {"partition-network", "set-heartbeat-loss", "set-quorum", "set-heartbeat", "drain-node"}
     by_dialog |= {"fail-witness-share", "restore-witness-share", "set-owners", "set-failover-policy"}
+    by_dialog |= {"crash-node", "hang-cluster-service", "crash-cluster-service", "fail-fault-domain", "cut-link"}
+    by_dialog |= {"fail-lun", "fail-san", "fail-drive", "restore-later"}
+    by_dialog |= {"restore-fault-domain", "restore-link", "restore-lun", "restore-san", "restore-drive"}
     by_dialog |= {"start-chaos", "stop-chaos", "patch-nodes", "cancel-maintenance", "set-load-watch"}
     by_dialog |= {"set-resiliency", "set-vm-resiliency", "set-fault-domain", "set-preferred-site"}
     by_dialog |= {"set-san-fault-domain", "set-move-type", "shut-down-cluster", "start-cluster"}
@@ -186,13 +189,6 @@ def test_destructive_command_asks_and_can_be_canceled(
     assert isinstance(dialog, Question)
     dialog.reject()
     assert stand_in.submitted == []
-
-
-@pytest.mark.thorough
-def test_node_crash_confirmation_names_affected_vms(window: MainWindow, office_bridge: Bridge) -> None:
-    _choose(window, node_ref(0))
-    made = plan(BY_ID["node.crash"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
-    assert "will fail" in str(made.warnings[0])
 
 
 @pytest.mark.thorough
@@ -378,7 +374,7 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         "balloon": {"vm.memory"},
         "clone": {"file.import-vm"},
         "new ID": {"file.import-vm"},
-        "crash": {"node.crash"},
+        "crash": {"failure.simulate"},
         "vmotion": {"vm.live-migrate-ask"},
         "patch": {"cluster.maintenance"},
         "ARP": {"vm.live-migrate-ask", "vm.quick-migrate"},

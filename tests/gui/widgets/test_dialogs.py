@@ -29,9 +29,9 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import built
 from hvgui.gui.features.balancing.settings_dialog import LoadBalancingFields
 from hvgui.gui.features.failover.resiliency_dialogs import resiliency_settings
+from hvgui.gui.features.failures.random_fields import RandomFields
 from hvgui.gui.features.network.link_dialogs import link_speed
 from hvgui.gui.features.nodes.gpu_dialog import node_gpus
-from hvgui.gui.features.nodes.random_failure_dialog import chaos_mode
 from hvgui.gui.features.vms.load_dialog import vm_load
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import link_ref
@@ -43,7 +43,6 @@ from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.request_page import UnchangedError
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
-from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
 from stand_in import StandInSession
@@ -209,9 +208,7 @@ def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInS
     settings.pages["clients"]["connections"].value = 6
     assert settings.pages["clients"].requests() == (SetClients(vm.id, replace(clients, connections=6)),)
     assert LoadBalancingFields(cluster).watch == cluster.load_watch
-    page = chaos_mode(context)
-    (chaos,) = page.requests()
-    assert isinstance(chaos, StartChaos)
+    chaos = RandomFields(cluster, lambda: True).read_request()
     assert (chaos.faults_per_hour, chaos.mended_after_seconds) == (1.234, 100.0)
 
 

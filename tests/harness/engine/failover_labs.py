@@ -29,6 +29,7 @@ from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.nodes.servers import NewServer, RemoveServer, ServerLink, ServerPath
 from small_cluster import MIGRATION
 
@@ -61,6 +62,7 @@ ONE_OF_EACH_ON_THE_CLUSTER: tuple[Request, ...] = (
     RemoveServer(node=NodeId(0)),
     StartChaos(faults_per_hour=6.0, kinds=(FaultKind.CRASH,), chaos_seed=7, mended_after_seconds=60.0),
     StopChaos(),
+    RestoreLater(RestoreWitnessShare(), 60.0),
     PatchNodes(nodes=(NodeId(1), NodeId(0)), restarts=False, offline_seconds=60.0),
     PatchNodes(
         install_seconds=60.0,

@@ -95,7 +95,7 @@ set-node-vote set-notes set-odx set-owners set-path-speed set-preferred-site set
 set-repair-speed set-reservations set-resiliency set-san-fault-domain set-san-latency set-san-network
 set-start-order set-switch set-template set-vm-resiliency start-chaos start-cluster start-cluster-service stop-chaos
 take-volume-offline turn-off-maintenance turn-off-redirected-access turn-on-maintenance turn-on-redirected-access
-update-functional-level update-vm-version
+restore-later update-functional-level update-vm-version
 """
 WITHOUT_EFFECTS = frozenset(_WITHOUT_EFFECTS.split())
 """The requests that no finding endangers: settings, repairs, most failures, and those that ask another one.

@@ -10,9 +10,10 @@ from typing import TypeVar
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
-from PySide6.QtWidgets import QDialog, QMenu, QPushButton, QSpinBox
+from PySide6.QtWidgets import QDialog, QMenu, QSpinBox
 from pytestqt.qtbot import QtBot
 
+from failure_dialog import forecast_text, open_failure, simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
@@ -21,18 +22,16 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.features.failover.quorum.tab import QuorumTab
-from hvgui.gui.features.network.partition_dialog import SidesList
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.widgets.dialogs import SecondaryWindow
 from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from lockstep import finish_deferred_work
-from small_cluster import MIGRATION, small_record, small_vm
+from small_cluster import small_record, small_vm
 from user_actions import (
     cluster_of,
     label_text,
@@ -81,8 +80,7 @@ def _quorum_tab(app: Application) -> QuorumTab:
 
 def _crash(qtbot: QtBot, app: Application, node: int) -> None:
     select_object(app, node_ref(node))
-    run_command(app, "node.crash")
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    simulate_failure(app)
     qtbot.waitUntil(lambda: cluster_of(app).nodes[NodeId(node)].state is NodeState.DOWN)
 
 
@@ -96,10 +94,11 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     assert tab.diagram.current is not None
     assert tab.diagram.ballots[tab.diagram.current].name == "NODE3"
     assert app.window.context.refs == (node_ref(2),)
-    run_command(app, "node.crash")
-    asked = visible_widget(app, Question)
-    assert "2 of 3 votes, and the cluster stops if one more is lost" in asked.answer.text
-    press(qtbot, asked, "confirm go")
+    dialog = open_failure(app)
+    assert "2 of 3 votes, and will stop if one more is lost" in forecast_text(qtbot, dialog)
+    set_speed(app.window.context, 0.01)  # The dialog starts the clock, and the crash is soon detected.
+    press(qtbot, dialog)
+    dialog.reject()
     qtbot.waitUntil(lambda: "if one more is lost" in tab.sentence.text())
     qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down, not detected yet")
     _play(app)
@@ -206,84 +205,6 @@ def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot,
 
 
 @pytest.mark.thorough
-def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(_record())
-    cluster = cluster_of(app)
-    select_object(app, Ref(Kind.NETWORKS))
-    run_command(app, "network.partition")
-    page, sides = visible_page(app, "partition network"), visible_widget(app, SidesList)
-    sides.topLevelItem(1).setSelected(True)  # type: ignore[union-attr]
-    qtbot.keyClick(sides, Qt.Key.Key_B)
-    assert [len(group) for group in sides.groups] == [1, 2]
-    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in label_text(page, "partition forecast")
-    press(qtbot, page)
-    qtbot.waitUntil(lambda: all(one.partition for one in cluster.networks.values()))
-    _play(app)
-    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.ISOLATED)
-    qtbot.waitUntil(lambda: cluster.vms[VmId(0)].owner != NodeId(0))
-    select_object(app, Ref(Kind.NETWORK, MIGRATION))
-    run_command(app, "network.heal")
-    qtbot.waitUntil(lambda: not cluster.networks[MIGRATION].partition)
-    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP)
-    assert any(one.partition for one in cluster.networks.values()), "only the selected one"
-    select_object(app, Ref(Kind.NETWORKS))
-    run_command(app, "network.heal")
-    qtbot.waitUntil(lambda: not any(one.partition for one in cluster.networks.values()))
-    heal = app.window.registry.actions["network.heal"]
-    qtbot.waitUntil(lambda: "No network is partitioned" in heal.toolTip())
-
-
-@pytest.mark.thorough
-def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(_record())
-    cluster = cluster_of(app)
-    select_object(app, Ref(Kind.NETWORK, MIGRATION))
-    run_command(app, "network.lose-heartbeats")
-    page = visible_page(app, "loss")
-    page["heartbeat loss"].value = 0.8
-    assert "5 heartbeats in a row are lost" in label_text(page, "meaning")
-    press(qtbot, page)
-    qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.8)
-    select_object(app, Ref(Kind.NETWORK, MIGRATION))
-    run_command(app, "network.lose-heartbeats")
-    page = visible_page(app, "loss")
-    page["heartbeat loss"].value = 0.0
-    press(qtbot, page)
-    qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.0)
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize(("command", "verb"), [("node.crash", "Simulate node failure")])
-def test_enter_presses_the_main_button_and_starts_a_paused_clock(
-    qtbot: QtBot, furnished: Furnish, command: str, verb: str
-) -> None:
-    app = furnished(_record())
-    bridge = app.bridge
-    assert bridge is not None
-    select_object(app, node_ref(0))
-    run_command(app, command)
-    dialog = visible_widget(app, SecondaryWindow)
-    dialog.activateWindow()
-    qtbot.waitUntil(dialog.hasFocus)
-    cancel = dialog.findChild(QPushButton, "cancel")
-    assert cancel is not None
-    qtbot.keyClick(dialog, Qt.Key.Key_Space)
-    assert dialog.isVisible()
-    cancel.setFocus()
-    assert [one.text() for one in dialog.findChildren(QPushButton) if one.isDefault()] == [verb]
-    qtbot.keyClick(cancel, Qt.Key.Key_Return)
-    assert dialog.result() == QDialog.DialogCode.Rejected
-    assert not dialog.isVisible()
-    assert not bridge.pace.playing
-
-    run_command(app, command)
-    qtbot.keyClick(visible_widget(app, SecondaryWindow), Qt.Key.Key_Return)
-    qtbot.waitUntil(lambda: bridge.pace.playing)
-    assert bridge.timeline is not None
-    assert len(bridge.timeline.commands) == 1
-
-
-@pytest.mark.thorough
 def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, node = cluster_of(app), NodeId(2)
@@ -303,8 +224,7 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     _pause(qtbot, app)
     set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.
     select_object(app, node_ref(2))
-    run_command(app, "node.hang")
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    simulate_failure(app, "hang")
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.HUNG)
     panes = app.window.panes
     assert panes is not None

@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
+from failure_dialog import forecast_text, open_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.storage import Volume
@@ -24,11 +25,10 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from hvgui.gui.widgets.question import Question
 from hvgui.requests.failover.resiliency import SetVmResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, press, run_command, select_object, trigger, visible_page, visible_widget
+from user_actions import cluster_of, press, run_command, select_object, trigger, visible_page
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -126,10 +126,10 @@ def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, f
     cluster, view = cluster_of(app), app.window.context.cluster_view
     assert view is not None
     select_object(app, node_ref(2))
-    run_command(app, "node.crash-service")
-    dialog = visible_widget(app, Question)
-    qtbot.waitUntil(lambda: "NODE3 will be back in the cluster after 1 min 15 s." in dialog.answer.text)
-    press(qtbot, dialog, "confirm go")
+    dialog = open_failure(app, "service")
+    assert "NODE3 will be back in the cluster after 1 min 15 s." in forecast_text(qtbot, dialog)
+    press(qtbot, dialog)
+    dialog.reject()
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].service is ServiceState.CRASHED)
     seen = [state_text(view, ref) for ref in (node_ref(2), vm_ref(2), vm_ref(3))]
     assert seen == ["Isolated", "Unmonitored", "Unmonitored"]

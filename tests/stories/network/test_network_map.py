@@ -10,6 +10,7 @@ from PySide6.QtCore import QPointF, Qt
 from pytestqt.qtbot import QtBot
 
 from engine_world import lab_record
+from failure_dialog import simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.network.map_tab import NetworkMap, NetworkMapTab
@@ -45,10 +46,10 @@ def test_a_link_is_cut_and_restored_on_the_map(qtbot: QtBot, furnished: Furnish)
     assert view.current == link_ref(1, MIGRATION)
     assert app.window.context.refs == (link_ref(1, MIGRATION),)
     actions = app.window.registry.actions
-    trigger(actions["link.cut"])
+    simulate_failure(app)
     qtbot.waitUntil(lambda: "The link is down" in view.text_of(view.current))
     assert "1 of them down" in _description_without_choice(view)
-    trigger(actions["link.restore"])
+    trigger(actions["failure.restore"])
     qtbot.waitUntil(lambda: "The link is down" not in view.text_of(view.current))
 
 

@@ -32,7 +32,6 @@ from user_actions import (
     label_text,
     press,
     reveal,
-    select_object,
     send_job,
     trigger,
     visible_page,
@@ -180,33 +179,3 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     qtbot.waitUntil(lambda: progress.answer.text.startswith("Canceled"))
     assert cluster.nodes[NodeId(0)].state is NodeState.UP
     progress.close()
-
-
-@pytest.mark.thorough
-def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _open_lab(furnished)
-    assert app.window.panes is not None
-    reveal(app.window.panes, node_ref(1))
-    trigger(app.window.registry.actions["node.crash"])
-    dialog = app.window.findChild(Question)
-    assert dialog is not None
-    line = dialog.answer
-    qtbot.waitUntil(lambda: "1 VM will run again after" in line.text)
-    assert cluster.nodes[NodeId(1)].state is NodeState.UP, "a forecast changes nothing"
-    dialog.reject()
-
-
-@pytest.mark.thorough
-def test_crash_is_forecast_although_a_selected_node_is_down(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _open_lab(furnished)
-    select_object(app, node_ref(0))
-    trigger(app.window.registry.actions["node.crash"])
-    visible_widget(app, Question).accept()
-    qtbot.waitUntil(lambda: not cluster.nodes[NodeId(0)].has_power)
-    app.window.context.refs = (node_ref(0), node_ref(1))
-    app.window.registry.refresh()
-    trigger(app.window.registry.actions["node.crash"])
-    dialog = visible_widget(app, Question)
-    assert dialog.review.ready == (CrashNode(NodeId(1)),)
-    qtbot.waitUntil(lambda: "offline" in dialog.answer.text)
-    dialog.reject()

@@ -12,6 +12,7 @@ from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu, QRadioButton
 from pytestqt.qtbot import QtBot
 
+from failure_dialog import simulate_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -115,9 +116,12 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     assert panes.refs == (drive,)
     assert tab.cards.accessibleDescription().startswith("Drive 2 of NODE1\n3.49 TB SSD, OK")
     QApplication.sendEvent(tab.cards, QContextMenuEvent(QContextMenuEvent.Reason.Keyboard, QPoint(), QPoint()))
-    assert _entries(visible_widget(app, QMenu)) == {"Simulate drive failure": True, "Replace drive": False}
-    run_command(app, "drive.fail")
-    _confirm(qtbot, app)
+    assert _entries(visible_widget(app, QMenu)) == {
+        "Simulate failure...": True,
+        "Restore": False,
+        "Replace drive": False,
+    }
+    simulate_failure(app)
     _band_says(qtbot, app, "2 volumes are degraded because drive 2 of NODE1 has failed. The pool retires the drive")
     assert "and then starts to rebuild" in panes.page.status_line.text, "the time shown isn't that of the repair"
     qtbot.waitUntil(lambda: _fates(tab) == [ONLINE, ONLINE, AT_RISK, AT_RISK])
@@ -142,7 +146,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
 
     place = tab.cards.places[drive].center().toPoint()
     QApplication.sendEvent(tab.cards, QContextMenuEvent(QContextMenuEvent.Reason.Mouse, place, place))
-    assert _entries(visible_widget(app, QMenu)) == {"Restore drive": True, "Replace drive": True}
+    assert _entries(visible_widget(app, QMenu)) == {"Simulate failure...": True, "Restore": True, "Replace drive": True}
     qtbot.mouseDClick(tab.cards, Qt.MouseButton.LeftButton, pos=place)
     assert panes.details.tables["drives"].chosen_rows() == (drive,)
     press(qtbot, panes.page.status_line, "status drive.replace")
@@ -227,8 +231,7 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     qtbot.waitUntil(lambda: "Calculating" not in forecast.text)
     assert "Volume1 and Volume2 will be offline because the pool has lost quorum" in forecast.text
     dialog.reject()
-    run_command(app, "node.crash")
-    _confirm(qtbot, app)
+    simulate_failure(app)
     tab = _tab(app)
     _band_says(qtbot, app, "2 volumes are offline because the pool has lost quorum")
     qtbot.waitUntil(lambda: _fates(tab) == ["Is offline"] * 4)

@@ -18,6 +18,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.analysis.validation_dialog import ValidationDialog
 from hvgui.gui.features.balancing.tips_tab import TipsTab
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
@@ -235,7 +236,9 @@ def _live_and_quick(user: Newcomer) -> None:
 
 def _failover(user: Newcomer) -> None:
     _step(user, 1)
-    user.clicks("confirm go")
+    failure = user.sees(FailureDialog)
+    failure.buttons.main.click()
+    failure.buttons.cancel.click()
     assert user.app.window.panes.details.overview.isVisible()
     user.skips_until(lambda: user.vm("FS01").owner == NODE2 and user.vm("FS01").is_running)
     _note(user, "FS01 is running on NODE2.")
@@ -397,7 +400,9 @@ def test_topics_offer_what_they_need_after_a_detour_and_start_over_if_nothing_el
     _choose(user, 9)
     for remedies in ([], ["Allow one more"]):
         _step(user, 1, *remedies)
-        user.clicks("confirm go")
+        failure = user.sees(FailureDialog)
+        failure.buttons.main.click()
+        failure.buttons.cancel.click()
         user.skips_until(lambda: user.vm("FS01").owner == NODE2 and user.vm("FS01").is_running)
         _step(user, 2)
     _choose(user, 1)

@@ -85,8 +85,8 @@ def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     day.do("new disk on the SAN", Ref(Kind.STORAGE), "lun.create")
     day.do("what-if", Ref(Kind.CLUSTER), "cluster.what-if")
     day.do("drain", node_ref(0), "node.drain", until=lambda: not cluster.vms_on(NodeId(0)) or bool(cluster.tasks))
-    day.do("crash", node_ref(2), "node.crash", until=lambda: not cluster.nodes[NodeId(2)].is_up)
-    day.do("quorum loss", node_ref(1), "node.crash", until=lambda: not cluster.nodes[NodeId(1)].is_up)
+    day.do("crash", node_ref(2), "failure.simulate", until=lambda: not cluster.nodes[NodeId(2)].is_up)
+    day.do("quorum loss", node_ref(1), "failure.simulate", until=lambda: not cluster.nodes[NodeId(1)].is_up)
     select_object(day.app, Ref(Kind.CLUSTER))
     panes = day.app.window.panes
     assert panes is not None

@@ -8,6 +8,7 @@ from PySide6.QtWidgets import QApplication, QLineEdit
 
 from card_actions import drag_over, drop_on
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.vms.import_export.export_dialog import recent_sources
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
@@ -19,7 +20,6 @@ from hvgui.gui.shell.help.context_help import topic_of_dialog
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.opening import recent_labs
 from hvgui.gui.style.theme import Theme
-from hvgui.gui.widgets.question import Question
 from hvgui.shipped import shipped_file
 from newcomer import Newcomer
 from user_actions import run_command, select_object, trigger
@@ -68,8 +68,10 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     host1 = user.node("HOST1").id
     hosted = set(user.cluster.vms_on(host1))
     user.clicks("try failure")
-    assert topic_of_dialog(user.sees(Question)) == "simulate-failures"
-    user.clicks("confirm go")
+    failure = user.sees(FailureDialog)
+    assert topic_of_dialog(failure) == "simulate-failures"
+    failure.buttons.main.click()
+    failure.buttons.cancel.click()
     user.skips_until(lambda: not user.node("HOST1").is_up)
     assert cards.isVisible()
     failed_ns = user.bridge.time_ns

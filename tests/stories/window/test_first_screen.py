@@ -6,6 +6,7 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton
 
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.command_palette import CommandPalette
@@ -31,7 +32,9 @@ def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: New
         assert tree.viewport().rect().intersects(tree.visualRect(panes.model.index_of_ref(ref)))
 
     user.clicks("try failure")
-    user.clicks("confirm go")
+    failure = user.sees(FailureDialog)
+    failure.buttons.main.click()
+    failure.buttons.cancel.click()
     user.skips_until(lambda: panes.page.status_line.can_skip)
     assert panes.activity.is_folded
     assert graphs.isVisible()

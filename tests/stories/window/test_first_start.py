@@ -22,11 +22,12 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands.opens import is_assembling
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.style.settings import recent_files, remember_file
-from hvgui.gui.widgets.question import Question
 from hvgui.lab.running.session import Session
 from lockstep import PATIENCE_SECONDS
 from user_actions import run_command, visible_widget
@@ -152,10 +153,8 @@ def test_the_hyperconverged_sample_offers_the_drive_failure_of_its_card(qtbot: Q
     strip, panes = app.window.things_to_try, app.window.panes
     assert panes is not None
     _click(qtbot, app, "try drive failure")
-    qtbot.waitUntil(lambda: app.window.findChild(Question) is not None)
-    confirm = app.window.findChild(Question)
-    assert confirm is not None
-    confirm.accept()
+    qtbot.waitUntil(lambda: app.window.findChild(FailureDialog) is not None and not is_assembling())
+    app.window.findChild(FailureDialog).accept()
     qtbot.waitUntil(lambda: "drive 1 of HCI01 has failed" in panes.page.status_line.text)
     assert (strip.tried, panes.refs) == ({"drive failure"}, (Ref(Kind.POOL, 0),))
 

@@ -49,6 +49,7 @@ class JobCase:
     """Makes the running job fail. None: it can't."""
     ratings: tuple[Rating, ...] = (Rating.GOOD, Rating.WARNING)
     """What its result may be."""
+    has_conditions: bool = True
 
 
 def _fixed_disk(dialog):
@@ -70,6 +71,10 @@ def _crash_drained_node(user, work):
 CASES = {
     "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
     "memory": JobCase("vm.memory", _higher_minimum),
+    # Restore takes the place of Cancel, and has its own story.
+    "failure": JobCase(
+        "failure.simulate", can_cancel=False, fail=None, has_conditions=False, ratings=(Rating.WARNING, Rating.BAD)
+    ),
     "import": JobCase("file.import-vm"),
     "migrate": JobCase("vm.live-migrate-ask"),
     "add disk": JobCase("vm.add-disk", _fixed_disk),
@@ -106,7 +111,7 @@ class JobUser:
         return self.dialog.job
 
     def waits_for_forecast(self):
-        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.forecast.is_current)
+        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.has_current_forecast)
 
     def sends(self):
         """Return the job's first task or operation, a second after its start and with the clock paused."""
@@ -175,7 +180,7 @@ def test_job_goes_through_every_phase(user, qtbot):
     places = user.places()
     user.waits_for_forecast()
     assert user.places() == places, "nothing moves when the forecast arrives"
-    assert user.dialog.answer.brief.details[0].link == "What was checked"
+    assert (user.dialog.answer.brief.details[0].link == "What was checked") is user.case.has_conditions
     user.dialog.answer.details.links[0].click()
     for _ in range(5):  # Each turn passes a new height on to the next parent.
         QCoreApplication.processEvents()

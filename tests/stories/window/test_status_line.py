@@ -326,7 +326,7 @@ def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
         (FailPath(NodeId(2), SanId(1)), "The path from NODE3 to FLASH-N failed at 00:00:00.", "path.restore"),
         (CutLink(NodeId(3), NetworkId(0)), f"The link from NODE4 to {network} failed at 00:00:00.", "link.restore"),
         (PartitionNetwork(groups=((NodeId(0),),)), "All networks were partitioned at 00:00:00.", "network.heal"),
-        (FailWitnessShare(), "The witness failed at 00:00:00.", "cluster.restore-share"),
+        (FailWitnessShare(), "The witness failed at 00:00:00.", "witness.restore"),
         (FailPlace(site="North"), "The site North failed at 00:00:00. 7 VMs are", "place.restore"),
     )
     past = story.app.window.context.past

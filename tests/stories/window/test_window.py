@@ -22,6 +22,7 @@ from PySide6.QtWidgets import (
 )
 from pytestqt.qtbot import QtBot
 
+from failure_dialog import simulate_failure
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -202,10 +203,10 @@ def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Applicati
     reveal(panes, link_ref(0, 0))
     index = panes.model.index_of_ref(link_ref(0, 0))
     assert index.siblingAtColumn(1).data() != "Down"
-    _run_command(app, "link.cut")
+    simulate_failure(app)
     qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() == "Down")
-    qtbot.waitUntil(app.window.registry.actions["link.restore"].isEnabled)
-    _run_command(app, "link.restore")
+    qtbot.waitUntil(app.window.registry.actions["failure.restore"].isEnabled)
+    _run_command(app, "failure.restore")
     qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() != "Down")
 
 
@@ -214,10 +215,7 @@ def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -
     panes = app.window.panes
     assert panes is not None
     reveal(panes, node_ref(0))
-    _run_command(app, "node.crash")
-    dialog = app.window.findChild(Question)
-    assert isinstance(dialog, Question)
-    dialog.accept()
+    simulate_failure(app)
     state = lambda: str(panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data())  # noqa: E731
     qtbot.waitUntil(lambda: state() == "Down")
     qtbot.waitUntil(app.window.registry.actions["node.power-on"].isEnabled)

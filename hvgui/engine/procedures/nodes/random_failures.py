@@ -59,7 +59,7 @@ class ChaosDue(AgendaEntry, frozen=True, gc=False, tag="chaos"):
 
 
 class MendDue(AgendaEntry, frozen=True, gc=False, tag="mend"):
-    """Time to end a random failure."""
+    """Time to end a random failure, or one whose repair was planned."""
 
     request: AnyRequest
 
@@ -129,7 +129,7 @@ def due(world: World, _entry: ChaosDue) -> None:
 
 @handles(MendDue)
 def end_failure(world: World, entry: MendDue) -> None:
-    """End a random failure, unless that was already done."""
+    """End a failure, unless that was already done."""
     request = entry.request
     if isinstance(request, ReplaceDrive) and obstacles(request.check(world.cluster)):
         request = RestoreDrive(request.node, request.drive)  # a volume can't do without its data

@@ -1,17 +1,14 @@
-"""Commands for quarantine, the resiliency of VMs, sites and racks."""
+"""Commands for quarantine and for the resiliency of VMs."""
 
 from __future__ import annotations
 
-from functools import partial
-
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.commands.command import NODE, NODE_MENU, PLACE, VM, VM_MENU, Command
+from hvgui.gui.commands.command import NODE, NODE_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens, the_vms
 from hvgui.gui.commands.request_commands import no_lab, no_vm
-from hvgui.gui.model.objects import Ref, place_at
+from hvgui.gui.model.objects import Ref
 from hvgui.requests.core.request import Request
-from hvgui.requests.failover.fault_domains import FailPlace, PlaceRequest, RestorePlace
 from hvgui.requests.failover.resiliency import ClearQuarantine, isolation_problems
 
 
@@ -23,11 +20,6 @@ def _no_isolation(context: CommandContext) -> str:
 
 def _no_isolation_for_vms(context: CommandContext) -> str:
     return _no_isolation(context) or no_vm(context)
-
-
-def _place(kind: type[PlaceRequest], cluster: Cluster, ref: Ref) -> Request | None:
-    place = place_at(cluster, ref)
-    return None if place is None else kind(place.site, place.rack, place.chassis)
 
 
 def _clear(_cluster: Cluster, ref: Ref) -> Request | None:
@@ -46,28 +38,6 @@ NODE_COMMANDS = (
         explanation="Lets a quarantined node rejoin the cluster immediately.",
     ),
 )
-PLACE_COMMANDS = (
-    Command(
-        "place.fail",
-        "Simulate failure of this site or rack",
-        NODE_MENU,
-        PLACE,
-        "bolt",
-        request=partial(_place, FailPlace),
-        asks=True,
-        explanation="All nodes and storage systems there fail at the same time.",
-    ),
-    Command(
-        "place.restore",
-        "Restore this site or rack",
-        NODE_MENU,
-        PLACE,
-        "plug",
-        request=partial(_place, RestorePlace),
-        explanation="Powers on all nodes and storage systems there.",
-    ),
-)
-"""For a site, rack or chassis in the tree."""
 VM_COMMANDS = (
     Command(
         "vm.resiliency",

@@ -1,4 +1,4 @@
-"""Dialogs for the settings of networks and links, and for heartbeat loss."""
+"""Dialogs for the settings of networks and links."""
 
 from __future__ import annotations
 
@@ -7,30 +7,23 @@ from collections.abc import Iterator
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import NetworkRole
-from hvgui.cluster.records.quorum import HeartbeatSettings, waiting_heartbeats
-from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.network import ROLE_TEXTS
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.fields import choice, decimal, quantity, text
+from hvgui.gui.widgets.forms.fields import choice, quantity, text
 from hvgui.gui.widgets.forms.form_page import multiple_objects_note
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
 from hvgui.gui.widgets.forms.request_page import RequestPage, changes
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import (
     SetAddress,
-    SetHeartbeatLoss,
     SetLinkLatency,
     SetLinkSpeed,
     SetNetworkRole,
 )
-
-_HALF = 0.5
-_YEAR_SECONDS = 366 * 86_400
 
 
 def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestPage:
@@ -87,43 +80,3 @@ def network_settings(refs: tuple[Ref, ...], context: CommandContext) -> RequestP
 def _roles() -> dict[NetworkRole, str]:
     roles = (NetworkRole.CLUSTER_AND_CLIENT, NetworkRole.CLUSTER_ONLY, NetworkRole.NONE)
     return {role: tr(ROLE_TEXTS[role]) for role in roles}
-
-
-def heartbeat_loss(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
-    """Return the page that sets the heartbeat loss of networks or links."""
-    cluster, first = context.cluster, refs[0]
-    now = cluster.links[first.link] if first.kind is Kind.LINK else cluster.networks[first.network]
-    lost = now.heartbeat_loss or _HALF
-    loss = decimal("heartbeat loss", tr("Lost heartbeats"), lost, (0.0, 100.0), factor=0.01, unit="%")
-    return RequestPage(
-        context,
-        tr("Simulate heartbeat loss"),
-        (loss, Explanation(lambda: _meaning(cluster.heartbeat, loss.value), name="meaning")),
-        lambda: tuple(
-            SetHeartbeatLoss(ref.network, loss.value, ref.node if ref.kind is Kind.LINK else None) for ref in refs
-        ),
-        name="loss",
-        verb=tr("Simulate heartbeat loss"),
-        about=tr(
-            "Simulates a faulty cable, port or driver. To end the loss, enter 0. Applies to: {names}",
-            names=first_names([ref_name(cluster, ref) for ref in refs]),
-        ),
-    )
-
-
-def _meaning(beat: HeartbeatSettings, loss: float) -> str:
-    """Describe the effect of the loss if there is no other network."""
-    threshold = beat.same_subnet_threshold
-    seconds = waiting_heartbeats(loss, threshold, _HALF) * beat.delay_seconds()
-    if seconds > _YEAR_SECONDS:
-        return tr(
-            "A node is removed if it misses {threshold} heartbeats in a row, which practically never happens with "
-            "this loss.",
-            threshold=threshold,
-        )
-    return tr(
-        "If nodes communicate only over this network, there is a 50 % chance that {threshold} heartbeats in a "
-        "row are lost, and a node is removed, within {span}.",
-        threshold=threshold,
-        span=format_seconds(seconds),
-    )

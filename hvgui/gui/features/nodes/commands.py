@@ -19,9 +19,6 @@ from hvgui.gui.model.scheduling import Slices, importing
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.nodes.failures import (
-    CrashClusterService,
-    CrashNode,
-    HangClusterService,
     PowerOnNode,
 )
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
@@ -222,16 +219,6 @@ SERVER_COMMANDS = (
         explanation="Removes a server that isn't in the cluster.",
     ),
     Command(
-        "node.crash",
-        "Simulate node failure",
-        NODE_MENU,
-        NODE,
-        "bolt",
-        request=partial(_node, CrashNode),
-        asks=True,
-        explanation="Cuts the power without shutting down the node.",
-    ),
-    Command(
         "node.shut-down",
         "Shut down node...",
         NODE_MENU,
@@ -243,26 +230,6 @@ SERVER_COMMANDS = (
         explanation="Moves the VMs of the node to other nodes, and shuts Windows down.",
     ),
     Command("node.power-on", "Power on", NODE_MENU, NODE, "power", request=partial(_node, PowerOnNode)),
-    Command(
-        "node.hang",
-        "Simulate unresponsive Cluster service",
-        NODE_MENU,
-        NODE,
-        "hand-stop",
-        request=partial(_node, HangClusterService),
-        asks=True,
-        explanation="The Cluster service stops responding. The node and its VMs keep running.",
-    ),
-    Command(
-        "node.crash-service",
-        "Simulate crash of Cluster service",
-        NODE_MENU,
-        NODE,
-        "refresh",
-        request=partial(_node, CrashClusterService),
-        asks=True,
-        explanation="The Cluster service ends unexpectedly and restarts by itself. The node keeps running.",
-    ),
 )
 
 

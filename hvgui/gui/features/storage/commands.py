@@ -6,7 +6,7 @@ from functools import partial
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
-from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, SAN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
@@ -17,12 +17,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import DeleteDetachedDisk
 from hvgui.requests.storage.sans import (
-    FailLun,
-    FailSan,
     LunRequest,
-    RestoreLun,
-    RestoreSan,
-    SanRequest,
 )
 from hvgui.requests.storage.shared_volumes import (
     AddFileShare,
@@ -44,10 +39,6 @@ def _volume(kind: type[VolumeRequest], cluster: Cluster, ref: Ref) -> Request | 
 
 def _lun(kind: type[LunRequest], cluster: Cluster, ref: Ref) -> Request | None:
     return kind(lun=cluster.volumes[VolumeId(ref.number)].lun if ref.kind is Kind.VOLUME else LunId(ref.number))
-
-
-def _san(kind: type[SanRequest], cluster: Cluster, ref: Ref) -> Request | None:
-    return kind(san=SanId(ref.number))
 
 
 def _file(cluster: Cluster, ref: Ref) -> Request | None:
@@ -194,25 +185,6 @@ COMMANDS = (
         explanation="The share is on a Scale-Out File Server. VMs on it keep running when their node is isolated.",
     ),
     Command(
-        "lun.fail",
-        "Simulate LUN failure",
-        STORAGE_MENU,
-        LUN | VOLUME,
-        "bolt",
-        not_applicable=_only_pool,
-        request=partial(_lun, FailLun),
-        asks=True,
-    ),
-    Command(
-        "lun.restore",
-        "Restore LUN",
-        STORAGE_MENU,
-        LUN | VOLUME,
-        "plug-connected",
-        not_applicable=_only_pool,
-        request=partial(_lun, RestoreLun),
-    ),
-    Command(
         "lun.create",
         "New LUN...",
         STORAGE_MENU,
@@ -222,25 +194,6 @@ COMMANDS = (
         reason=_no_san,
         changes=True,
         explanation="Creates a LUN on a SAN, and presents it to all nodes.",
-    ),
-    Command(
-        "san.fail",
-        "Simulate failure of this SAN",
-        STORAGE_MENU,
-        SAN,
-        "bolt",
-        not_applicable=_only_pool,
-        request=partial(_san, FailSan),
-        asks=True,
-    ),
-    Command(
-        "san.restore",
-        "Restore this SAN",
-        STORAGE_MENU,
-        SAN,
-        "plug-connected",
-        not_applicable=_only_pool,
-        request=partial(_san, RestoreSan),
     ),
     Command(
         "san.settings",

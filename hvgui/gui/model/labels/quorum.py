@@ -22,13 +22,9 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.drain_checks import still_there
 from hvgui.requests.checks.witness_checks import after_leaving
 from hvgui.requests.core.request import Request, node_names
-from hvgui.requests.failover.fault_domains import FailPlace
-from hvgui.requests.failover.quorum import FailWitnessShare
-from hvgui.requests.network.cluster_networks import CutLink
-from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, MisconfigureNode
+from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
-from hvgui.requests.storage.sans import FailLun, FailSan
 
 
 def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ...]:
@@ -38,7 +34,6 @@ def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ..
 
 def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
     """Return what would be lost, and a warning if no vote would be left to spare."""
-    requests = _expanded(cluster, requests)
     changed = _cluster_after(cluster, requests)
     if changed is None:
         return []
@@ -54,19 +49,8 @@ def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Re
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
     """Return whether nodes other than the requested ones would leave the cluster."""
-    changed = _cluster_after(cluster, _expanded(cluster, requests))
+    changed = _cluster_after(cluster, requests)
     return changed is not None and bool(_cut_off(changed, quorum_status(cluster), quorum_status(changed)))
-
-
-def _expanded(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
-    """Return the requests, with each site or rack failure expanded into failures of everything in it."""
-    expanded: list[Request] = []
-    for request in requests:
-        if isinstance(request, FailPlace):
-            expanded += request.parts(cluster)
-        else:
-            expanded.append(request)
-    return expanded
 
 
 def _cluster_after(cluster: Cluster, requests: Sequence[Request]) -> Cluster | None:
@@ -85,10 +69,6 @@ def _cluster_after(cluster: Cluster, requests: Sequence[Request]) -> Cluster | N
 
 def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
     match request:
-        case CrashNode():
-            yield replace(cluster.nodes[request.node], state=NodeState.DOWN)
-        case CrashClusterService():
-            yield replace(cluster.nodes[request.node], state=NodeState.ISOLATED)
         case StopClusterService() | ShutDownNode():
             yield from after_leaving(
                 cluster, (request.node,), powers_off=isinstance(request, ShutDownNode)
@@ -98,14 +78,6 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
         case EvictNode():
             evicted = replace(cluster.nodes[request.node], state=NodeState.DOWN, is_member=False)
             yield from _records_after_leaving(cluster, evicted)
-        case CutLink():
-            yield replace(cluster.links[(request.node, request.network)], up=False)
-        case FailLun():
-            yield replace(cluster.luns[request.lun], up=False)
-        case FailSan():
-            yield replace(cluster.sans[request.san], up=False)
-        case FailWitnessShare():
-            yield replace(cluster.quorum, share_up=False)
 
 
 def _records_after_leaving(cluster: Cluster, leaving: Node) -> Iterator[Record]:

@@ -37,6 +37,7 @@ TOPIC_OF_CODE = {
     "features.migration.storage_migration": f"{_MIGRATION}#Move the files of a running VM",
     "features.network": _NETWORKS,
     "features.network.switch_dialogs": f"{_NETWORKS}#Virtual switches",
+    "features.failures": _FAILURES,
     "features.new_lab": "create-a-lab#Create your own",
     "features.new_lab.import_cluster": "import-your-cluster",
     "features.new_lab.readings": "import-your-cluster#Read it again later",
@@ -50,7 +51,6 @@ TOPIC_OF_CODE = {
     "features.nodes.maintenance_form": _MAINTENANCE,
     "features.nodes.maintenance_window": _MAINTENANCE,
     "features.nodes.memory_dialog": f"{_NODES}#Change the memory of a node",
-    "features.nodes.random_failure_dialog": f"{_FAILURES}#Random failures",
     "features.overview": "overview",
     "features.storage": _STORAGE,
     "features.storage.disks": "disks",
@@ -97,15 +97,9 @@ TOPIC_OF_FORM = {
 }
 """Topics by form name, for forms whose topic differs from that of their file."""
 TOPIC_OF_COMMAND = {
-    "node.crash": _FAILURES,
-    "node.hang": _FAILURES,
-    "node.crash-service": _FAILURES,
     "node.force-quorum": _QUORUM,
     "node.storage-maintenance-on": _POOL,
     "drive": _POOL,
-    "lun.fail": _FAILURES,
-    "san.fail": _FAILURES,
-    "place": "sites",
     "node": _NODES,
     "vm": f"{_VMS}#Use and delete a virtual machine",
     **dict.fromkeys(("link", "network", "switch"), _NETWORKS),

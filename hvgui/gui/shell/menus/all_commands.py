@@ -9,6 +9,7 @@ from hvgui.gui.features.capacity import commands as capacity_commands
 from hvgui.gui.features.failover import commands as failover_commands
 from hvgui.gui.features.failover import resiliency_commands
 from hvgui.gui.features.failover.quorum import commands as quorum_commands
+from hvgui.gui.features.failures import commands as failure_commands
 from hvgui.gui.features.health import commands as health_commands
 from hvgui.gui.features.health.what_if import commands as what_if_commands
 from hvgui.gui.features.history import task_commands, undo_commands
@@ -17,7 +18,6 @@ from hvgui.gui.features.migration import commands as migrate_commands
 from hvgui.gui.features.network import commands as network_commands
 from hvgui.gui.features.network import switch_commands
 from hvgui.gui.features.nodes import commands as add_node_commands
-from hvgui.gui.features.nodes import random_failure_commands
 from hvgui.gui.features.storage import commands as storage_commands
 from hvgui.gui.features.storage import vhd_commands
 from hvgui.gui.features.storage.disks import commands as disk_commands
@@ -63,8 +63,7 @@ COMMANDS: tuple[Command, ...] = (
     *failover_commands.CLUSTER_COMMANDS,
     *add_node_commands.ADD_NODE_COMMANDS,
     *add_node_commands.MAINTENANCE_COMMANDS,
-    *quorum_commands.SHARE_COMMANDS,
-    *random_failure_commands.COMMANDS,
+    *failure_commands.COMMANDS,
     *tip_commands.COMMANDS,
     *what_if_commands.COMMANDS,
     *add_node_commands.CLUSTER_COMMANDS,
@@ -74,9 +73,7 @@ COMMANDS: tuple[Command, ...] = (
     *add_node_commands.SERVER_COMMANDS,
     *tip_commands.NODE_COMMANDS,
     *what_if_commands.NODE_COMMANDS,
-    *resiliency_commands.PLACE_COMMANDS,
     *what_if_commands.PLACE_COMMANDS,
-    *network_commands.LINK_COMMANDS,
     *network_commands.COMMANDS,
     *storage_commands.COMMANDS,
     *pool_commands.COMMANDS,

@@ -20,7 +20,7 @@ from PySide6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.gui.commands.command import PLACE, Command, MenuEntry, chosen, missing_feature_reason
+from hvgui.gui.commands.command import Command, MenuEntry, chosen, missing_feature_reason
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
@@ -48,16 +48,9 @@ OPPOSITES: dict[str, str] = {
     "vm.no-template": "vm.template",
     "node.resume": "node.drain",
     "node.start-service": "node.stop-service",
-    "node.power-on": "node.crash",
+    "node.power-on": "node.shut-down",
     "node.add": "node.evict",
-    "link.restore": "link.cut",
-    "place.restore": "place.fail",
-    "lun.restore": "lun.fail",
-    "san.restore": "san.fail",
-    "drive.restore": "drive.fail",
     "node.storage-maintenance-off": "node.storage-maintenance-on",
-    "cluster.restore-share": "cluster.fail-share",
-    "cluster.chaos-stop": "cluster.chaos",
 }
 """Commands that reverse another one."""
 _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
@@ -263,7 +256,7 @@ def is_relevant(command: str, opposite: str, context: CommandContext, checker: A
 def offered(command_id: str, context: CommandContext, checker: AvailabilityChecker) -> tuple[Command, ...]:
     """Return what a menu shows in place of a command: itself, its opposite, or nothing.
 
-    Several objects, and the nodes of a site, may need both, and always get both.
+    Several objects may need both, and always get both.
     """
     command = BY_ID[command_id]
     if missing_feature_reason(command, context):
@@ -273,7 +266,7 @@ def offered(command_id: str, context: CommandContext, checker: AvailabilityCheck
     back = _REVERSED_BY.get(command_id)
     if back is None:
         return (command,)
-    if len(chosen(command, context)) > 1 or command.on == PLACE:
+    if len(chosen(command, context)) > 1:
         return (command, BY_ID[back])
     if is_relevant(back, command_id, context, checker):
         return (BY_ID[back],)

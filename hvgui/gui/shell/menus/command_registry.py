@@ -20,20 +20,7 @@ from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.requests.failover.fault_domains import FailPlace
-from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
-from hvgui.requests.nodes.membership import StopClusterService
-from hvgui.requests.nodes.shutdown import ShutDownNode
 
-_CONFIRMED_WITH_FORECAST = (
-    CrashNode,
-    FailPlace,
-    CrashClusterService,
-    HangClusterService,
-    StopClusterService,
-    ShutDownNode,
-)
-"""The requests for which the effect on VMs is forecast."""
 _IN_EVERY_WINDOW = frozenset({"view.larger-text", "view.smaller-text", "view.normal-text"})
 """The commands whose shortcuts also work in dialogs."""
 
@@ -261,15 +248,7 @@ class CommandRegistry(QObject):
             or is_harmful
             or stops_nodes(self.context.cluster, requests)
         ):
-            # The forecast brings numpy along, which the first paint does without.
-            kinds = _CONFIRMED_WITH_FORECAST if len(requests) == 1 and not made.staying else CrashNode
-            has_forecast = requests and all(isinstance(request, kinds) for request in requests)
-            kind = (
-                import_named("features.nodes.failure_confirmation:failure_confirmation")
-                if has_forecast
-                else import_named("widgets.question:confirmation")
-            )
-            dialog = kind(command, made, self.context, self.context.parent)
+            dialog = import_named("widgets.question:confirmation")(command, made, self.context, self.context.parent)
             open_in_steps(self.context, dialog, OpenMode.OVER, ())
         else:
             self.context.submit(requests)

@@ -48,6 +48,7 @@ def _manage(*entries: str) -> Submenu:
     return Submenu("Manage", "list-check", entries)
 
 
+_FAILURE = ("failure.simulate", "failure.restore")
 _NEW_VMS = ("new-vm.create", "file.import-vm")
 _RULES = ("cluster.affinity-rules", "cluster.start-order")
 _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
@@ -79,7 +80,7 @@ _VM: Layout = (
 _NODE: Layout = (
     *("node.drain", "node.fail-back", "node.what-if", LINE, *_NEW_VMS, "node.change-memory", LINE),
     _simulate(
-        *("node.crash", "node.hang", "node.crash-service", "san.paths", LINE),
+        *(*_FAILURE, "san.paths", LINE),
         *("node.misconfigure", "node.overload", LINE, "cluster.compare"),
     ),
     _submenu(
@@ -98,9 +99,7 @@ _CLUSTER: Layout = (
     *(*_NEW_VMS, "cluster.add-node", LINE),
     *("cluster.health", "cluster.what-if", "cluster.maintenance", "cluster.maintenance-cancel", "cluster.balance"),
     *("cluster.validate", LINE),
-    _simulate(
-        "cluster.chaos", LINE, "cluster.fail-share", "network.partition", "network.heal", LINE, "cluster.compare"
-    ),
+    _simulate(*_FAILURE, "cluster.chaos-stop", LINE, "cluster.compare"),
     _submenu(
         "Reports",
         "file-plus",
@@ -113,11 +112,10 @@ _CLUSTER: Layout = (
     ),
     *(LINE, "cluster.settings"),
 )
-_PLACE = ("place.fail", "place.what-if")
-_LUN = ("csv.add", "lun.add-share", "volume.extend", LINE, "lun.fail", LINE, "lun.settings")
-_SAN = ("san.fail", "san.paths", LINE, "san.settings")
-_DRIVE = ("drive.fail", "drive.replace")
-_NETWORK = ("network.partition", "network.heal", "network.lose-heartbeats")
+_PLACE = (*_FAILURE, "place.what-if")
+_LUN = ("csv.add", "lun.add-share", "volume.extend", LINE, *_FAILURE, LINE, "lun.settings")
+_SAN = (*_FAILURE, "san.paths", LINE, "san.settings")
+_DRIVE = (*_FAILURE, "drive.replace")
 _SWITCH = ("switch.new", "switch.connect", "switch.delete", "switch.settings")
 _FOLDERS = ("folder.new", "search.save", LINE, "folder.change", "folder.delete")
 _EXPORT = (LINE, "view.export-list")
@@ -128,7 +126,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.CLUSTER: _CLUSTER,
     Kind.VOLUME: (
         *("volume.extend", "volume.move-off", "file.import-vm", LINE),
-        *("lun.fail", "volume.remove", LINE, "volume.settings"),
+        *(*_FAILURE, "volume.remove", LINE, "volume.settings"),
     ),
     Kind.SERVICES: (*_NEW_VMS, "new-vm.from-template", LINE, "folder.new", "search.save", *_EXPORT),
     Kind.FOLDER: (*_FOLDERS, *_EXPORT),
@@ -142,16 +140,16 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.VOLUMES: ("pool.new-volume", "csv.add"),
     Kind.POOL: (
         *("pool.new-volume", "pool.add-drives", LINE),
-        *("cluster.what-if", "cluster.maintenance", LINE, "pool.settings"),
+        *("cluster.what-if", "cluster.maintenance", LINE, *_FAILURE, LINE, "pool.settings"),
     ),
     Kind.DRIVE: _DRIVE,
     Kind.SAN: ("lun.create", LINE, *_SAN),
     Kind.LUN: _LUN,
     Kind.FILE: ("file.delete",),
     Kind.DISK: ("vm.expand-disk", "disk.remove"),
-    Kind.NETWORKS: ("network.partition", "network.heal"),
-    Kind.NETWORK: (*_NETWORK, LINE, "network.settings"),
-    Kind.LINK: ("link.cut", "network.lose-heartbeats", LINE, "network.settings"),
+    Kind.NETWORKS: _FAILURE,
+    Kind.NETWORK: (*_FAILURE, LINE, "network.settings"),
+    Kind.LINK: (*_FAILURE, LINE, "network.settings"),
     Kind.SWITCHES: ("switch.new",),
     Kind.SWITCH: _SWITCH,
     Kind.EVENTS: ("cluster.incident-report", "view.export-list"),
@@ -199,7 +197,7 @@ MENU_BAR: dict[str, Layout] = {
         _submenu("Storage system", "database", *_SAN),
     ),
     command.NETWORK_MENU: (
-        *(*_NETWORK, "link.cut", LINE),
+        *(*_FAILURE, LINE),
         *(_submenu("Virtual switch", "switch", *_SWITCH), LINE, "network.settings"),
     ),
     command.TIME_MENU: (

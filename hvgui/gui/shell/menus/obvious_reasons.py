@@ -24,8 +24,9 @@ _NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.template", "vm.move", "vm.updat
 _FOR_RARE_STATES = frozenset(
     {
         *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),
-        *("cluster.maintenance-cancel", "cluster.maintenance-result", "cluster.start", "network.heal", "csv.enable"),
+        *("cluster.maintenance-cancel", "cluster.maintenance-result", "cluster.start", "csv.enable"),
         *("node.fail-back", "node.force-quorum", "node.clear-quarantine", "node.remove", "node.pause"),
+        *("failure.restore", "cluster.chaos-stop"),
     }
 )
 """Commands that end a rare state or only apply to it. They are gray most of the time."""

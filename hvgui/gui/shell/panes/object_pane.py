@@ -384,6 +384,7 @@ def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
     return HeaderButton((first[0], second[0]), (first[1], second[1]))
 
 
+_FAIL_OR_RESTORE = _either(("failure.simulate", "Simulate failure"), ("failure.restore", "Restore"))
 BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.VM: (
         _button("vm.connect", "Connect", goes_last=True),
@@ -423,7 +424,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("view.export-list", "Export list"),
     ),
     Kind.PLACE: (
-        _either(("place.fail", "Simulate failure"), ("place.restore", "Restore")),
+        _FAIL_OR_RESTORE,
         _button("place.what-if", "What if it fails"),
         _button("view.export-list", "Export list"),
     ),
@@ -432,7 +433,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.VOLUMES: (_button("csv.add", "Add storage"),),
     Kind.SAN: (
         _button("lun.create", "New LUN"),
-        _either(("san.fail", "Simulate failure"), ("san.restore", "Restore")),
+        _FAIL_OR_RESTORE,
         _button("san.settings", "Settings", goes_last=True),
     ),
     Kind.POOL: (
@@ -443,7 +444,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
     Kind.LUN: (
         _button("csv.add", "Add to Cluster Shared Volumes"),
-        _either(("lun.fail", "Simulate failure"), ("lun.restore", "Restore")),
+        _FAIL_OR_RESTORE,
         _button("lun.settings", "Settings", goes_last=True),
     ),
     Kind.VOLUME: (
@@ -451,13 +452,9 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("volume.move-off", "Move VMs off"),
         _button("volume.settings", "Settings", goes_last=True),
     ),
-    Kind.NETWORKS: (
-        _button("network.partition", "Partition"),
-        _button("network.heal", "End partitions"),
-    ),
+    Kind.NETWORKS: (_FAIL_OR_RESTORE,),
     Kind.NETWORK: (
-        _either(("network.partition", "Partition"), ("network.heal", "End partition")),
-        _button("network.lose-heartbeats", "Lose heartbeats"),
+        _FAIL_OR_RESTORE,
         _button("network.settings", "Settings", goes_last=True),
     ),
     Kind.SWITCHES: (_button("switch.new", "New virtual switch"),),
@@ -467,7 +464,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("switch.delete", "Delete"),
     ),
     Kind.LINK: (
-        _either(("link.cut", "Simulate failure"), ("link.restore", "Restore")),
+        _FAIL_OR_RESTORE,
         _button("network.settings", "Settings", goes_last=True),
     ),
 }

@@ -236,7 +236,7 @@ TOPICS = (
                 (*_running("FS01"), needs.room_for("FS01"), needs.may_fail_over("FS01")),
                 page=_CLUSTER,
                 tab="overview",
-                command="node.crash",
+                command="failure.simulate",
                 done_by=TaskKind.FAILOVER,
             ),
             TourStep(

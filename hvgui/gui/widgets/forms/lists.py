@@ -52,6 +52,7 @@ class ListedRow:
     texts: tuple[str, ...]
     reason: str = ""
     drawing: str = ""
+    tip: str = ""
 
 
 def listing(
@@ -153,7 +154,7 @@ def _filled(
         if row.reason:
             item.setFlags(Qt.ItemFlag.NoItemFlags)
         for column in range(len(titles)):
-            item.setToolTip(column, row.reason or row.texts[column])
+            item.setToolTip(column, row.reason or row.tip or row.texts[column])
     tree.addTopLevelItems(list(items.values()))
     header = tree.header()
     width = sum(max(tree.sizeHintForColumn(one), header.sectionSizeHint(one)) for one in range(len(titles)))

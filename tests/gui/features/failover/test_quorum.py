@@ -14,23 +14,21 @@ from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import FailoverPolicy, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.connectivity import missed_heartbeats
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.failover.quorum.tab import lay_out as lay_out_votes
 from hvgui.gui.features.failover.quorum.votes import count_votes, survivals, vote_of
 from hvgui.gui.features.network.map_painting import lay_out, rail_segments
-from hvgui.gui.features.network.partition_dialog import after_partition
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
 from hvgui.gui.model.labels.network import network_state, partition_text
 from hvgui.gui.model.labels.nodes import node_look, node_state
 from hvgui.gui.model.labels.quorum import consequences, stops_nodes
-from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
-from hvgui.requests.nodes.failures import CrashClusterService, CrashNode
-from hvgui.requests.nodes.membership import StopClusterService
-from hvgui.requests.storage.sans import FailLun
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from hvgui.requests.nodes.failures import MisconfigureNode
+from hvgui.requests.nodes.membership import EvictNode, StopClusterService
+from small_cluster import MIGRATION, small_record, small_vm
 
 
 def _cluster(record: ClusterRecord, **settings: object) -> Cluster:
@@ -195,45 +193,17 @@ def test_partition_is_described_and_drawn_in_groups() -> None:
         assert [one.letter for one in pieces if one.place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
 
 
-def test_forecast_shows_which_nodes_survive_a_partition() -> None:
-    cluster = _cluster(small_record(vms=(small_vm(0, owner=2),), nodes=3))
-    apart = ((NodeId(0), NodeId(1)), (NodeId(2),))
-    harmless = after_partition(cluster, PartitionNetwork(groups=apart, network=MIGRATION))
-    assert harmless.tone == "good"
-    said = after_partition(cluster, PartitionNetwork(groups=apart)).sentence
-    assert said.startswith("The cluster will keep running on NODE1 and NODE2 (2 of 3 votes")
-    assert "will stop on NODE3, and 1 VM will fail over." in said
-    nobody = after_partition(cluster, PartitionNetwork(groups=((NodeId(0),), (NodeId(1),), (NodeId(2),))))
-    assert nobody.tone == "bad"
-    assert after_partition(cluster, PartitionNetwork(groups=((NodeId(0),) * 2,))).sentence == ""
+def _firewall(node: int) -> MisconfigureNode:
+    return MisconfigureNode(NodeId(node), Misconfiguration.FIREWALL)
 
 
 def test_losses_are_announced_beforehand() -> None:
     cluster = _cluster(small_record(vms=(small_vm(0, owner=1),), nodes=3))
-    assert consequences(cluster, (CrashNode(NodeId(1)),)) == (
-        "The cluster will keep running with 2 of 3 votes, and the cluster stops if one more is lost.",
-    )
-    # Dynamic quorum gives the witness its vote then, so that another one can be lost.
-    share = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness")
-    today = _cluster(replace(cluster.record(), profile=PROFILES["2019"]), quorum=share)
-    assert consequences(today, (CrashNode(NodeId(1)),)) == ()
-    both = consequences(cluster, (CrashNode(NodeId(1)), CrashNode(NodeId(2))))
+    assert consequences(cluster, (_firewall(1),))[0].startswith("NODE2 will lose communication")
+    both = consequences(cluster, (_firewall(1), _firewall(2)))
     assert both[0].startswith("The cluster will stop because it loses quorum")
-    assert stops_nodes(cluster, (CrashNode(NodeId(1)), CrashNode(NodeId(2))))
-    assert not stops_nodes(cluster, (CrashNode(NodeId(1)),))
-    assert consequences(cluster, (FailLun(LunId(0)),)) == ()
-
-
-def test_cutting_the_last_link_isolates_a_node() -> None:
-    cluster = _cluster(small_record(nodes=3))
-    assert not stops_nodes(cluster, (CutLink(NodeId(0), CLIENTS),))
-    cluster.put(replace(cluster.links[(NodeId(0), CLIENTS)], up=False))
-    assert stops_nodes(cluster, (CutLink(NodeId(0), MIGRATION),))
-    assert consequences(cluster, (CutLink(NodeId(0), MIGRATION),))[0].startswith("NODE1 will lose communication")
-    today = _cluster(replace(cluster.record(), profile=PROFILES["2022"]))
-    assert "If that lasts longer than 4 min," in consequences(today, (CutLink(NodeId(0), MIGRATION),))[0]
-    _down(cluster, 2)
-    assert consequences(cluster, (CrashClusterService(NodeId(1)),))[0].startswith("The cluster will stop")
+    assert stops_nodes(cluster, (_firewall(1),))
+    assert not stops_nodes(cluster, (EvictNode(NodeId(1)),))
 
 
 @pytest.mark.parametrize(
@@ -267,7 +237,7 @@ def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> 
     """VMs on an SMB 3 share keep running."""
     record = small_record((small_vm(0, owner=2), small_vm(1, owner=2)), nodes=3, profile=PROFILES["2022"])
     record = replace(record, networks=record.networks[:1])
-    cut = (CutLink(NodeId(2), NetworkId(0)),)
+    cut = (_firewall(2),)
     first, second, *_ = consequences(_cluster(record), cut)
     assert "If that lasts longer than 4 min, 2 VMs will start on other nodes." in first
     assert second.startswith("2 VMs will be paused until then")

@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
-from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QHideEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
-from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, VmRecovery
-from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, RecoveryForecast
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
 from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
-from hvgui.gui.features.history.incidents.chart import IncidentChartView
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
+from hvgui.gui.graphs.incident_chart import IncidentChartView
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
@@ -30,7 +28,6 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 _MARGIN = 11
-_REST_MS = 100
 
 
 class _IncidentAnswer(QFrame):
@@ -80,11 +77,8 @@ class IncidentDetail(Panel):
         keep_space(self.go_to)
         buttons = hbox(self.go_to, self.replay.replay_button, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8)
         self.setLayout(vbox((self._area, 1), buttons, margins=(1, _MARGIN + 1, 1, _MARGIN), spacing=8))
-        self._forecast = LiveQuery(
-            "ask about the recovery", view.bridge, self, self._ask, debounce_ms=_REST_MS, depends_on=self._extent
-        )
-        self._forecast.outdated.connect(self._forget_forecast)
-        self._forecast.answered.connect(self.chart.show_forecast)
+        self._recovery = RecoveryQuery(view.bridge, self)
+        self._recovery.changed.connect(self._show_forecast)
         self.redraw()
 
     def show_entry(self, entry: HappenedEntry, texts: EntryTexts) -> None:
@@ -98,8 +92,7 @@ class IncidentDetail(Panel):
         self._hint.setVisible(is_empty_lab and not entry.unplaced)
         self._earlier.setText(reading_remark(self._view))
         self._earlier.setVisible(self._is_before_lab(entry))
-        self._forecast.look_for_change()
-        self._forecast.watch(is_wanted=self._has_forecast())
+        self._recovery.follow(self.account, is_wanted=self._has_forecast())
         self.chart.show_incident(self.account, self._drawn_until_ns(), clock_of_incident(self._view, self.account))
         self._evidence.show_entry(entry)
         self.replay.show_incident(self.account)
@@ -121,7 +114,7 @@ class IncidentDetail(Panel):
     def hideEvent(self, event: QHideEvent) -> None:
         """Stop a forecast that wouldn't be shown."""
         super().hideEvent(event)
-        self._forecast.watch(is_wanted=False)
+        self._recovery.follow(self.account, is_wanted=False)
 
     def _drawn_until_ns(self) -> int:
         if self.account is None:
@@ -162,21 +155,10 @@ class IncidentDetail(Panel):
     # The forecast
 
     def _has_forecast(self) -> bool:
-        """Only a lab has one, because a simulation doesn't know how far a real failover has got."""
-        if self.account is None or self._view.bridge.following is not None:
+        if self.account is None:
             return False
         has_course = self.account.kind in (IncidentKind.OUTAGE, IncidentKind.DRAIN)
         return has_course and is_growing(self.account) and self.account.is_simulated
 
-    def _extent(self) -> object:
-        if self.account is None:
-            return None
-        return self.account.key, len(self.account.parts), len(self.account.vms), self.account.ended_ns
-
-    def _ask(self) -> Future[RecoveryForecast]:
-        vms = () if self.account is None else self.account.vms
-        waiting = [vm.vm for vm in vms if vm.vm is not None and vm.recovery is VmRecovery.WAITING]
-        return self._view.bridge.session.recovery(waiting)
-
-    def _forget_forecast(self) -> None:
-        self.chart.show_forecast(NO_RECOVERY_FORECAST)
+    def _show_forecast(self) -> None:
+        self.chart.show_forecast(self._recovery.forecast)

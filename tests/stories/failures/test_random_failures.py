@@ -8,15 +8,17 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
 
+from failure_dialog import forecast_text, open_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import Chaos, FaultKind
-from hvgui.gui.features.nodes.random_failure_commands import band_text
+from hvgui.gui.features.failures.random_failures import band_text
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from small_cluster import small_record, small_vm
-from user_actions import label_text, main_button, press, reveal, trigger, visible_page
+from user_actions import main_button, press, reveal
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -29,8 +31,8 @@ def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished
     reveal(app.window.panes, Ref(Kind.CLUSTER))
     assert not actions["cluster.chaos-stop"].isEnabled()
     assert "Random failures are already off" in actions["cluster.chaos-stop"].toolTip()
-    trigger(actions["cluster.chaos"])
-    page = visible_page(app, "chaos")
+    dialog = open_failure(app, "random")
+    page = dialog.form
     page["chaos kinds"].value = ()
     assert not main_button(page).isEnabled(), "without any kind"
     page["chaos kinds"].value = (FaultKind.LINK,)
@@ -38,7 +40,7 @@ def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished
     page["chaos mending"].value = 60.0
     press(qtbot, page, "another seed")
     page["chaos seed"].value = 7
-    assert label_text(page, "meaning") == "On average one every 10 s, and 6.0 active at the same time."
+    assert "On average one every 10 s, and 6.0 active at the same time." in forecast_text(qtbot, dialog)
     press(qtbot, page)
     qtbot.waitUntil(lambda: "link failures, seed 7" in band.text)
     assert cluster.chaos == Chaos(360.0, (FaultKind.LINK,), 7, 60.0, since_ns=cluster.chaos.since_ns)
@@ -46,12 +48,15 @@ def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished
     qtbot.waitUntil(lambda: cluster.chaos.last_fault >= 5)
     shown = app.window.panes.events.model
     qtbot.waitUntil(lambda: any(one.message.startswith("Random failure: ") for one in shown.rows))
+    assert dialog.job.phase is JobPhase.RUNNING
+    assert dialog.buttons.stop.text() == "S&top random failures"
     stop = band.findChild(QPushButton, "band cluster.chaos-stop")
     assert stop is not None
     qtbot.mouseClick(stop, Qt.MouseButton.LeftButton)
     qtbot.waitUntil(lambda: not band.text)
     assert cluster.chaos.faults_per_hour == 0.0
     assert not app.window.band.isVisible()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
 
 
 def test_band_names_a_few_kinds_and_counts_many() -> None:

@@ -1,39 +1,11 @@
-"""Commands that start and stop random failures (chaos mode), and the texts about them."""
+"""The texts about random failures (chaos mode)."""
 
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Chaos, FaultKind
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.commands.command import CLUSTER_MENU, Command
-from hvgui.gui.commands.opens import opens
-from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.nodes.random_failures import StopChaos
-
-COMMANDS = (
-    Command(
-        "cluster.chaos",
-        "Random failures...",
-        CLUSTER_MENU,
-        icon="dice-5",
-        run=opens("features.nodes.random_failure_dialog:chaos_mode"),
-        reason=no_lab,
-        changes=True,
-        explanation="Simulates failures at random times, at the rate that you specify.",
-    ),
-    Command(
-        "cluster.chaos-stop",
-        "Stop random failures",
-        CLUSTER_MENU,
-        icon="player-stop",
-        run=sends(StopChaos()),
-        reason=why_not(StopChaos()),
-        changes=True,
-        explanation="Stops new failures. Existing ones are still repaired.",
-    ),
-)
-"""Shown in the Cluster menu, among the failures."""
 
 HOUR_SECONDS = 3600.0
 KINDS = {

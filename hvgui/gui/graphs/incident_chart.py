@@ -63,6 +63,10 @@ class IncidentChartView(PaintedChart):
         if self.chart is not None and now_ns != before_ns and min(before_ns, now_ns) < self.chart.scale.end_ns:
             self._lay_out()
 
+    def rows_of(self, account: IncidentAccount) -> list[IncidentRow]:
+        """Return the rows from top to bottom."""
+        return incident_rows(account, self._unfolded, self._forecast)
+
     # Items
 
     def items(self) -> list[_SpotIndex]:
@@ -152,7 +156,7 @@ class IncidentChartView(PaintedChart):
         before = self.rows
         self.rows = []
         if self._account is not None:
-            self.rows = incident_rows(self._account, self._unfolded, self._forecast)
+            self.rows = self.rows_of(self._account)
         if self.current is not None:
             number, column = self.current
             keys = [row.key for row in self.rows]

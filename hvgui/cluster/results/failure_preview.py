@@ -1,0 +1,27 @@
+"""What a failure would do, as its dialog shows it."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.values.ids import NodeId, VmId
+
+
+class FailurePreview(msgspec.Struct, frozen=True, kw_only=True):
+    """The lab does the same if the requests are made at `asked_ns`."""
+
+    asked_ns: int
+    brief: Brief
+    outages: tuple[IncidentAccount, ...] = ()
+    """As What happened will tell them. Some failures, such as that of a drive, have none."""
+    targets: dict[VmId, NodeId] = {}
+    """The VMs that run on another node afterward."""
+    offline: tuple[VmId, ...] = ()
+    lost_nodes: tuple[NodeId, ...] = ()
+    """The nodes that are out of the cluster afterward, and weren't before."""
+    overloaded_nodes: tuple[NodeId, ...] = ()
+    has_quorum: bool = True
+    is_complete: bool = True
+    """False: the trial was refused or ended early, so nothing is known of the VMs."""

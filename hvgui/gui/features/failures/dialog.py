@@ -1,0 +1,151 @@
+"""The dialog for every failure. It only connects the form, the job, the answer and the graphs."""
+
+from __future__ import annotations
+
+import dataclasses
+
+from msgspec.structs import replace
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QKeyEvent
+from PySide6.QtWidgets import QApplication
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.layout import large_cards_width
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.failures.answer import forecast_answer, outage_answer, time_left_text
+from hvgui.gui.features.failures.draft import FailureDraft
+from hvgui.gui.features.failures.faults import POWER, RANDOM, preselected
+from hvgui.gui.features.failures.form import FailureForm
+from hvgui.gui.features.failures.graphs import FailureGraphs
+from hvgui.gui.features.failures.job import FailureJob
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.offers import Offers
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import link_button
+
+_FORM_WIDTH = 320
+_CARDS_IN_A_ROW = 4
+_AROUND_CARDS = 50
+
+
+def failure_dialog(context: CommandContext) -> Steps:
+    """Build the dialog for the selected objects, and for the page that was asked for."""
+    if context.bridge is None:
+        raise RuntimeError("no lab is open")
+    form = FailureForm(context, *preselected(context.cluster, context.refs, context.page))
+    yield form
+    return (yield from _around(form, FailureJob(context.bridge), context))
+
+
+def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form = FailureForm(context, POWER, ())
+    if job.draft.failures:
+        form.show_draft(job.draft)
+    yield form
+    return (yield from _around(form, job, context))
+
+
+def _around(form: FailureForm, job: FailureJob, context: CommandContext) -> Steps:
+    if context.cluster_view is None:
+        raise RuntimeError("no lab is open")
+    graphs = FailureGraphs(job, context.cluster_view)
+    yield graphs
+    return FailureDialog(context, context.cluster_view, job, form, graphs)
+
+
+class FailureDialog(JobDialog[FailureJob]):
+    """Shows what a failure would do, and then follows it."""
+
+    def __init__(
+        self, context: CommandContext, view: ClusterView, job: FailureJob, form: FailureForm, graphs: FailureGraphs
+    ) -> None:
+        super().__init__(context, job, form, graphs, _FORM_WIDTH)
+        self.form = form
+        self.graphs = graphs
+        self._view = view
+        self._outage_answer: tuple[object, Brief] | None = None
+        self.answer.findings.show_at_first(1)  # The picture and the chart need the room.
+        self.account_link = link_button(tr("What happened, and what would have helped"), "account", self._show_account)
+        self.answer.details.row.insertWidget(0, self.account_link)
+        self.account_link.hide()
+        graphs.picture.node_clicked.connect(self._on_node_clicked)
+        graphs.picture.vm_opened.connect(self._reveal_vm)
+        graphs.chart.opened.connect(context.window.reveal)
+        # At once, so that Enter can't press a button that is about to say "anyway".
+        job.trial_query.answered.connect(self.redraw)
+
+    @property
+    def opening_size(self) -> QSize:
+        cards_width = large_cards_width(_CARDS_IN_A_ROW, self.fontMetrics().height())
+        return super().opening_size.expandedTo(QSize(self.min_form_width + cards_width + _AROUND_CARDS, 0))
+
+    def read_draft(self) -> FailureDraft:
+        return self.form.read_draft()
+
+    def brief(self) -> Brief:
+        job = self.job
+        if job.phase is JobPhase.DRAFTING:
+            return forecast_answer(job, self._view.health.caveat)
+        # Wording the outage takes a pass over all its VMs.
+        basis = (job.began_ns, self.bridge.account.revision(), job.phase, job.cluster.chaos, job.repairs())
+        if self._outage_answer is None or self._outage_answer[0] != basis:
+            self._outage_answer = (basis, outage_answer(job))
+        return replace(self._outage_answer[1], outcome=time_left_text(job))
+
+    def draw(self) -> None:
+        self.graphs.draw()
+        self.account_link.setVisible(self.job.account is not None)
+
+    def offers(self) -> Offers:
+        """Offer to restore whatever is left of the failure, also when the cluster has stopped reacting to it."""
+        job = self.job
+        offers = dataclasses.replace(super().offers(), real_step=None, cancel=None)
+        if job.phase.is_active:
+            offers = dataclasses.replace(offers, hint=job.why_frozen() or job.venue.hint())
+        if job.phase is JobPhase.DRAFTING or not job.repairs():
+            return offers
+        text = tr(job.cancel_text)
+        if job.draft.fault is RANDOM:
+            text = tr("S&top random failures")
+        return dataclasses.replace(offers, cancel=Offer(text, job.why_frozen()))
+
+    def show_phase(self) -> None:
+        """Hide the form of a job that was made from a task, because its fields aren't what was asked for."""
+        super().show_phase()
+        self.form.hint.setVisible(self.job.phase is JobPhase.DRAFTING)
+        self.form_area.setVisible(self.job.phase is JobPhase.DRAFTING or bool(self.job.draft.failures))
+
+    def reset_form(self, *, was_done: bool) -> None:
+        del was_done
+        self.form.choose(self.form.fault, self.form.subject.value)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Let Enter wait for the forecast, which may say that the failure is harmful."""
+        is_enter = event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+        if not (
+            is_enter
+            and self.job.phase is JobPhase.DRAFTING
+            and self.job.trial_query.is_busy
+            and not self.job.has_current_forecast
+        ):
+            super().keyPressEvent(event)
+
+    def _on_node_clicked(self, node: NodeId) -> None:
+        if self.job.phase is JobPhase.DRAFTING:
+            adds = bool(QApplication.keyboardModifiers() & Qt.KeyboardModifier.ControlModifier)
+            self.form.choose_node(node, adds=adds)
+
+    def _reveal_vm(self, vm: VmId) -> None:
+        self.context.window.reveal(vm_ref(vm))
+
+    def _show_account(self) -> None:
+        if self.job.account is not None:
+            self._view.incident_wanted.emit(self.job.account.key)
+            self.reject()

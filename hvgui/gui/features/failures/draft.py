@@ -1,0 +1,33 @@
+"""What the form asks for."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.failures.faults import HEARTBEATS, POWER, RANDOM, Fault, Subject
+from hvgui.gui.jobs.draft import Draft
+from hvgui.requests.core.request import Request
+
+SIDE_LETTERS = "ABCD"
+
+
+@dataclass(frozen=True, kw_only=True)
+class FailureDraft(Draft):
+    """Its requests are the failures, and then their planned repairs."""
+
+    fault: Fault = POWER
+    subject: Subject = ()
+    name: str = ""
+    """Of the subject."""
+    failures: tuple[Request, ...] = ()
+    sides: tuple[tuple[NodeId, ...], ...] = ()
+    """Of a partition. A side may be empty."""
+    back_after_seconds: float | None = None
+    meaning: str = ""
+    """A sentence on the odds of a fault that strikes at random."""
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether it can cause new outages for as long as it's on."""
+        return self.fault in (HEARTBEATS, RANDOM)

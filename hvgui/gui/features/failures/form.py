@@ -1,0 +1,365 @@
+"""The form: what fails, how, and when it comes back."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterator
+
+from PySide6.QtCore import QEvent, Signal
+from PySide6.QtWidgets import QButtonGroup, QComboBox, QLabel, QPushButton, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.quorum import waiting_heartbeats
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
+from hvgui.gui.features.failures.faults import FAULTS, Fault, FaultGroup, Subject, nearest_subject, subject_name
+from hvgui.gui.features.failures.random_fields import RandomFields
+from hvgui.gui.jobs.draft import CheckedRequest
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.objects import Kind, exists, node_ref
+from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, Label, vbox, with_name
+from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, sentence
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.cluster_networks import PartitionNetwork, SetHeartbeatLoss
+from hvgui.requests.nodes.random_failures import StartChaos
+from hvgui.requests.nodes.repairs import RestoreLater, repair_of
+
+_RETURNS_SECONDS = (30.0, 120.0, 600.0, 3_600.0)
+_WITHOUT_RETURN = (faults.HANG, faults.SERVICE, faults.RANDOM)
+"""These end by themselves."""
+_CLICKABLE = (faults.POWER, faults.HANG, faults.SERVICE, faults.PLACE, faults.LINK, faults.PATH, faults.DRIVE)
+_NO_SUBJECT: dict[Subject, str] = {(): "–"}
+_MIN_LIST_LETTERS = 8
+_HALF = 0.5
+_YEAR_SECONDS = 366 * 86_400
+
+
+class GroupButtons(QWidget):
+    """One button for each kind of thing that can fail. The arrow keys move between them."""
+
+    toggled = Signal()
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.buttons: dict[FaultGroup, QPushButton] = {}
+        self._exclusive = QButtonGroup(self)
+        for group in FaultGroup:
+            title, _ = group.value
+            button = with_name(QPushButton(tr(title), self), f"fault {group.name.lower()}")
+            button.setProperty("role", "option")
+            button.setCheckable(True)
+            button.setAutoDefault(False)  # Enter is for the main button.
+            button.setIconSize(ICON_WITH_GAP)
+            self._exclusive.addButton(button)
+            self.buttons[group] = button
+        self.setLayout(vbox(*self.buttons.values(), margins=(0, 0, 0, 6), spacing=4))
+        self._draw_icons()
+        self.choose(FaultGroup.NODE)
+        self._exclusive.buttonToggled.connect(self._on_toggled)
+
+    def chosen(self) -> FaultGroup:
+        """Return the group whose button is down."""
+        return next(group for group, button in self.buttons.items() if button.isChecked())
+
+    def choose(self, group: FaultGroup) -> None:
+        """Press a group's button."""
+        self.buttons[group].setChecked(True)
+
+    def _on_toggled(self, _button: object, is_checked: bool) -> None:
+        if is_checked:
+            self.toggled.emit()
+
+    def _draw_icons(self) -> None:
+        for group, button in self.buttons.items():
+            _, icon_name = group.value
+            button.setIcon(icon_with_gap(icon_name))
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Redraw the icons when the color scheme changes."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange:
+            self._draw_icons()
+
+
+class FailureForm(FormPage):
+    """The picture passes its clicks to `choose_node`."""
+
+    def __init__(self, context: CommandContext, fault: Fault, subject: Subject) -> None:
+        super().__init__(tr("Simulate failure"), "", "failure")
+        self._context = context
+        self.fault = fault
+        self._side_numbers = _first_sides(context)
+        """For a partition: the number of each node's side."""
+        self.groups = GroupButtons()
+        access = (self.groups.chosen, self.groups.choose)
+        self.group = Field("fault group", "", self.groups, access, (self.groups.toggled,), spoken=tr("What fails"))
+        self.how: Field[Fault] = choice(
+            "fault", tr("&How"), fault, {fault: fault.title}, shown=self._has_several_faults
+        )
+        self.subject: Field[Subject] = choice(
+            "subject", tr("Node"), (), _NO_SUBJECT, shown=lambda: bool(self.fault.caption)
+        )
+        self.side_count = number("sides", tr("S&ides"), 2, (2, len(SIDE_LETTERS)), shown=self._is_partition)
+        self.loss = decimal(
+            "heartbeat loss",
+            tr("L&ost"),
+            _HALF,
+            (0.1, 100.0),
+            factor=0.01,
+            unit="%",
+            shown=lambda: self.fault is faults.HEARTBEATS,
+        )
+        self.back_after = choice(
+            "comes back", tr("Co&mes back"), None, _return_choices(), shown=lambda: self.fault not in _WITHOUT_RETURN
+        )
+        self.random = RandomFields(self.cluster, lambda: self.fault is faults.RANDOM)
+        self.form.setVerticalSpacing(10)
+        heading = Label(tr("What fails"), self, role="section")
+        fields = (self.group, self.how, self.subject, self.side_count, self.loss, self.back_after, *self.random.fields)
+        self.hint = Explanation(self._hint, name="failure hint")
+        self.add_rows((heading, *fields, self.hint))
+        self.column.addStretch(1)
+        for field in self.fields:
+            if isinstance(field.control, QComboBox):
+                field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
+        self._show_fault(fault, subject)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._on_refresh)
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster at the moment that is shown."""
+        return self._context.cluster
+
+    def first_field(self) -> QWidget | None:
+        """Return the button that is down, unless the cluster has nothing of its kind."""
+        button = self.groups.buttons[self.fault.group]
+        if button.isEnabled():
+            return button
+        return self.groups.buttons[FaultGroup.NODE]
+
+    # Choosing
+
+    def choose(self, fault: Fault, subject: Subject = ()) -> None:
+        """Select a fault. Without a subject, it gets the one that is nearest to the present one."""
+        if not subject and fault is not faults.PARTITION:
+            subject = nearest_subject(self.cluster, fault.subjects(self.cluster), self.subject.value)
+        self._show_fault(fault, subject)
+        self.changed.emit()
+
+    def choose_node(self, node: NodeId, *, adds: bool) -> None:
+        """Let a node fail, or its part that the fault is about. In a partition, move it to the next side."""
+        clicked = node_ref(node)
+        if self.fault is faults.PARTITION:
+            self._side_numbers[node] = (self._side_of(node) + 1) % self.side_count.value
+            self.recheck()
+        elif adds and self.fault.group is FaultGroup.NODE:
+            self.choose(self.fault, tuple(sorted({*self.subject.value} ^ {clicked})))
+        elif self.fault in _CLICKABLE:
+            subjects = self.fault.subjects(self.cluster)
+            of_node = [subject for subject in subjects if node in faults.nodes_of(self.cluster, subject)]
+            self.choose(self.fault, nearest_subject(self.cluster, of_node, self.subject.value))
+
+    def show_draft(self, draft: FailureDraft) -> None:
+        """Fill in what a job was sent with."""
+        first = draft.failures[0]
+        with self.filling():
+            self.back_after.value = draft.back_after_seconds
+            if isinstance(first, PartitionNetwork):
+                self.side_count.value = len(draft.sides)
+                self._side_numbers = {node: side for side, nodes in enumerate(draft.sides) for node in nodes}
+            elif isinstance(first, SetHeartbeatLoss):
+                self.loss.value = first.loss
+            elif isinstance(first, StartChaos):
+                self.random.show_request(first)
+        self._show_fault(draft.fault, draft.subject)
+
+    def recheck(self) -> None:
+        # A field completes its number when it loses the focus, which it also does when the lab is closed.
+        if not self._context.has_lab:
+            return
+        if self.group.value is not self.fault.group:
+            self.choose(self._faults_in(self.group.value)[0])
+        elif self.how.value is not self.fault:
+            is_alike = self.how.value.kinds == self.fault.kinds
+            self.choose(self.how.value, self.subject.value if is_alike else ())
+        else:
+            super().recheck()
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        # In a large lab, VMs change all the time.
+        if self.isEnabled() and (refresh.nodes or refresh.things or refresh.replaced):
+            self.choose(self.fault, self.subject.value)
+
+    # Showing
+
+    def _show_fault(self, fault: Fault, subject: Subject) -> None:
+        cluster = self.cluster
+        self.fault = fault
+        subjects = fault.subjects(cluster)
+        if subject and subject not in subjects and all(exists(cluster, ref) for ref in subject) and fault.kinds:
+            subjects.insert(0, subject)  # Several objects were selected.
+        titles = {offered: subject_name(cluster, fault, offered) for offered in subjects}
+        with self.filling():
+            self.group.value = fault.group
+            self.how.offer({offered: tr(offered.title) for offered in (*self._faults_in(fault.group), fault)})
+            self.how.value = fault
+            self.subject.offer(titles or _NO_SUBJECT)
+            self.subject.value = subject
+        self._name_subject_field(tr(fault.caption))
+        self._enable_groups()
+        self.refresh()
+
+    def _name_subject_field(self, caption: str) -> None:
+        label = self.form.labelForField(self.subject)
+        if isinstance(label, QLabel) and caption:
+            label.setText(caption)
+            self.subject.control.setAccessibleName(caption.replace("&", ""))
+
+    def _enable_groups(self) -> None:
+        for group, button in self.groups.buttons.items():
+            is_possible = bool(self._faults_in(group))
+            button.setEnabled(is_possible)
+            reasons = [tr(fault.why_missing) for fault in FAULTS if fault.group is group and not is_possible]
+            button.setToolTip(next(iter(reasons), ""))
+
+    def _faults_in(self, group: FaultGroup) -> list[Fault]:
+        return [fault for fault in FAULTS if fault.group is group and fault.subjects(self.cluster)]
+
+    def _has_several_faults(self) -> bool:
+        return sum(fault.group is self.fault.group for fault in FAULTS) > 1
+
+    def _is_partition(self) -> bool:
+        return self.fault is faults.PARTITION
+
+    def _hint(self) -> str:
+        if self.fault is faults.PARTITION:
+            lines = []
+            for letter, nodes in zip(SIDE_LETTERS, self._nodes_by_side(), strict=False):
+                names = list_names([self.cluster.nodes[node].name for node in nodes]) or tr("No node")
+                lines.append(tr("Side {side}: {nodes}", side=letter, nodes=names))
+            how = tr("Click a node in the picture to change its side, or select it with Page Down and press Space.")
+            return "\n".join((*lines, "", how))
+        if self.fault is faults.HANG:
+            return tr("The node and its VMs keep running, until Windows restarts the node.")
+        if self.fault is faults.SERVICE:
+            return tr("The node keeps running, and the service restarts by itself.")
+        if self.fault is faults.POWER:
+            return tr("Or click a node in the picture. With Ctrl, several fail together.")
+        if self.fault in _CLICKABLE:
+            return tr("Or click a node in the picture.")
+        return ""
+
+    # The draft
+
+    def read_draft(self) -> FailureDraft:
+        """Return what the fields ask for. Of several objects, those that have already failed are left out."""
+        cluster = self.cluster
+        subject = self.subject.value
+        draft = FailureDraft(
+            fault=self.fault,
+            subject=subject,
+            name=subject_name(cluster, self.fault, subject),
+            why_only_in_lab=tr("hvgui never lets anything fail on a real cluster."),
+        )
+        if not subject:
+            return dataclasses.replace(draft, obstacle=tr(self.fault.why_missing))
+        if self.fault is faults.PARTITION:
+            draft = dataclasses.replace(draft, sides=self._nodes_by_side())
+        try:
+            wanted = list(self._failures(subject))
+        except ValueError as error:
+            return dataclasses.replace(draft, obstacle=sentence(error))
+        # The warnings of a failure take long to find in a large cluster, so they come with the forecast.
+        checks = tuple(CheckedRequest(request, request.refusals(cluster)) for request in wanted)
+        failures = tuple(check.request for check in checks if not check.problems)
+        if not failures:
+            reasons = [str(problem) for check in checks for problem in check.problems]
+            return dataclasses.replace(draft, obstacle=next(iter(reasons), tr("No node is connected to it.")))
+        back_after_seconds = self.back_after.value
+        if self.fault in _WITHOUT_RETURN:
+            back_after_seconds = None
+        return dataclasses.replace(
+            draft,
+            requests=(*failures, *_planned_repairs(failures, back_after_seconds)),
+            checks=checks,
+            failures=failures,
+            back_after_seconds=back_after_seconds,
+            meaning=self._meaning(),
+        )
+
+    def _failures(self, subject: Subject) -> Iterator[Request]:
+        if self.fault is faults.RANDOM:
+            yield self.random.read_request()
+        elif self.fault is faults.PARTITION:
+            sides = tuple(filter(None, self._nodes_by_side()))
+            if subject[0].kind is Kind.NETWORKS:
+                yield PartitionNetwork(sides)
+            else:
+                yield PartitionNetwork(sides, subject[0].network)
+        elif self.fault is faults.HEARTBEATS:
+            for ref in subject:
+                if ref.kind is Kind.LINK:
+                    yield SetHeartbeatLoss(ref.network, self.loss.value, ref.node)
+                else:
+                    yield SetHeartbeatLoss(ref.network, self.loss.value)
+        else:
+            yield from faults.failures_of(self.cluster, self.fault, subject)
+
+    def _side_of(self, node: NodeId) -> int:
+        return min(self._side_numbers.get(node, 0), self.side_count.value - 1)
+
+    def _nodes_by_side(self) -> tuple[tuple[NodeId, ...], ...]:
+        sides: list[list[NodeId]] = [[] for _ in range(self.side_count.value)]
+        for node in self.cluster.nodes:
+            sides[self._side_of(node)].append(node)
+        return tuple(map(tuple, sides))
+
+    def _meaning(self) -> str:
+        if self.fault is faults.RANDOM:
+            return self.random.meaning()
+        if self.fault is faults.HEARTBEATS:
+            return _odds_of_removal(self.cluster, self.loss.value)
+        return ""
+
+
+def _first_sides(context: CommandContext) -> dict[NodeId, int]:
+    """Put the selected nodes on the second side, or else half of all nodes."""
+    nodes = list(context.cluster.nodes)
+    selected = [ref.node for ref in context.refs if ref.kind is Kind.NODE]
+    return dict.fromkeys(selected or nodes[(len(nodes) + 1) // 2 :], 1)
+
+
+def _return_choices() -> dict[float | None, str]:
+    choices: dict[float | None, str] = {None: tr("When I say so")}
+    for seconds in _RETURNS_SECONDS:
+        choices[seconds] = tr("After {span}", span=format_seconds(seconds))
+    return choices
+
+
+def _planned_repairs(failures: tuple[Request, ...], after_seconds: float | None) -> Iterator[RestoreLater]:
+    for failure in failures:
+        repair = repair_of(failure)
+        if repair is not None and after_seconds is not None:
+            yield RestoreLater(repair, after_seconds)
+
+
+def _odds_of_removal(cluster: Cluster, loss: float) -> str:
+    threshold = cluster.heartbeat.same_subnet_threshold
+    seconds = waiting_heartbeats(loss, threshold, _HALF) * cluster.heartbeat.delay_seconds()
+    if seconds > _YEAR_SECONDS:
+        words = "A node is removed if it misses {threshold} heartbeats in a row, which practically never happens."
+        return tr(words, threshold=threshold)
+    return tr(
+        "If nodes communicate only over this network, there is a 50 % chance that {threshold} heartbeats in a "
+        "row are lost, and a node is removed, within {span}.",
+        threshold=threshold,
+        span=format_seconds(seconds),
+    )

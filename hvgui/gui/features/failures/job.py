@@ -1,0 +1,301 @@
+"""The job of a failure. It has no task: it runs for as long as the cluster reacts, and reads the lab's account."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Self
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.results.failure_preview import FailurePreview
+from hvgui.cluster.results.incident import IncidentAccount, StateSpan
+from hvgui.cluster.results.incident_text import incident_title
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.exchange.reports.incident_chart import is_growing
+from hvgui.gui.features.failures.draft import FailureDraft
+from hvgui.gui.features.failures.faults import RANDOM
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.recovery_query import RecoveryQuery
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.cluster_networks import SetHeartbeatLoss
+from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.nodes.repairs import repair_of
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_DEBOUNCE_MS = 100
+_RENEW_MS = 3_000
+_STALE_NS = 10 * NANOSECONDS
+_MAX_OUTAGES = 5
+"""Of a night of random failures, only the latest are shown. What happened has them all."""
+
+
+class FailureJob(Job[FailureDraft]):
+    """Canceling it restores what has failed, which is also possible when it's over."""
+
+    empty_draft = FailureDraft()
+    task_kinds = (TaskKind.FAILOVER,)
+    send_text = "&Simulate failure"
+    cancel_text = "Res&tore now"
+    again_text = "&Another failure"
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self.trial: FailurePreview | None = None
+        """The forecast of the draft. It stays while a newer one is calculated, and after the draft was sent."""
+        self.trial_failure = ""
+        self.trial_query = LiveQuery("forecast a failure", bridge, self, self._ask_trial, debounce_ms=_DEBOUNCE_MS)
+        self.trial_query.answered.connect(self._on_trial)
+        self.trial_query.failed.connect(self._on_trial_failure)
+        self.trial_query.outdated.connect(self.changed)
+        self.recovery = RecoveryQuery(bridge, self)
+        self.recovery.changed.connect(self._on_recovery)
+        self.account: IncidentAccount | None = None
+        """Its outages so far, as one."""
+        self._outages: Sequence[IncidentAccount] = ()
+        self._outage_keys: set[str] = set()
+        self._vms_of_account: set[VmId | None] = set()
+        self._account_revision = -1
+        self._trial_end_ns = 0
+        self._recovery_end_ns: int | None = None
+        """None: the forecast of the rest is still to come."""
+        self._is_over = False
+        bridge.world_replaced.connect(self._notice_undo)
+
+    @classmethod
+    def of_task(cls, bridge: Bridge, task: Task) -> Self:
+        """Return the job of the outage in which a VM has failed over."""
+        job = cls(bridge)
+        job.parts = (JobPart(None, None, bridge.task_log.vm_name_of(task), JobPhase.DONE),)
+        job.began_ns = task.asked_ns
+        for outage in bridge.account.what_happened().outages:
+            if outage.began_ns <= task.asked_ns and any(vm.vm == task.vm for vm in outage.vms):
+                job.began_ns = outage.began_ns
+                job._outage_keys = {outage.key}
+        job._read_account()
+        job._is_over = job.account is None or not is_growing(job.account)
+        job.update()
+        return job
+
+    @property
+    def chip_title(self) -> str:
+        if self.draft.fault is RANDOM:
+            return tr("Random failures")
+        if self.draft.name:
+            return tr("Failure of {name}", name=self.draft.name)
+        if self.account is not None:
+            return incident_title(self.account)
+        return ""
+
+    def has_task(self, task: Task | Operation) -> bool:
+        if not isinstance(task, Task) or task.kind is not TaskKind.FAILOVER or self.account is None:
+            return False
+        if task.asked_ns < self.account.began_ns or task.asked_ns > (self.account.ended_ns or task.asked_ns):
+            return False
+        return task.vm in self._vms_of_account
+
+    # The forecast of the draft
+
+    def question(self) -> None:
+        """A failure has no graphs of performance data. Its forecast is `trial`."""
+
+    def set_draft(self, draft: FailureDraft) -> None:
+        if self.phase is JobPhase.DRAFTING and draft.requests != self.draft.requests:
+            self.draft = draft
+            self.trial_failure = ""
+            self.trial_query.watch(is_wanted=self._wants_trial)
+            self.trial_query.ask()
+        super().set_draft(draft)
+
+    @property
+    def has_current_forecast(self) -> bool:
+        return self.trial_query.is_current
+
+    @property
+    def _wants_trial(self) -> bool:
+        return self.phase is JobPhase.DRAFTING and self.wants_forecasts and bool(self.draft.requests)
+
+    def ask_for_forecasts(self) -> None:
+        self.trial_query.watch(is_wanted=self._wants_trial)
+        is_stale = abs(self.bridge.time_ns - self.trial_query.asked_ns) > _STALE_NS
+        if self._wants_trial and is_stale and not self.trial_query.is_busy:
+            self.trial_query.refresh_in(_RENEW_MS)
+        # Also without a dialog, because it tells when the job is over.
+        is_followed = self.phase is JobPhase.RUNNING and not self.why_frozen() and not self.draft.is_lasting
+        self.recovery.follow(self.account, is_wanted=is_followed)
+
+    def _ask_trial(self) -> Future[FailurePreview]:
+        return self.bridge.session.failure_preview(self.draft.requests)
+
+    def _on_trial(self, trial: FailurePreview) -> None:
+        self.trial = trial
+        self.trial_failure = ""
+        self.changed.emit()
+
+    def _on_trial_failure(self, why: str) -> None:
+        self.trial = None
+        self.trial_failure = tr("No forecast available: {why}.", why=why)
+        self.changed.emit()
+
+    # While it runs
+
+    def begin(self, draft: FailureDraft) -> None:
+        if not self.trial_query.is_current:
+            self.trial = None
+        self._outage_keys = set()
+        self._recovery_end_ns = None
+        self._is_over = False
+        self._trial_end_ns = self.bridge.time_ns + nanoseconds(draft.back_after_seconds or 0.0)
+        if self.trial is not None:
+            last_ns = _last_moment_ns(_spans_of(self.trial.outages), self.trial.asked_ns)
+            self._trial_end_ns = max(self._trial_end_ns, self.bridge.time_ns + last_ns - self.trial.asked_ns)
+        super().begin(draft)
+
+    def update(self) -> None:
+        self._read_account()
+        super().update()
+
+    def _read_account(self) -> None:
+        if self.began_ns is None:
+            self.account = None
+            self._outages = ()
+            return
+        revision = self.bridge.account.revision()
+        if revision == self._account_revision and self._outages:
+            return
+        self._account_revision = revision
+        outages = self.bridge.account.what_happened().outages
+        if self.phase.is_active and not self.bridge.is_in_past:
+            self._outage_keys.update(outage.key for outage in outages if self._goes_on_in_job(outage))
+        own = [outage for outage in outages if outage.key in self._outage_keys][-_MAX_OUTAGES:]
+        if list(map(id, own)) != list(map(id, self._outages)):
+            self._outages = own
+            self.account = as_one(own)
+            self._vms_of_account = {vm.vm for outage in own for vm in outage.vms}
+
+    def _goes_on_in_job(self, outage: IncidentAccount) -> bool:
+        """A new failure is added to an outage that has begun before."""
+        began_ns = self.began_ns or 0
+        is_of_lab = outage.is_simulated or self.bridge.following is not None
+        return is_of_lab and any(part.spans and part.spans[0].began_ns >= began_ns for part in outage.parts)
+
+    def _on_recovery(self) -> None:
+        if self.recovery.has_answer:
+            forecast = self.recovery.forecast
+            spans = (span for course in (*forecast.vms.values(), *forecast.nodes.values()) for span in course.spans)
+            self._recovery_end_ns = _last_moment_ns(spans, 0)
+            self.update()
+        else:
+            self._recovery_end_ns = None
+
+    def phase_of_parts(self) -> JobPhase:
+        phase = super().phase_of_parts()
+        if phase is not JobPhase.DONE:
+            return phase
+        if not self._is_over and self.phase is JobPhase.RUNNING and not self.bridge.is_in_past:
+            self._is_over = not self._goes_on()
+        if self._is_over:
+            return JobPhase.DONE
+        return JobPhase.RUNNING
+
+    def _goes_on(self) -> bool:
+        if self.draft.is_lasting:
+            # The answer to a request can arrive one frame before the changes that it has made.
+            return bool(self.repairs()) or self.bridge.time_ns <= (self.began_ns or 0)
+        if not self.venue.is_simulated:
+            return self.account is not None and is_growing(self.account)
+        if self._recovery_end_ns is None:
+            return True
+        return self.bridge.time_ns < max(self._trial_end_ns, self._recovery_end_ns)
+
+    def forecast_end_ns(self) -> int | None:
+        if self.phase is JobPhase.DRAFTING or (self.draft.is_lasting and self.draft.back_after_seconds is None):
+            return None
+        end_ns = max(self._trial_end_ns, self._recovery_end_ns or 0)
+        if end_ns <= self.bridge.time_ns:
+            return None
+        return end_ns
+
+    def _notice_undo(self) -> None:
+        """The venue only notices that for parts with a request or a task."""
+        if self.began_ns is None or self.draft.requests or self.bridge.is_in_past:
+            return
+        self._read_account()
+        if self.account is None:
+            self.take_undo()
+
+    # Restoring
+
+    def repairs(self) -> list[Request]:
+        """Return the requests that end what is left of its failures."""
+        candidates: list[Request | None] = list(map(repair_of, self.draft.failures))
+        if self.draft.fault is RANDOM:
+            candidates = [StopChaos()]
+        return [repair for repair in candidates if repair is not None and self._has_effect(repair)]
+
+    def _has_effect(self, repair: Request) -> bool:
+        if repair.refusals(self.cluster):
+            return False
+        if not isinstance(repair, SetHeartbeatLoss):
+            return True
+        if repair.node is None:
+            return bool(self.cluster.networks[repair.network].heartbeat_loss)
+        return bool(self.cluster.links[repair.node, repair.network].heartbeat_loss)
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        del parts
+        if self.repairs():
+            return self.why_frozen()
+        return tr("There is nothing to restore.")
+
+    def cancel(self, parts: Iterable[JobPart]) -> None:
+        """Restore what has failed, and follow the cluster's reaction to that."""
+        if self.why_not_cancel(parts):
+            return
+        self.bridge.submit_all(self.repairs())
+        if not self.bridge.pace.playing:
+            self.bridge.session.play()
+        self.trial = None
+        self._trial_end_ns = 0
+        self._recovery_end_ns = None
+        self._is_over = False
+        self.recovery.forget()
+        self.update()
+
+
+def as_one(outages: Sequence[IncidentAccount]) -> IncidentAccount | None:
+    """Return the outages as one account, for one chart."""
+    if len(outages) <= 1:
+        return next(iter(outages), None)
+    ends_ns = [outage.ended_ns for outage in outages if outage.ended_ns is not None]
+    ended_ns = None
+    if len(ends_ns) == len(outages):
+        ended_ns = max(ends_ns)
+    return replace(
+        outages[0],
+        ended_ns=ended_ns,
+        parts=tuple(part for outage in outages for part in outage.parts),
+        vms=tuple(vm for outage in outages for vm in outage.vms),
+        has_all_vms=all(outage.has_all_vms for outage in outages),
+        lost_quorum=any(outage.lost_quorum for outage in outages),
+    )
+
+
+def _spans_of(outages: Iterable[IncidentAccount]) -> Iterator[StateSpan]:
+    for outage in outages:
+        for part in outage.parts:
+            yield from part.spans
+        for vm in outage.vms:
+            yield from vm.spans
+
+
+def _last_moment_ns(spans: Iterable[StateSpan], default_ns: int) -> int:
+    return max((span.ended_ns or span.began_ns for span in spans), default=default_ns)

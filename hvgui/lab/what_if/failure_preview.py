@@ -1,0 +1,169 @@
+"""Reads from the trial of any failure what its dialog shows: the answer, where the VMs go, and each one's outage."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
+from hvgui.cluster.results.failure_preview import FailurePreview
+from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
+from hvgui.cluster.results.incident_text import down_text
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.rules.gaps import doubts, gap_clause
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.engine.state.world import World
+from hvgui.exchange.reports.what_if_report import repair_text
+from hvgui.lab.failures.trial import FailureTrial, outages_in, try_failure
+from hvgui.lab.forecasts.aftermath import aftermath_of
+from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, failure_in, forecast_of_trial
+from hvgui.lab.what_if.trial import with_repair
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.network.cluster_networks import PartitionNetwork
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.random_failures import StartChaos
+from hvgui.requests.nodes.repairs import RestoreLater
+from hvgui.requests.storage.pool import FailDrive
+
+RANDOM_FAILURES_SECONDS = 1_800.0
+"""How long random failures are tried."""
+_UNSEEN = frozenset({"redirected", "shared-disks-lost", "vms-cut-off", "no-heartbeats"})
+"""The warnings of requests about what stops no VM, so that the trial's account doesn't have it."""
+
+
+def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[], None]) -> FailurePreview:
+    """Try failures, with any repairs that are planned for them. `pause` is called between steps, and may raise."""
+    deadline = time.thread_time() + MAX_SECONDS_FOLLOWED
+
+    def is_late() -> bool:
+        pause()
+        return time.thread_time() >= deadline
+
+    if isinstance(requests[0], StartChaos):
+        return _of_random_failures(world, requests, is_late)
+    failures = [request for request in requests if not isinstance(request, RestoreLater)]
+    waits_seconds = [request.after_seconds for request in requests if isinstance(request, RestoreLater)]
+    trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0))
+    if not trial.answer.accepted:
+        brief = Brief(str(trial.answer.problems[0]), Rating.BAD)
+        return FailurePreview(asked_ns=world.now_ns, brief=brief, is_complete=False)
+    if not trial.is_at_rest:
+        span = format_seconds(in_seconds(trial.world.now_ns - world.now_ns))
+        brief = Brief(f"It isn't known how this ends. The cluster still reacts after {span}, where the forecast stops.")
+        return FailurePreview(asked_ns=world.now_ns, brief=brief, is_complete=False)
+    # A verdict is about nodes that stay down, and knows nothing of other failures beside them.
+    judged = None
+    if all(isinstance(request, CrashNode | FailPlace) for request in requests):
+        judged = failure_in(trial.before, requests)
+    forecast = forecast_of_trial(trial, failures[-1], judged)
+    aftermath = forecast.aftermath or aftermath_of(trial.before, trial.world, trial.offline)
+    outages = tuple(outages_in(trial.world, trial.recorder))
+    was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
+    warnings = [problem for failure in failures for problem in failure.check(trial.before)]
+    brief = forecast.brief or Brief(forecast.message)
+    if judged is None:
+        brief = _led_by_restarts(brief, trial)
+        brief = extended(brief, _remarks(trial, outages, warnings))
+    if isinstance(requests[0], PartitionNetwork) and trial.has_quorum:
+        brief = replace(brief, outcome=_sides_text(trial), remarks=(*brief.remarks, *_as_note(brief.outcome)))
+    if len(requests) == 1:
+        brief = _with_rebuild(brief, trial, requests[0], pause)
+    advice = tuple(dict.fromkeys(str(problem) for problem in warnings if problem.remedy))
+    return FailurePreview(
+        asked_ns=world.now_ns,
+        brief=replace(brief, details=(*brief.details, *_as_detail(advice))),
+        outages=outages,
+        # A VM that was migrating anyway isn't moved by the failure.
+        targets={vm: node for vm, node in aftermath.targets.items() if not _was_on_its_way(trial, vm, node)},
+        offline=aftermath.offline,
+        lost_nodes=tuple(node for node in was_up if not aftermath.nodes[node].is_up),
+        overloaded_nodes=tuple(node for node, state in aftermath.nodes.items() if state.is_overloaded),
+        has_quorum=aftermath.has_quorum,
+    )
+
+
+def _was_on_its_way(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
+    task_id = trial.before.vms[vm].task
+    return task_id in trial.before.tasks and trial.before.tasks[task_id].target == node
+
+
+def _led_by_restarts(brief: Brief, trial: FailureTrial) -> Brief:
+    """That VMs are restarted matters more than a warning about the nodes afterward."""
+    if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
+        return brief
+    return Brief(brief.outcome, Rating.WARNING, brief.reasons, brief.details)
+
+
+def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: Sequence[Problem]) -> Iterator[Remark]:
+    """Yield what the sentence on restarted VMs leaves out."""
+    resumed = [vm for outage in outages for vm in outage.vms if vm.recovery is VmRecovery.RESUMED]
+    if resumed:
+        names = list_names([vm.name for vm in resumed])
+        yield Remark(Rating.WARNING, f"{names} will be paused for {down_text(resumed)}.")
+    if not all(outage.has_all_vms for outage in outages):
+        yield Remark(Rating.WARNING, "Some VMs will run without their disks for a while, which guests may notice.")
+    for problem in warnings:
+        if problem.code in _UNSEEN:
+            yield Remark(Rating.WARNING, problem.message)
+    gaps = doubts(trial.before, Question.FAILOVER, Question.QUORUM, Question.STORAGE)
+    if gaps:
+        yield Remark(Rating.UNKNOWN, f"This forecast isn't certain, because {gap_clause(trial.before, gaps[0])}.")
+
+
+def _as_note(sentence: str) -> Iterator[Remark]:
+    if sentence:
+        yield Remark(Rating.IN_PROGRESS, sentence)
+
+
+def _as_detail(advice: tuple[str, ...]) -> Iterator[Detail]:
+    if advice:
+        yield Detail("Warnings and advice", advice)
+
+
+def _sides_text(trial: FailureTrial) -> str:
+    after = trial.world.cluster
+    running = [node.name for node in after.nodes.values() if node.is_up]
+    stopped = [node.name for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
+    if not stopped:
+        return "All nodes will be in the cluster afterward."
+    return (
+        f"The cluster will keep running on {list_names(running)} ({quorum_status(after).tally}). "
+        f"The Cluster service will stop on {list_names(stopped)}."
+    )
+
+
+def _with_rebuild(brief: Brief, trial: FailureTrial, failure: Request, pause: Callable[[], None]) -> Brief:
+    """Add how the pool rebuilds a failed drive. That lets more time pass in the trial."""
+    if not isinstance(failure, FailDrive):
+        return brief
+    outcome = trial.outcome(WhatIfCase(WhatIfKind.DRIVE, drive=(failure.node, failure.drive)))
+    if not outcome.is_survived:
+        return brief
+    if not outcome.has_room_for_repair:
+        return extended(brief, [Remark(Rating.WARNING, repair_text(outcome))])
+    outcome = with_repair(outcome, trial.world, trial.began_ns, pause)
+    return extended(brief, [Remark(Rating.IN_PROGRESS, repair_text(outcome))])
+
+
+def _of_random_failures(world: World, requests: Sequence[Request], is_late: Callable[[], bool]) -> FailurePreview:
+    seconds = RANDOM_FAILURES_SECONDS
+    trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds)
+    outages = tuple(outages_in(trial.world, trial.recorder))
+    failure_count = sum(event.code == "chaos" for event in trial.recorder.events)
+    vm_count = len({vm.vm for outage in outages for vm in outage.vms})
+    span = format_seconds(in_seconds(trial.world.now_ns - world.now_ns))
+    sentence = (
+        f"In the first {span}, there will be {failure_count:,} {plural(failure_count, 'failure', 'failures')}, "
+        f"and {vm_count:,} {plural(vm_count, 'VM', 'VMs')} will be interrupted."
+    )
+    # Later failures may do anything, so the answer is never green.
+    return FailurePreview(asked_ns=world.now_ns, brief=Brief(sentence, Rating.WARNING), outages=outages)

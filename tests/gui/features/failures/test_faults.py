@@ -1,0 +1,73 @@
+"""What can fail, what the selection preselects, and what Restore finds."""
+
+from __future__ import annotations
+
+import pytest
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.values.ids import NodeId
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent
+from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures.commands import FAULT_PAGES
+from hvgui.gui.features.failures.repairs import repairs_for
+from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref, place_ref, vm_ref
+from hvgui.requests.nodes.repairs import repair_of
+from pool_labs import pool_record
+from site_labs import SOUTH, stored, two_sites
+
+SITES = two_sites(stored(0, 2, SOUTH))
+NORTH = place_ref(FaultDomain("North"))
+DRIVE = drive_ref((NodeId(2), 1))
+
+
+def test_each_fault_has_a_page_of_the_command():
+    assert [page.id for page in FAULT_PAGES] == [fault.id for fault in faults.FAULTS]
+
+
+@pytest.mark.parametrize(
+    ("refs", "page", "fault", "subject"),
+    [
+        ((), "", faults.POWER, (node_ref(0),)),
+        ((vm_ref(0),), "", faults.POWER, (node_ref(2),)),
+        ((node_ref(1), node_ref(3)), "hang", faults.HANG, (node_ref(1), node_ref(3))),
+        ((node_ref(3),), "link", faults.LINK, (link_ref(3, 0),)),
+        ((node_ref(3),), "path", faults.PATH, (node_ref(3), Ref(Kind.SAN, 0))),
+        ((NORTH,), "", faults.PLACE, (NORTH,)),
+        ((link_ref(1, 1),), "", faults.LINK, (link_ref(1, 1),)),
+        ((Ref(Kind.NETWORKS),), "", faults.PARTITION, (Ref(Kind.NETWORKS),)),
+        ((Ref(Kind.VOLUME, 0),), "", faults.LUN, (Ref(Kind.LUN, 0),)),
+        ((Ref(Kind.SAN, 1),), "", faults.SAN, (Ref(Kind.SAN, 1),)),
+        ((node_ref(1),), "drive", faults.DRIVE, ()),
+    ],
+)
+def test_selection_preselects_what_fails(refs, page, fault, subject):
+    assert faults.preselected(Cluster(SITES), refs, page) == (fault, subject)
+
+
+def test_node_fails_with_a_drive_only_if_both_are_selected():
+    cluster = Cluster(pool_record(4))
+    assert faults.preselected(cluster, (node_ref(2),), "drive") == (faults.DRIVE, (DRIVE,))
+    assert faults.preselected(cluster, (DRIVE, node_ref(0)), "") == (faults.DRIVE, (DRIVE, node_ref(0)))
+    assert faults.preselected(cluster, (Ref(Kind.VOLUME, 0),), "")[0] is faults.DRIVE
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [faults.POWER, faults.PLACE, faults.LINK, faults.LUN, faults.SAN, faults.PATH, faults.DRIVE],
+    ids=lambda fault: fault.id,
+)
+def test_restore_on_the_failed_object_ends_its_failure(fault):
+    world = new_world(pool_record(4) if fault is faults.DRIVE else SITES)
+    subject = fault.subjects(world.cluster)[-1]
+    assert not repairs_for(world.cluster, (*subject, Ref(Kind.CLUSTER)))
+    failures = list(faults.failures_of(world.cluster, fault, subject))
+    for failure in failures:
+        assert run.apply(world, failure, Silent()).accepted
+    assert repairs_for(world.cluster, subject) == tuple(map(repair_of, failures))
+    assert not repairs_for(world.cluster, (link_ref(0, 0),))
+    for repair in repairs_for(world.cluster, (Ref(Kind.CLUSTER),)):
+        assert run.apply(world, repair, Silent()).accepted
+    assert not repairs_for(world.cluster, subject)

@@ -1,0 +1,111 @@
+"""The forecast of any failure is what the lab then does, and it's never green on a guess."""
+
+from __future__ import annotations
+
+import pytest
+
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, Silent
+from hvgui.lab.failures.trial import outages_in
+from hvgui.lab.forecasts.recovery import forecast_recovery
+from hvgui.lab.what_if.failure_preview import preview_failure
+from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.network.cluster_networks import PartitionNetwork
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.nodes.repairs import RestoreLater, repair_of
+from hvgui.requests.storage.pool import FailDrive
+from hvgui.requests.storage.sans import FailLun, FailPath
+from pool_labs import pool_record
+from small_cluster import MIGRATION, small_record, small_vm
+
+NODE1, NODE2, NODE3 = map(NodeId, range(3))
+
+
+def _world():
+    vms = tuple(small_vm(number, owner=number) for number in range(3))
+    return new_world(small_record(vms=vms, nodes=3, profile=PROFILES["2022"]))
+
+
+def _preview(world, *requests):
+    return preview_failure(world, requests, lambda: None)
+
+
+def _vms(outages):
+    return [vm for outage in outages for vm in outage.vms]
+
+
+@pytest.mark.parametrize("back_after_seconds", [30.0, 600.0])
+@pytest.mark.parametrize("failure", [CrashNode(NODE2), FailLun(LunId(0)), PartitionNetwork(((NODE3,),))], ids=repr)
+def test_lab_does_what_was_forecast_even_if_it_is_saved_meanwhile(failure, back_after_seconds):
+    world = _world()
+    requests = (failure, RestoreLater(repair_of(failure), back_after_seconds))
+    preview = _preview(world, *requests)
+    recorder = Recorder()
+    for request in requests:
+        assert run.apply(world, request, recorder).accepted
+    world = saved_world.restore(saved_world.snapshot(world))
+    run.advance_to(world, nanoseconds(1_500.0), recorder)
+    assert _vms(preview.outages) == _vms(outages_in(world, recorder)) != []
+    assert not preview.offline
+    assert not preview.lost_nodes
+    assert preview.brief.rating is not Rating.BAD
+
+
+def test_forecast_of_an_outage_in_progress_waits_for_the_planned_repair():
+    world = _world()
+    for request in (FailLun(LunId(0)), RestoreLater(repair_of(FailLun(LunId(0))), 30.0)):
+        run.apply(world, request, Silent())
+    assert forecast_recovery(world, [VmId(0)]).vms[VmId(0)].spans[-1].ended_ns == nanoseconds(30.0)
+
+
+def test_repair_needs_its_object_and_a_time_but_no_failure_yet():
+    cluster = _world().cluster
+    assert not RestoreLater(PowerOnNode(NODE1), 30.0).check(cluster)
+    assert RestoreLater(PowerOnNode(NodeId(9)), 30.0).refusals(cluster)
+    assert RestoreLater(PowerOnNode(NODE1), 0.0).refusals(cluster)
+
+
+def test_vm_that_is_migrating_anyway_is_not_shown_as_hit():
+    world = _world()
+    assert run.apply(world, LiveMigrate(VmId(0), NODE3), Silent()).accepted
+    preview = _preview(world, CrashNode(NODE2))
+    assert list(preview.targets) == [VmId(1)]
+    assert [vm.vm for vm in _vms(preview.outages)] == [VmId(1)]
+
+
+def test_partition_names_the_side_that_keeps_running():
+    apart = ((NODE1, NODE2), (NODE3,))
+    preview = _preview(_world(), PartitionNetwork(apart))
+    assert preview.brief.sentence.startswith("1 VM will run again after")
+    assert preview.brief.outcome.startswith("The cluster will keep running on NODE1 and NODE2")
+    assert preview.lost_nodes == (NODE3,)
+    assert not _preview(_world(), PartitionNetwork(apart, MIGRATION)).lost_nodes
+    nobody = _preview(_world(), PartitionNetwork(((NODE1,), (NODE2,), (NODE3,))))
+    assert (nobody.has_quorum, nobody.brief.rating) == (False, Rating.BAD)
+
+
+def test_failure_that_stops_no_vm_tells_its_price():
+    brief = _preview(_world(), FailPath(NODE2, SanId(0))).brief
+    assert brief.rating is Rating.WARNING
+    assert "redirected access" in brief.text
+
+
+@pytest.mark.thorough
+def test_drive_failure_tells_the_rebuild():
+    assert "rebuild the drive" in _preview(new_world(pool_record(4)), FailDrive(NODE1, 1)).brief.text
+
+
+def test_failure_is_not_green_if_a_fact_was_not_read():
+    world = _world()
+    requests = (FailWitnessShare(), RestoreLater(RestoreWitnessShare(), 30.0))
+    assert _preview(world, *requests).brief.rating is Rating.GOOD
+    world.cluster.put(FactGaps((FactGap(Topic.QUORUM, GapCause.FAILED),)))
+    assert _preview(world, *requests).brief.rating is Rating.UNKNOWN

@@ -1,0 +1,219 @@
+"""The one dialog for every failure: its forecast, its picture, its rows in real time, and the ways back."""
+
+from __future__ import annotations
+
+import pytest
+from PySide6.QtCore import Qt
+
+from failure_dialog import forecast_text, open_failure, simulate_failure
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures.dialog import FailureDialog
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.requests.nodes.failures import CrashNode
+from small_cluster import MIGRATION, small_record, small_vm
+from user_actions import cluster_of, press, run_command, select_object, visible_widget
+
+
+def _record():
+    vms = tuple(small_vm(number, owner=number) for number in range(3))
+    return small_record(vms=vms, nodes=3, profile=PROFILES["2022"])
+
+
+def _open(furnished, *refs, page=""):
+    app = furnished(_record())
+    select_object(app, refs[0])
+    app.window.context.refs = refs
+    return app, open_failure(app, page)
+
+
+def _cards(dialog):
+    dialog.redraw()
+    return {card.name: card for card in dialog.graphs.picture.cards.placed.picture.cards}
+
+
+def _rows(dialog):
+    dialog.redraw()
+    return {row.title: row for row in dialog.graphs.chart.rows}
+
+
+def _run_to_end(qtbot, app, dialog):
+    app.session.set_speed(300.0)
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
+    dialog.redraw()
+
+
+def _click_node(qtbot, dialog, node):
+    cards = dialog.graphs.picture.cards
+    dialog.grab()  # This lays it out.
+    qtbot.mouseClick(cards, Qt.MouseButton.LeftButton, pos=cards.placed.rect_of(node_ref(node)).center().toPoint())
+
+
+def test_node_failure_is_forecast_followed_and_restored(qtbot, furnished):
+    app, dialog = _open(furnished, node_ref(1))
+    cluster = cluster_of(app)
+    assert _cards(dialog)["NODE2"].state == "Fails", "before the forecast arrives"
+    assert "1 VM will run again after" in forecast_text(qtbot, dialog)
+    assert cluster.nodes[NodeId(1)].is_up, "a forecast changes nothing"
+    outlines = [(name, tile.vm) for name, card in _cards(dialog).items() for tile in card.tiles if tile.is_outline]
+    ((target, vm),) = outlines
+    assert vm == 1
+    foreseen = _rows(dialog)["VM01"]
+    assert foreseen.is_foreseen
+
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: dialog.job.recovery.has_answer and dialog.job.account is not None)
+    assert dialog.job.phase is JobPhase.RUNNING
+    assert _rows(dialog)["VM01"].ending == f"Expected on {target}"
+    assert "VM01 is down" in dialog.answer.text
+    _run_to_end(qtbot, app, dialog)
+    assert _rows(dialog)["VM01"].ending == foreseen.ending
+    assert dialog.answer.brief.rating is Rating.WARNING
+
+    press(qtbot, dialog, "cancel job")
+    assert dialog.job.phase is JobPhase.RUNNING
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].is_up)
+    _run_to_end(qtbot, app, dialog)
+    assert not dialog.buttons.stop.isVisible()
+
+
+@pytest.mark.thorough
+def test_harmful_failure_is_red_and_enter_never_presses_it(qtbot, furnished):
+    app, dialog = _open(furnished, node_ref(0), node_ref(1))
+    qtbot.keyClick(dialog, Qt.Key.Key_Return)
+    assert dialog.job.phase is JobPhase.DRAFTING, "the forecast is still to come"
+    assert "loses quorum" in forecast_text(qtbot, dialog)
+    assert dialog.answer.brief.rating is Rating.BAD
+    assert dialog.buttons.main.text() == "&Simulate failure anyway"
+    assert [card.state for card in _cards(dialog).values()] == ["Fails", "Fails", "No quorum"]
+    qtbot.keyClick(dialog, Qt.Key.Key_Return)
+    assert dialog.job.phase is JobPhase.DRAFTING
+
+    _click_node(qtbot, dialog, 2)
+    assert dialog.job.draft.requests == (CrashNode(NodeId(2)),)
+    forecast_text(qtbot, dialog)
+    qtbot.keyClick(dialog, Qt.Key.Key_Return)
+    qtbot.waitUntil(lambda: app.bridge.pace.playing and not cluster_of(app).nodes[NodeId(2)].has_power)
+
+
+@pytest.mark.thorough
+def test_node_that_is_down_is_refused_alone_and_left_out_of_several(qtbot, furnished):
+    app = furnished(_record())
+    select_object(app, node_ref(0))
+    simulate_failure(app)
+    qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(0)].has_power)
+    dialog = open_failure(app)
+    assert dialog.answer.text == "NODE1 is already down."
+    assert not dialog.buttons.main.isEnabled()
+    dialog.form.choose_node(NodeId(1), adds=True)
+    assert dialog.job.draft.requests == (CrashNode(NodeId(1)),)
+
+
+@pytest.mark.thorough
+def test_partition_is_made_by_mouse_and_keyboard_and_restored_by_network(qtbot, furnished):
+    app, dialog = _open(furnished, Ref(Kind.NETWORKS))
+    cluster = cluster_of(app)
+    assert dialog.job.draft.sides == ((0, 1), (2,))
+    _click_node(qtbot, dialog, 2)
+    assert "at least two groups" in dialog.job.why_not_send()
+    for key in (Qt.Key.Key_Home, Qt.Key.Key_Space):
+        qtbot.keyClick(dialog.graphs.picture.cards, key)
+    assert dialog.job.draft.sides == ((1, 2), (0,))
+    assert "The cluster will keep running on NODE2 and NODE3" in forecast_text(qtbot, dialog)
+    assert [card.state for card in _cards(dialog).values()] == ["Side B, stops", "Side A", "Side A"]
+
+    press(qtbot, dialog)
+    _run_to_end(qtbot, app, dialog)
+    assert cluster.vms[VmId(0)].owner != NodeId(0)
+    dialog.reject()
+    select_object(app, Ref(Kind.NETWORK, MIGRATION))
+    run_command(app, "failure.restore")
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP)
+    assert any(network.partition for network in cluster.networks.values()), "only the selected one"
+    select_object(app, Ref(Kind.NETWORKS))
+    run_command(app, "failure.restore")
+    qtbot.waitUntil(lambda: "Nothing has failed here" in app.window.registry.actions["failure.restore"].toolTip())
+
+
+@pytest.mark.thorough
+def test_lun_comes_back_by_itself_while_the_dialog_is_closed(qtbot, furnished):
+    app, dialog = _open(furnished, Ref(Kind.VOLUME, 0))
+    assert "will stay offline" in forecast_text(qtbot, dialog)
+    dialog.form.back_after.value = 30.0
+    assert "will be paused for 30 s" in forecast_text(qtbot, dialog)
+    job = dialog.job
+    press(qtbot, dialog)
+    dialog.reject()
+    app.session.set_speed(300.0)
+    qtbot.waitUntil(lambda: job.phase is JobPhase.DONE)
+    assert all(vm.is_running for vm in cluster_of(app).vms.values())
+    assert [vm.down_seconds for vm in job.account.vms] == [30.0] * 3
+
+
+@pytest.mark.thorough
+def test_heartbeat_loss_lasts_until_it_is_restored(qtbot, furnished):
+    app, dialog = _open(furnished, Ref(Kind.NETWORK, MIGRATION), page="heartbeats")
+    cluster = cluster_of(app)
+    dialog.form.loss.value = 0.8
+    assert "heartbeats in a row are lost" in forecast_text(qtbot, dialog)
+    assert dialog.answer.brief.rating is Rating.WARNING
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: app.bridge.time_ns > dialog.job.began_ns + 2 * NANOSECONDS)
+    assert (cluster.networks[MIGRATION].heartbeat_loss, dialog.job.phase) == (0.8, JobPhase.RUNNING)
+    press(qtbot, dialog, "cancel job")
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
+    assert cluster.networks[MIGRATION].heartbeat_loss == 0.0
+
+
+@pytest.mark.thorough
+def test_what_the_cluster_lacks_is_disabled_with_its_reason(furnished):
+    _, dialog = _open(furnished, Ref(Kind.CLUSTER), page="place")
+    button = dialog.form.groups.buttons[faults.FaultGroup.PLACE]
+    assert not button.isEnabled()
+    assert button.toolTip() == dialog.answer.text == "No node has a site or a rack."
+    dialog.form.groups.buttons[faults.FaultGroup.STORAGE].click()
+    assert [choice.value for choice in dialog.form.how.control.choices] == [faults.LUN, faults.SAN, faults.PATH]
+
+
+@pytest.mark.thorough
+def test_outage_opens_from_a_failover_after_the_lab_was_reopened(qtbot, furnished):
+    app, dialog = _open(furnished, node_ref(1))
+    press(qtbot, dialog)
+    _run_to_end(qtbot, app, dialog)
+    ending = _rows(dialog)["VM01"].ending
+    task = app.bridge.task_log.latest(VmId(1), (TaskKind.FAILOVER,))
+    path = app.session.path
+    app.window.services.close_lab()
+    qtbot.waitUntil(lambda: app.bridge is None)
+    app.window.services.open_path(str(path))
+    qtbot.waitUntil(lambda: app.window.panes is not None)
+    app.window.panes.tasks.opened.emit(Ref(Kind.TASK, task.id))
+    dialog = visible_widget(app, FailureDialog)
+    assert dialog.job.phase is JobPhase.DONE
+    assert _rows(dialog)["VM01"].ending == ending
+    press(qtbot, dialog)
+    assert dialog.job.draft.requests, "Another failure leads to the form"
+
+
+@pytest.mark.thorough
+def test_followed_cluster_gets_the_forecast_and_only_a_rehearsal(qtbot, follow):
+    app = follow(sample("small-business")).app
+    select_object(app, node_ref(1))
+    dialog = open_failure(app)
+    assert "run again after" in forecast_text(qtbot, dialog)
+    assert dialog.buttons.main.text() == "Rehearse in a lab"
+    assert not dialog.buttons.real_step.isVisible()
+    wanted = []
+    app.bridge.rehearsal_wanted.disconnect()
+    app.bridge.rehearsal_wanted.connect(wanted.append)
+    press(qtbot, dialog)
+    assert [rehearsal.requests for rehearsal in wanted] == [dialog.job.draft.requests]
+    assert dialog.job.phase is JobPhase.DRAFTING
+    assert all(node.is_up for node in cluster_of(app).nodes.values())
