@@ -58,32 +58,34 @@ Part = QWidget | QLayout | Spring | Gap | tuple[QWidget | QLayout, int] | tuple[
 
 def hbox(*parts: Part, spacing: int | None = None, margins: Margins | None = None) -> QHBoxLayout:
     """Arrange parts in a row."""
-    return _filled(QHBoxLayout(), parts, spacing, margins)
+    return _add_parts(QHBoxLayout(), parts, spacing, margins)
 
 
 def vbox(*parts: Part, spacing: int | None = None, margins: Margins | None = None) -> QVBoxLayout:
     """Arrange parts in a column."""
-    return _filled(QVBoxLayout(), parts, spacing, margins)
+    return _add_parts(QVBoxLayout(), parts, spacing, margins)
 
 
-def _filled(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margins | None) -> B:
+def _add_parts(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margins | None) -> B:
     if spacing is not None:
         box.setSpacing(spacing)
-    if margins is not None:
-        box.setContentsMargins(*((margins,) * 4 if isinstance(margins, int) else margins))
+    if isinstance(margins, int):
+        box.setContentsMargins(margins, margins, margins, margins)
+    elif margins is not None:
+        box.setContentsMargins(*margins)
     for part in parts:
         if isinstance(part, tuple) and len(part) == 3:
             box.addWidget(*part)
             continue
-        one, factor = part if isinstance(part, tuple) else (part, 0)
-        if isinstance(one, Spring):
-            box.addStretch(one.factor)
-        elif isinstance(one, Gap):
-            box.addSpacing(one.pixels)
-        elif isinstance(one, QLayout):
-            box.addLayout(one, factor)  # Without a parent widget, it wraps no items: see `layout_items`.
+        item, factor = part if isinstance(part, tuple) else (part, 0)
+        if isinstance(item, Spring):
+            box.addStretch(item.factor)
+        elif isinstance(item, Gap):
+            box.addSpacing(item.pixels)
+        elif isinstance(item, QLayout):
+            box.addLayout(item, factor)  # Without a parent widget, it wraps no items: see `layout_items`.
         else:
-            box.addWidget(one, factor)
+            box.addWidget(item, factor)
     return box
 
 
@@ -104,9 +106,10 @@ class Button(QPushButton):
             return size
         bold = QFont(self.font())
         bold.setWeight(QFont.Weight.DemiBold)
-        words, flag = self.text(), Qt.TextFlag.TextShowMnemonic
-        more = QFontMetrics(bold).size(flag, words).width() - self.fontMetrics().size(flag, words).width()
-        return QSize(size.width() + max(0, more), size.height())
+        text = self.text()
+        flag = Qt.TextFlag.TextShowMnemonic
+        extra_width = QFontMetrics(bold).size(flag, text).width() - self.fontMetrics().size(flag, text).width()
+        return QSize(size.width() + max(0, extra_width), size.height())
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Let Enter press the focused button. Qt only does this for the highlighted default button."""
@@ -120,10 +123,10 @@ class Button(QPushButton):
 
 
 def push_button(
-    words: str, name: str, run: Callable[[], object] | None = None, parent: QWidget | None = None
+    text: str, name: str, run: Callable[[], object] | None = None, parent: QWidget | None = None
 ) -> QPushButton:
     """Return a button that calls `run` when clicked."""
-    button = Button(words, parent)
+    button = Button(text, parent)
     button.setObjectName(name)
     button.setAutoDefault(False)
     if run is not None:
@@ -131,21 +134,21 @@ def push_button(
     return button
 
 
-def link_button(words: str, name: str, run: Callable[[], object]) -> QPushButton:
+def link_button(text: str, name: str, run: Callable[[], object]) -> QPushButton:
     """Return a button that looks like a link."""
-    button = push_button(words, name, run)
+    button = push_button(text, name, run)
     button.setProperty("role", "link")
     button.setCursor(Qt.CursorShape.PointingHandCursor)
     return button
 
 
-def tool_button(drawing: str, words: str, name: str, run: Callable[[], object]) -> QToolButton:
-    """Return an icon button. `words` is its tooltip and the text for screen readers."""
+def tool_button(icon_name: str, tooltip: str, name: str, run: Callable[[], object]) -> QToolButton:
+    """Return an icon button. Screen readers get its tooltip."""
     button = QToolButton()
     button.setObjectName(name)
-    button.setIcon(icon(drawing))
-    button.setToolTip(words)
-    button.setAccessibleName(words)
+    button.setIcon(icon(icon_name))
+    button.setToolTip(tooltip)
+    button.setAccessibleName(tooltip)
     button.clicked.connect(lambda *_: run())
     return button
 
@@ -190,19 +193,19 @@ class WrappedLabel(Label):
 class Explanation(WrappedLabel):
     """An explanation in a form: constant, or computed again after every change."""
 
-    def __init__(self, said: str | Callable[[], Said], *, name: str = "", role: str = "muted") -> None:
-        super().__init__(said if isinstance(said, str) else "", role=role, name=name)
-        self._source = None if isinstance(said, str) else said
+    def __init__(self, source: str | Callable[[], Said], *, name: str = "", role: str = "muted") -> None:
+        super().__init__(source if isinstance(source, str) else "", role=role, name=name)
+        self._source = None if isinstance(source, str) else source
 
     def refresh(self) -> None:
         """Update the text. It is empty while a field can't be read or its object no longer exists."""
         if self._source is None:
             return
         try:
-            said = self._source()
+            result = self._source()
         except (ValueError, LookupError):
-            said = ""
-        text, tone = (said, "") if isinstance(said, str) else said
+            result = ""
+        text, tone = (result, "") if isinstance(result, str) else result
         self.setText(text)
         set_tone(self, tone)
         self.setVisible(bool(text))
@@ -213,22 +216,22 @@ class ElidedLabel(QLabel):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self._whole = ""
+        self._full_text = ""
         self.setProperty("role", "muted")
         self.setTextFormat(Qt.TextFormat.PlainText)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 
     def show_message(self, text: str) -> None:
         """Set the text."""
-        if text == self._whole:
+        if text == self._full_text:
             return
-        self._whole = text
+        self._full_text = text
         self.setAccessibleName(text)
         self._fit()
 
     def whole_text(self) -> str:
         """The full text."""
-        return self._whole
+        return self._full_text
 
     def minimumSizeHint(self) -> QSize:
         """Allow any width."""
@@ -240,9 +243,9 @@ class ElidedLabel(QLabel):
         self._fit()
 
     def _fit(self) -> None:
-        shown = self.fontMetrics().elidedText(self._whole, Qt.TextElideMode.ElideRight, max(10, self.width()))
+        shown = self.fontMetrics().elidedText(self._full_text, Qt.TextElideMode.ElideRight, max(10, self.width()))
         self.setText(shown)
-        self.setToolTip("" if shown == self._whole else self._whole)
+        self.setToolTip("" if shown == self._full_text else self._full_text)
 
 
 class FontSizedWidget(QWidget):

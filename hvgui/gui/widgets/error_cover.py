@@ -38,10 +38,10 @@ class ErrorCover(QWidget):
         return super().eventFilter(watched, event)
 
 
-def is_part_of(part: QObject, whole: QObject) -> bool:
+def is_part_of(child: QObject, container: QObject) -> bool:
     """Return whether an object is another one or one of its descendants."""
-    ancestor: QObject | None = part
-    while ancestor is not None and ancestor is not whole:
+    ancestor: QObject | None = child
+    while ancestor is not None and ancestor is not container:
         # Item models have a `parent` of their own, which takes an index.
         ancestor = QObject.parent(ancestor)
-    return ancestor is whole
+    return ancestor is container

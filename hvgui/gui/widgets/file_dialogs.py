@@ -41,7 +41,7 @@ def ask_new_file(
     dialog.setDefaultSuffix(re.findall(r"\*\.(\w+)", kinds[0])[0])
     if proposed:
         dialog.selectFile(proposed)
-    on_name_accepted(dialog, lambda path: _take(path, use))
+    on_name_accepted(dialog, lambda path: _remember_and_use(path, use))
     dialog.open()
 
 
@@ -52,7 +52,7 @@ def ask_file(
     dialog = _dialog(parent, title, name, start)
     dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
     dialog.setNameFilters([*kinds, tr("All files (*)")])
-    dialog.fileSelected.connect(lambda path: _take(path, use))
+    dialog.fileSelected.connect(lambda path: _remember_and_use(path, use))
     dialog.open()
 
 
@@ -61,7 +61,7 @@ def ask_files(parent: QWidget, title: str, kinds: Sequence[str], use: Callable[[
     dialog = _dialog(parent, title, "open files")
     dialog.setFileMode(QFileDialog.FileMode.ExistingFiles)
     dialog.setNameFilters([*kinds, tr("All files (*)")])
-    dialog.filesSelected.connect(lambda paths: _take(paths[0], lambda _: use(paths)))
+    dialog.filesSelected.connect(lambda paths: _remember_and_use(paths[0], lambda _: use(paths)))
     dialog.open()
 
 
@@ -84,7 +84,7 @@ def _dialog(parent: QWidget, title: str, name: str, start: str = "") -> QFileDia
 def last_folder() -> Path:
     """Return the folder of the file that was last opened or saved. At first it's Documents."""
     folders = (remembered_text(_FOLDER), platformdirs.user_documents_dir())
-    return next((Path(one) for one in folders if one and os.path.isdir(one)), Path.home())  # noqa: PTH112  never raises
+    return next((Path(folder) for folder in folders if folder and os.path.isdir(folder)), Path.home())  # noqa: PTH112  never raises
 
 
 def remember_folder(file: Path) -> None:
@@ -92,7 +92,7 @@ def remember_folder(file: Path) -> None:
     remember(_FOLDER, str(file.parent))
 
 
-def _take(path: str, use: Use) -> None:
+def _remember_and_use(path: str, use: Use) -> None:
     remember_folder(Path(path))
     use(path)
 
@@ -108,10 +108,12 @@ def on_name_accepted(dialog: QFileDialog, use: Callable[[str], object]) -> None:
 
 def with_extension(dialog: QFileDialog, typed: str) -> str:
     """Return the name with the extension of the selected file type, unless it has one of the dialog's."""
-    chosen = _endings([dialog.selectedNameFilter()])
-    offered = _endings(dialog.nameFilters())
+    chosen = _extensions([dialog.selectedNameFilter()])
+    offered = _extensions(dialog.nameFilters())
     endings = [*chosen, *offered]
-    return str(atomic_write.with_extension(Path(typed), *endings)) if endings else typed
+    if endings:
+        return str(atomic_write.with_extension(Path(typed), *endings))
+    return typed
 
 
 def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) -> None:
@@ -130,8 +132,8 @@ def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) 
     question.open()
 
 
-def _endings(filters: list[str]) -> list[str]:
-    return [ending for one in filters for ending in re.findall(r"\*(\.\w+)", one)]
+def _extensions(filters: list[str]) -> list[str]:
+    return [ending for name_filter in filters for ending in re.findall(r"\*(\.\w+)", name_filter)]
 
 
 def save_at(path: Path | str, write: Write, show_message: ShowMessage) -> None:
@@ -150,7 +152,7 @@ def write_records(fields: Fields, world: Any, records: Iterable[Any], path: Path
     """Write a CSV file with one row per record. Raises OSError."""
     from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
 
-    rows = ([field(world, one) for field in fields.values()] for one in records)
+    rows = ([field(world, record) for field in fields.values()] for record in records)
     write_csv(path, [tuple(fields), *rows])
 
 

@@ -28,7 +28,9 @@ _SIGNS = {
     Rating.BAD: ("circle-x", "Error"),
 }
 """The icon of each rating, and its name for screen readers."""
-_ROW_HEIGHT, _BUTTON_HEIGHT, _BUTTON_WIDTH = 40, 28, 132
+_ROW_HEIGHT = 40
+_BUTTON_HEIGHT = 28
+_BUTTON_WIDTH = 132
 _BUTTON_COLUMN = 190
 """Kept free for a way out, so that a text doesn't wrap anew when one is found."""
 _WIDEST_COLUMN, _BUTTON_PADDING = 260, 32
@@ -82,14 +84,15 @@ class FindingRow(QWidget):
         self._sign = QLabel(self)
         self._words = WrappedLabel(parent=self)
         self._words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self._links, self._end = hbox(spring(), spacing=16), hbox(spring())
+        self._links = hbox(spring(), spacing=16)
+        self._end = hbox(spring())
         self._column = QWidget(self)
         self._column.setFixedWidth(_BUTTON_COLUMN)
         self._column.setLayout(self._end)
         self._end.setContentsMargins(0, 0, 0, 0)
-        words = vbox(spring(), self._words, self._links, spring(), spacing=0)
+        text_column = vbox(spring(), self._words, self._links, spring(), spacing=0)
         margins = (2, 6, 0, 5) if is_ruled else (0, 3, 0, 3)
-        self.setLayout(hbox(self._sign, (words, 1), self._column, margins=margins, spacing=10))
+        self.setLayout(hbox(self._sign, (text_column, 1), self._column, margins=margins, spacing=10))
         self._column.setMinimumHeight(_ROW_HEIGHT - 11 if is_ruled else 0)
 
     def show_line(self, line: FindingLine) -> None:
@@ -99,14 +102,17 @@ class FindingRow(QWidget):
             return
         self._words.setText(line.text)
         self._words.setToolTip(line.tip)
-        set_tone(self._words, "muted" if line.rating is Rating.UNKNOWN or line.is_muted else "")
+        is_muted = line.rating is Rating.UNKNOWN or line.is_muted
+        set_tone(self._words, "muted" if is_muted else "")
         self._draw_sign()
         if line.ways != before.ways:
             self._show_ways(line.ways)
         if self.buttons:
             self._column.setFixedWidth(max(_BUTTON_COLUMN, self.buttons[0].sizeHint().width()))
+        elif self._is_ruled and line.rating.is_trouble:
+            self._column.setFixedWidth(_BUTTON_COLUMN)
         else:
-            self._column.setFixedWidth(_BUTTON_COLUMN if self._is_ruled and line.rating.is_trouble else 0)
+            self._column.setFixedWidth(0)
 
     def _draw_sign(self) -> None:
         drawing, spoken = _SIGNS[self.line.rating]
@@ -132,7 +138,10 @@ class FindingRow(QWidget):
                 button.setFixedHeight(max(_BUTTON_HEIGHT, self.fontMetrics().height() + 10))
                 button.setMinimumWidth(_BUTTON_WIDTH)
                 self._end.addWidget(button)
-            button.setToolTip(way.effect if label == way.label else f"{way.label}. {way.effect}".strip())
+            tooltip = way.effect
+            if label != way.label:
+                tooltip = f"{way.label}. {way.effect}".strip()
+            button.setToolTip(tooltip)
             button.setAccessibleName(way.label)
             button.setAccessibleDescription(self.line.text)
             self.buttons.append(button)
@@ -203,26 +212,29 @@ class FindingList(QWidget):
         if not in_order:
             shown = [key for key in keys if key in shown or key in self._rows]
         for key in self._rows.keys() - set(shown):
-            gone = self._rows.pop(key)
-            self._column.removeWidget(gone)
-            gone.hide()
-            gone.deleteLater()
-        for place, key in enumerate(shown):
+            removed = self._rows.pop(key)
+            self._column.removeWidget(removed)
+            removed.hide()
+            removed.deleteLater()
+        for index, key in enumerate(shown):
             row = self._rows.get(key)
             if row is None:
                 row = self._rows[key] = FindingRow(self, is_ruled=self._is_ruled)
                 row.way_chosen.connect(self.way_chosen)
                 self._column.addWidget(row)
-            if in_order and self._column.indexOf(row) != place:
+            if in_order and self._column.indexOf(row) != index:
                 self._column.removeWidget(row)
-                self._column.insertWidget(place, row)
+                self._column.insertWidget(index, row)
             if row.line != self._lines[key]:
                 row.show_line(self._lines[key])
                 row.show()
                 yield
-        rest = len(keys) - len(shown)
-        self.more.setText(counted(rest, "{count} more", "{count} more") if rest else tr("Show less"))
-        self.more.setVisible(bool(rest) or (self._shows_all and len(keys) > self._at_first))
+        hidden_count = len(keys) - len(shown)
+        if hidden_count:
+            self.more.setText(counted(hidden_count, "{count} more", "{count} more"))
+        else:
+            self.more.setText(tr("Show less"))
+        self.more.setVisible(bool(hidden_count) or (self._shows_all and len(keys) > self._at_first))
         self.rearranged.emit()
 
     def _toggle(self) -> None:

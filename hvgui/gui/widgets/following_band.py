@@ -25,7 +25,8 @@ class FollowingBand(QFrame):
     def __init__(self, bridge: Bridge, parent: QWidget, *, is_in_dialog: bool = False) -> None:
         super().__init__(parent)
         self.setObjectName("following band")
-        self.bridge, self._is_in_dialog = bridge, is_in_dialog
+        self.bridge = bridge
+        self._is_in_dialog = is_in_dialog
         strip = QFrame(self)
         is_practice = bridge.following is not None and bridge.following.is_practice
         strip.setProperty("role", "following")

@@ -74,8 +74,12 @@ Index = QModelIndex | QPersistentModelIndex
 
 NAME, RATING, FREE, NOTES = range(4)
 IS_BLOCKED_ROLE = Qt.ItemDataRole.UserRole + 101
-_LEFT, _AIR, _TEXT_GAP = 34, 7, 3
-_STARS_AT, _STARS, _BESIDE_NAME = 74, 80, 14
+_LEFT = 34
+_AIR = 7
+_TEXT_GAP = 3
+_STARS_AT = 74
+_STARS = 80
+_BESIDE_NAME = 14
 _ONE_LINE = int(Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
 _WRAPPED = int(Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
 
@@ -119,14 +123,17 @@ class TargetRow:
 def target_row(cluster: Cluster, target: Target) -> TargetRow:
     """Return the row for a rated node, with its first problem or what would be left."""
     first = next(iter(blockers(target.problems) or target.problems), None)
-    tone = "" if first is None and not target.uncovered else "warning" if target.is_suitable else "bad"
+    tone = ""
+    if first is not None or target.uncovered:
+        tone = "warning" if target.is_suitable else "bad"
     note = tr("Afterwards {left}", left=target.explanation) if first is None else str(first)
     free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(target.node))))
     if doubt_on_free_memory(cluster, target.node):
         free = tr("not read")
     if not cluster.nodes[target.node].is_up:
         free = ""
-    why, spoken = why_html(cluster, target), why_text(cluster, target)
+    why = why_html(cluster, target)
+    spoken = why_text(cluster, target)
     return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)
 
 
@@ -152,7 +159,7 @@ class TargetList(QTreeWidget):
         self.setAccessibleDescription(tr("Press Shift+F1 for an explanation of the selected node's rating."))
         self._rows: list[TargetRow] = []
         self.tip = RichTip(self)
-        self.currentItemChanged.connect(self._chosen)
+        self.currentItemChanged.connect(self._on_current_changed)
 
     @property
     def rows(self) -> list[TargetRow]:
@@ -179,14 +186,14 @@ class TargetList(QTreeWidget):
 
     def event(self, event: QEvent) -> bool:
         """Claim Shift+F1 before other widgets."""
-        if isinstance(event, QKeyEvent) and event.type() is QEvent.Type.ShortcutOverride and _asks_why(event):
+        if isinstance(event, QKeyEvent) and event.type() is QEvent.Type.ShortcutOverride and _is_explanation_key(event):
             event.accept()
             return True
         return super().event(event)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Explain the rating on Shift+F1, like the tooltip."""
-        if not _asks_why(event):
+        if not _is_explanation_key(event):
             super().keyPressEvent(event)
             return
         item = self.currentItem()
@@ -218,14 +225,14 @@ class TargetList(QTreeWidget):
         """Use the colors of the current scheme."""
         self.viewport().update()
 
-    def _chosen(self, item: QTreeWidgetItem | None, _before: QTreeWidgetItem | None) -> None:
+    def _on_current_changed(self, item: QTreeWidgetItem | None, _before: QTreeWidgetItem | None) -> None:
         if item is None:
             return
         node = item.data(NAME, _NODE_ROLE)
         self.target_chosen.emit(None if node == _BEST else NodeId(int(node)))
 
 
-def _asks_why(event: QKeyEvent) -> bool:
+def _is_explanation_key(event: QKeyEvent) -> bool:
     return event.key() == Qt.Key.Key_F1 and event.modifiers() == Qt.KeyboardModifier.ShiftModifier
 
 
@@ -235,8 +242,8 @@ def _fill(item: QTreeWidgetItem, row: TargetRow) -> None:
     item.setData(NAME, _WHY_ROLE, row.why)
     item.setData(NAME, STARS_ROLE, float(row.stars))
     item.setData(NAME, IS_BLOCKED_ROLE, row.tone == "bad")
-    for column, words in ((NAME, row.name), (RATING, rating), (FREE, row.free), (NOTES, row.note)):
-        item.setText(column, words)
+    for column, text in ((NAME, row.name), (RATING, rating), (FREE, row.free), (NOTES, row.note)):
+        item.setText(column, text)
         item.setToolTip(column, row.spoken or row.note)
     item.setData(NAME, Qt.ItemDataRole.AccessibleTextRole, ", ".join(filter(None, (row.name, rating, row.free))))
     item.setData(NAME, Qt.ItemDataRole.AccessibleDescriptionRole, row.spoken or row.note)
@@ -264,12 +271,15 @@ class TargetDelegate(QStyledItemDelegate):
         if key not in self._heights:
             if len(self._heights) > _MAX_MEASURED:
                 self._heights.clear()
-            below = _TEXT_GAP + metrics.boundingRect(QRect(0, 0, width, 1000), _WRAPPED, note).height() if note else 0
-            self._heights[key] = 2 * _AIR + metrics.height() + below
+            height = 2 * _AIR + metrics.height()
+            if note:
+                height += _TEXT_GAP + metrics.boundingRect(QRect(0, 0, width, 1000), _WRAPPED, note).height()
+            self._heights[key] = height
         return QSize(width, self._heights[key])
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        scheme, area = colors(), QRect(option.rect)
+        scheme = colors()
+        area = QRect(option.rect)
         area.setRight(self._view.viewport().width() - 1)
         is_chosen = bool(option.state & QStyle.StateFlag.State_Selected)
         is_blocked = bool(index.data(IS_BLOCKED_ROLE))
@@ -282,8 +292,8 @@ class TargetDelegate(QStyledItemDelegate):
             painter.drawLine(_LEFT, area.top(), area.right() - _AIR, area.top())
         _paint_choice(painter, QPointF(18, area.center().y() + 0.5), is_chosen=is_chosen, is_blocked=is_blocked)
         line = QRect(_LEFT, area.top() + _AIR, self._text_width, option.fontMetrics.height())
-        text = QColor(scheme.on_selected if is_chosen else scheme.muted if is_blocked else scheme.text)
         quiet = QColor(scheme.on_selected if is_chosen else scheme.muted)
+        text = quiet if is_chosen or is_blocked else QColor(scheme.text)
         bold = QFont(option.font)
         bold.setWeight(QFont.Weight.DemiBold)
         self._paint_first_line(painter, line, index, (bold, text), quiet)
@@ -297,12 +307,14 @@ class TargetDelegate(QStyledItemDelegate):
     def _paint_first_line(
         self, painter: QPainter, line: QRect, index: Index, name_look: tuple[QFont, QColor], quiet: QColor
     ) -> None:
-        free, plain = _text(index, FREE), QFont(name_look[0])
+        free = _text(index, FREE)
+        plain = QFont(name_look[0])
         plain.setWeight(QFont.Weight.Normal)
         stars = index.data(STARS_ROLE)
         has_stars = isinstance(stars, float) and stars > 0
         stars_width = _STARS + _BESIDE_NAME if has_stars else 0
-        metrics, name = QFontMetrics(name_look[0]), _text(index, NAME)
+        metrics = QFontMetrics(name_look[0])
+        name = _text(index, NAME)
         room = line.width() - stars_width
         beside = QFontMetrics(plain).horizontalAdvance(free) + _BESIDE_NAME
         if metrics.horizontalAdvance(name) + beside <= room:
@@ -327,9 +339,12 @@ def _text(index: Index, column: int) -> str:
 def _paint_choice(painter: QPainter, center: QPointF, *, is_chosen: bool, is_blocked: bool) -> None:
     """Paint an option button."""
     scheme = colors()
-    painter.setPen(
-        QPen(QColor(scheme.accent if is_chosen else scheme.border if is_blocked else scheme.field_edge), 1.3)
-    )
+    edge = scheme.field_edge
+    if is_chosen:
+        edge = scheme.accent
+    elif is_blocked:
+        edge = scheme.border
+    painter.setPen(QPen(QColor(edge), 1.3))
     painter.setBrush(QColor(scheme.base))
     painter.drawEllipse(QRectF(center.x() - 6, center.y() - 6, 12, 12))
     if is_chosen:
@@ -340,7 +355,9 @@ def _paint_choice(painter: QPainter, center: QPointF, *, is_chosen: bool, is_blo
 
 def stars_text(stars: float) -> str:
     """Return the rating as text."""
-    return tr("{stars} of 5 stars", stars=f"{stars:g}") if stars > 0 else tr("not suitable")
+    if stars > 0:
+        return tr("{stars} of 5 stars", stars=f"{stars:g}")
+    return tr("not suitable")
 
 
 def draw_stars(painter: QPainter, at: QPointF, stars: float, colour: QColor) -> None:
@@ -349,11 +366,11 @@ def draw_stars(painter: QPainter, at: QPointF, stars: float, colour: QColor) -> 
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
     for number in range(5):
         place = QPointF(at.x() + number * (_SIZE + _STAR_GAP), at.y() - _SIZE / 2)
-        _draw(painter, place, max(0.0, min(1.0, stars - number)), colour)
+        _draw_star(painter, place, max(0.0, min(1.0, stars - number)), colour)
     painter.restore()
 
 
-def _draw(painter: QPainter, at: QPointF, share: float, colour: QColor) -> None:
+def _draw_star(painter: QPainter, at: QPointF, share: float, colour: QColor) -> None:
     """Draw a star's outline, and fill it up to a share."""
     star = _star().translated(at)
     painter.setBrush(Qt.BrushStyle.NoBrush)
@@ -386,25 +403,27 @@ def why_text(cluster: Cluster, target: Target) -> str:
     name = node_name(cluster, target.node)
     if not target.is_suitable:
         refusals = blockers(target.problems)
-        return "\n".join((tr("{node}: not suitable", node=name), *(str(one) for one in refusals)))
+        return "\n".join((tr("{node}: not suitable", node=name), *(str(refusal) for refusal in refusals)))
     head = tr("{node}: {stars}, {policy}", node=name, stars=stars_text(target.stars), policy=_policy(target))
     lines = [_sentence(left, decides=number == 0) for number, left in enumerate(target.lefts)]
-    return "\n".join((head, *lines, _cover(target), *(str(one) for one in target.problems)))
+    return "\n".join((head, *lines, _failure_verdict(target), *(str(problem) for problem in target.problems)))
 
 
 def why_html(cluster: Cluster, target: Target) -> str:
     """Return the explanation as HTML: a table with bars, and the rules below."""
-    scheme, name = colors(), escape(node_name(cluster, target.node))
+    scheme = colors()
+    name = escape(node_name(cluster, target.node))
     if not target.is_suitable:
         head = tr("not suitable")
-        rules = "".join(_rule(one) for one in blockers(target.problems))
+        rules = "".join(_problem_html(problem) for problem in blockers(target.problems))
         return f"<p><b>{name}</b> &nbsp; <span style='color:{scheme.bad}'>{escape(head)}</span></p>{rules}"
     head = f"{escape(stars_text(target.stars))}, {escape(_policy(target))}"
-    rows = "".join(_row(left, decides=number == 0) for number, left in enumerate(target.lefts))
+    rows = "".join(_resource_html(left, decides=number == 0) for number, left in enumerate(target.lefts))
     rating = target.node_failure.rating if target.node_failure else Rating.UNKNOWN
-    tint, sign = getattr(scheme, rating.value), _SIGNS.get(rating, "&#9888;")
-    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_cover(target))}</p>"
-    rules = "".join(_rule(one) for one in target.problems)
+    tint = getattr(scheme, rating.value)
+    sign = _SIGNS.get(rating, "&#9888;")
+    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_failure_verdict(target))}</p>"
+    rules = "".join(_problem_html(problem) for problem in target.problems)
     return f"<p><b>{name}</b> &nbsp; {head}</p><table cellspacing='0' cellpadding='2'>{rows}</table>{cover}{rules}"
 
 
@@ -413,10 +432,14 @@ def _policy(target: Target) -> str:
 
 
 def _sentence(left: Left, *, decides: bool) -> str:
-    free, whole = left.amounts
-    what = tr(_RESOURCES[left.resource])
+    free, total = left.amounts
+    resource = tr(_RESOURCES[left.resource])
     text = tr(
-        "{what}: {free} of {whole} would be available ({share})", what=what, free=free, whole=whole, share=_share(left)
+        "{what}: {free} of {whole} would be available ({share})",
+        what=resource,
+        free=free,
+        whole=total,
+        share=_share(left),
     )
     return f"{text}, {tr('which decides')}" if decides else text
 
@@ -425,38 +448,41 @@ def _share(left: Left) -> str:
     return f"{max(0.0, left.share):.0%}"
 
 
-def _row(left: Left, *, decides: bool) -> str:
+def _resource_html(left: Left, *, decides: bool) -> str:
     scheme = colors()
-    free, whole = left.amounts
-    what = escape(tr(_RESOURCES[left.resource]))
+    free, total = left.amounts
+    resource = escape(tr(_RESOURCES[left.resource]))
     full = round(_BAR * min(1.0, max(0.0, left.share)))
-    tint = scheme.bad if left.share < _SCARCE else scheme.warning if left.share < _LOW else scheme.good
+    tint = scheme.good
+    if left.share < _SCARCE:
+        tint = scheme.bad
+    elif left.share < _LOW:
+        tint = scheme.warning
     bar = f"<td width='{full}' bgcolor='{tint}'></td>" if full else ""
     rest = f"<td width='{_BAR - full}' bgcolor='{scheme.border}'></td>" if full < _BAR else ""
-    figures = escape(tr("{free} of {whole} available", free=free, whole=whole))
+    figures = escape(tr("{free} of {whole} available", free=free, whole=total))
     cells = (
-        f"<b>{what}</b>" if decides else what,
+        f"<b>{resource}</b>" if decides else resource,
         f"<table cellspacing='0' cellpadding='0' style='margin-top:5px'><tr>{bar}{rest}</tr></table>",
         f"<b>{_share(left)}</b>" if decides else _share(left),
         figures,
         f"<i>{escape(tr('decides'))}</i>" if decides else "",
     )
-    return (
-        "<tr>"
-        + "".join(f"<td valign='middle' style='white-space:nowrap'>{cell} &nbsp;</td>" for cell in cells)
-        + "</tr>"
-    )
+    row = "".join(f"<td valign='middle' style='white-space:nowrap'>{cell} &nbsp;</td>" for cell in cells)
+    return f"<tr>{row}</tr>"
 
 
-def _cover(target: Target) -> str:
+def _failure_verdict(target: Target) -> str:
     """Return the verdict on the failure of a node with the VM there."""
     if target.node_failure is None:
         return ""
     sentence = tr("Afterward: {verdict}", verdict=target.node_failure.sentence)
-    return f"{sentence} {tr('The rating is one star lower.')}" if target.uncovered else sentence
+    if target.uncovered:
+        return f"{sentence} {tr('The rating is one star lower.')}"
+    return sentence
 
 
-def _rule(problem: Problem) -> str:
+def _problem_html(problem: Problem) -> str:
     scheme = colors()
     blocks = problem.severity is Severity.BLOCKER
     tint, sign = (scheme.bad, "&#10007;") if blocks else (scheme.warning, "&#9888;")
@@ -465,9 +491,9 @@ def _rule(problem: Problem) -> str:
 
 def stars(number: float) -> str:
     """Return a rating as five stars. A half star is `½`."""
-    whole = int(number)
-    half = "½" if number - whole >= 0.5 else ""
-    return "★" * whole + half + "☆" * (5 - whole - len(half))
+    full_stars = int(number)
+    half = "½" if number - full_stars >= 0.5 else ""
+    return "★" * full_stars + half + "☆" * (5 - full_stars - len(half))
 
 
 def start_choices(context: CommandContext) -> tuple[MenuEntry, ...]:

@@ -13,7 +13,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, check_box
 
 _LAST_YEAR_OF_2008 = 2009
-_USUAL = tuple(megabits * 125_000.0 for megabits in (100, 1_000, 2_500, 10_000, 25_000, 40_000, 100_000))
+_USUAL_SPEEDS = tuple(megabits * 125_000.0 for megabits in (100, 1_000, 2_500, 10_000, 25_000, 40_000, 100_000))
 
 
 def virtualization_field(processor: Field[str], caption: str = "") -> Field[bool]:
@@ -21,10 +21,12 @@ def virtualization_field(processor: Field[str], caption: str = "") -> Field[bool
 
     def why_not() -> str:
         model = PROCESSOR_MODELS.get(processor.value)
-        return "" if model is None or model.virtualises else tr("The {model} doesn't support it.", model=model.name)
+        if model is None or model.virtualises:
+            return ""
+        return tr("The {model} doesn't support it.", model=model.name)
 
-    words = caption or tr("Enable hardware &virtualization in the firmware")
-    return check_box("hardware virtualisation", words, True, sets="hardware_virtualisation", disabled_reason=why_not)
+    label = caption or tr("Enable hardware &virtualization in the firmware")
+    return check_box("hardware virtualisation", label, True, sets="hardware_virtualisation", disabled_reason=why_not)
 
 
 def processor_titles(profile: Profile | None = None, kept: str = "") -> Mapping[str, str]:
@@ -41,29 +43,28 @@ def suits(model: ProcessorModel, profile: Profile) -> bool:
 def _title(key: str) -> str:
     model = PROCESSOR_MODELS[key]
     slat = "" if model.slat else tr(", no SLAT")
-    words = tr("{name} ({year}, {cores} cores{slat})")
-    return words.format(name=model.name, year=model.year, cores=model.cores_per_socket, slat=slat)
+    template = tr("{name} ({year}, {cores} cores{slat})")
+    return template.format(name=model.name, year=model.year, cores=model.cores_per_socket, slat=slat)
 
 
 def server_text(logical: int, memory_bytes: int, *, slat: bool, virtualises: bool = True) -> str:
     """Describe processors, memory, and missing features."""
-    words = [tr("{logical} logical processors.", logical=logical)]
+    sentences = [tr("{logical} logical processors.", logical=logical)]
     if not slat:
-        words.append(
+        sentences.append(
             tr(
-                "Without Second Level Address Translation, shadow page tables use about 10 % of processor"
-                " time and 1 MB "
-                "per virtual machine."
+                "Without Second Level Address Translation, shadow page tables use about 10 % of processor time and "
+                "1 MB per virtual machine."
             )
         )
-    words.append(
+    sentences.append(
         tr("The host is assumed to reserve {size}.", size=format_bytes(default_host_reserve_bytes(memory_bytes)))
     )
     if not virtualises:
-        words.append(tr("Virtual machines can't run on this server because it has no hardware virtualization."))
-    return " ".join(words)
+        sentences.append(tr("Virtual machines can't run on this server because it has no hardware virtualization."))
+    return " ".join(sentences)
 
 
 def speed_titles(*others: float) -> dict[float, str]:
     """Return the usual speeds and the existing ones, by bytes per second."""
-    return {one: format_link_speed(one) for one in sorted({*_USUAL, *others})}
+    return {speed: format_link_speed(speed) for speed in sorted({*_USUAL_SPEEDS, *others})}

@@ -54,7 +54,9 @@ class ListedStep:
     @property
     def text(self) -> str:
         """The whole step in one line."""
-        forecast = "" if self.forecast_seconds is None else tr("forecast {span}", span=_duration(self.forecast_seconds))
+        forecast = ""
+        if self.forecast_seconds is not None:
+            forecast = tr("forecast {span}", span=_duration(self.forecast_seconds))
         head = ", ".join(filter(None, (self.title, self.duration, forecast)))
         return f"{head}: {self.explanation}." if self.explanation else head
 
@@ -118,7 +120,9 @@ class StepList(QWidget):
         return row.adjusted(0, 0, -self.fontMetrics().horizontalAdvance("00 min 00 s") - 2 * _GAP, 0)
 
     def _paint_step(self, painter: QPainter, row: QRectF, number: int, step: ListedStep) -> None:
-        scheme, line, is_current = colors(), self.fontMetrics().height() + _GAP, step.state is StepState.CURRENT
+        scheme = colors()
+        line = self.fontMetrics().height() + _GAP
+        is_current = step.state is StepState.CURRENT
         if is_current:
             painter.setPen(Qt.PenStyle.NoPen)
             painter.setBrush(QColor(scheme.selected))
@@ -126,20 +130,28 @@ class StepList(QWidget):
         sign = QRectF(_PADDING, round(row.center().y() - self._lines * line / 2), line, line)
         self._paint_sign(painter, sign, number, step.state)
         first = QRectF(sign.right() + 10, sign.top(), row.right() - sign.right() - 10 - _PADDING, line)
-        ink, quiet = (scheme.on_selected,) * 2 if is_current else (scheme.text, scheme.muted)
-        figure = f"{100 * step.done_share:.0f} %" if is_current and step.done_share else step.duration
+        ink = scheme.on_selected if is_current else scheme.text
+        quiet = scheme.on_selected if is_current else scheme.muted
+        figure = step.duration
+        if is_current and step.done_share:
+            figure = f"{100 * step.done_share:.0f} %"
+        elif is_current and step.duration and self._compares:
+            figure = f"{step.duration} ..."  # It's still being measured.
         if self._compares:
             self._write(painter, self._forecast_column(first), _duration(step.forecast_seconds), quiet, _RIGHT)
-            so_far = f"{step.duration} ..." if is_current and step.duration and not step.done_share else figure
-            self._write(painter, first, so_far, ink, _RIGHT, is_bold=True)
+            self._write(painter, first, figure, ink, _RIGHT, is_bold=True)
         else:
-            self._write(painter, first, figure, ink if step.state is StepState.DONE else quiet, _RIGHT)
+            figure_ink = ink if step.state is StepState.DONE else quiet
+            self._write(painter, first, figure, figure_ink, _RIGHT)
         self._write(painter, first, step.title, ink, _LEFT, is_bold=is_current or bool(step.explanation))
-        beside = first.adjusted(8 * self.fontMetrics().height(), 0, -3 * line, 0)
-        self._write(painter, first.translated(0, line) if self._lines > 1 else beside, step.explanation, quiet, _LEFT)
+        explanation_area = first.translated(0, line)
+        if self._lines == 1:
+            explanation_area = first.adjusted(8 * self.fontMetrics().height(), 0, -3 * line, 0)
+        self._write(painter, explanation_area, step.explanation, quiet, _LEFT)
 
     def _paint_sign(self, painter: QPainter, area: QRectF, number: int, state: StepState) -> None:
-        scheme, is_current = colors(), state is StepState.CURRENT
+        scheme = colors()
+        is_current = state is StepState.CURRENT
         if state in _SIGNS:
             painter.drawPixmap(area.adjusted(-2, -2, 0, 0).topLeft(), pixmap(*_SIGNS[state], round(area.width()) + 4))
             return
@@ -150,11 +162,11 @@ class StepList(QWidget):
         self._write(painter, area, str(number), ink, Qt.AlignmentFlag.AlignCenter, is_bold=True)
 
     def _write(
-        self, painter: QPainter, area: QRectF, words: str, ink: str, align: Qt.AlignmentFlag, *, is_bold: bool = False
+        self, painter: QPainter, area: QRectF, text: str, ink: str, align: Qt.AlignmentFlag, *, is_bold: bool = False
     ) -> None:
         font = QFont(self.font())
         font.setWeight(QFont.Weight.DemiBold if is_bold else QFont.Weight.Normal)
         painter.setFont(font)
         painter.setPen(QColor(ink))
-        shown = painter.fontMetrics().elidedText(words, Qt.TextElideMode.ElideRight, round(area.width()))
+        shown = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, round(area.width()))
         painter.drawText(area, align, shown)

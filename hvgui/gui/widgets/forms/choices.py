@@ -26,12 +26,12 @@ from PySide6.QtWidgets import (
 from hvgui.gui.widgets.controls import WrappedLabel
 
 T = TypeVar("T", bound=Hashable | None)
-_MANY = 200
-_LETTERS = 18
+_MANY_CHOICES = 200
+_MIN_LETTERS = 18
 _BESIDE_ICON = 4
 _LIST_FRAME = 24
 """Space for the frame and the scroll bar of an open list."""
-_BESIDE = 48
+_MAX_LETTERS_BESIDE = 48
 """Longer explanations are placed below their button instead of beside it."""
 
 _ENDING_SIZE = re.compile(r"[,:] [\d.,]+ [kMGTP]?B( \w+)?$")
@@ -59,7 +59,7 @@ class ChoiceBox(QComboBox, Generic[T]):
 
     def __init__(self, choices: tuple[Choice[T], ...], value: T) -> None:
         super().__init__()
-        self.setMinimumContentsLength(_LETTERS)
+        self.setMinimumContentsLength(_MIN_LETTERS)
         self.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
         self.choices: tuple[Choice[T], ...] = ()
         self.offer(choices)
@@ -74,7 +74,7 @@ class ChoiceBox(QComboBox, Generic[T]):
 
     def choose(self, value: T) -> None:
         """Select a value, or the first one if it isn't in the list."""
-        row = next((row for row, one in enumerate(self.choices) if one.value == value), 0)
+        row = next((row for row, choice in enumerate(self.choices) if choice.value == value), 0)
         self.setCurrentIndex(row if self.choices else -1)
 
     def offer(self, choices: tuple[Choice[T], ...]) -> None:
@@ -85,17 +85,17 @@ class ChoiceBox(QComboBox, Generic[T]):
         blocker = QSignalBlocker(self)
         self.clear()
         self.choices = choices
-        if len(choices) > _MANY and isinstance(view := self.view(), QListView):
+        if len(choices) > _MANY_CHOICES and isinstance(view := self.view(), QListView):
             view.setUniformItemSizes(True)  # Otherwise Qt measures all rows whenever the box is styled.
-        self.addItems([one.title for one in choices])
+        self.addItems([choice.title for choice in choices])
         model = self.model()
-        for row, one in enumerate(choices):
-            if one.reason and isinstance(model, QStandardItemModel):
+        for row, choice in enumerate(choices):
+            if choice.reason and isinstance(model, QStandardItemModel):
                 item = model.item(row)
                 item.setEnabled(False)
                 shiboken6.invalidate(item)  # `clear` deletes it without telling PySide: see `layout_items`.
-                self.setItemData(row, one.reason, Qt.ItemDataRole.ToolTipRole)
-        row = next((row for row, one in enumerate(choices) if one.value == before), 0)
+                self.setItemData(row, choice.reason, Qt.ItemDataRole.ToolTipRole)
+        row = next((row for row, choice in enumerate(choices) if choice.value == before), 0)
         self.setCurrentIndex(row if choices else -1)
         blocker.unblock()
 
@@ -105,7 +105,8 @@ class ChoiceBox(QComboBox, Generic[T]):
         room = self.style().subControlRect(QStyle.ComplexControl.CC_ComboBox, option, part, self).width() - 2
         if not self.itemIcon(self.currentIndex()).isNull():
             room -= self.iconSize().width() + _BESIDE_ICON
-        metrics, text = self.fontMetrics(), self.currentText()
+        metrics = self.fontMetrics()
+        text = self.currentText()
         if metrics.horizontalAdvance(text) > room and (size := _ENDING_SIZE.search(text)):
             name_room = room - metrics.horizontalAdvance(size[0])
             if name := metrics.elidedText(text[: size.start()], Qt.TextElideMode.ElideMiddle, name_room):
@@ -114,7 +115,8 @@ class ChoiceBox(QComboBox, Generic[T]):
 
     def paintEvent(self, _event: QPaintEvent) -> None:
         """Elide long text, which Qt would just clip."""
-        painter, option = QStylePainter(self), QStyleOptionComboBox()
+        painter = QStylePainter(self)
+        option = QStyleOptionComboBox()
         self.initStyleOption(option)
         option.currentText = self._shortened(option)
         painter.drawComplexControl(QStyle.ComplexControl.CC_ComboBox, option)
@@ -152,19 +154,19 @@ class ChoiceButtons(QWidget, Generic[T]):
         grid.setHorizontalSpacing(16)
         grid.setVerticalSpacing(6)
         grid.setColumnStretch(1, 1)
-        is_beside = beside or all(len(one.explanation) <= _BESIDE for one in choices)
-        for one in choices:
-            button = self.buttons[one.value] = QRadioButton(one.title, self)
-            button.setObjectName(f"{name} {getattr(one.value, 'value', one.value)}".lower())
-            button.setAccessibleDescription(one.explanation)
-            button.setChecked(one.value == value)
-            button.setEnabled(not one.reason)
-            button.setToolTip(one.reason)
+        is_beside = beside or all(len(choice.explanation) <= _MAX_LETTERS_BESIDE for choice in choices)
+        for choice in choices:
+            button = self.buttons[choice.value] = QRadioButton(choice.title, self)
+            button.setObjectName(f"{name} {getattr(choice.value, 'value', choice.value)}".lower())
+            button.setAccessibleDescription(choice.explanation)
+            button.setChecked(choice.value == value)
+            button.setEnabled(not choice.reason)
+            button.setToolTip(choice.reason)
             self._group.addButton(button)
             row = grid.rowCount()
-            grid.addWidget(button, row, 0, 1, 1 if is_beside and one.explanation else 2)
-            if one.explanation:
-                explained = WrappedLabel(one.explanation, self, role="muted")
+            grid.addWidget(button, row, 0, 1, 1 if is_beside and choice.explanation else 2)
+            if choice.explanation:
+                explained = WrappedLabel(choice.explanation, self, role="muted")
                 explained.setIndent(0 if is_beside else 24)
                 if is_beside:
                     grid.addWidget(explained, row, 1)

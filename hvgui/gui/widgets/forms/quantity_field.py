@@ -47,7 +47,7 @@ class Measure:
     """False if no unit suits all fields. Each then has that of the first quantity that it shows."""
 
 
-def _span(seconds: float) -> str:
+def _duration_text(seconds: float) -> str:
     """Format a duration in hours or minutes if that is exact."""
     for unit, length in (("h", 3600), ("min", 60)):
         if seconds and seconds % length == 0:
@@ -91,7 +91,7 @@ MEMORY = Measure(_memory_bytes, _memory_text, "4 GB")
 """The memory of a VM or a node. All such fields use it, so that a bare number means the same in each."""
 LINK_SPEED = Measure(parse_rate, format_link_speed, "1 Gbit/s", has_one_unit=False)
 RATE = Measure(parse_rate, format_rate, "100 MB/s")
-DURATION = Measure(parse_duration, _span, "4 min", has_one_unit=False)
+DURATION = Measure(parse_duration, _duration_text, "4 min", has_one_unit=False)
 LATENCY = Measure(parse_duration, _milliseconds, "5 ms")
 
 
@@ -104,9 +104,9 @@ class QuantityField(QLineEdit):
         self._unit = _unit_of(measure.example)
         self._exact = 0.0
         self._shown = ""
-        self._understood = Label(parent=self, role="muted")
+        self._hint = Label(parent=self, role="muted")
         self.setPlaceholderText(measure.example)
-        self.textChanged.connect(self._follow)
+        self.textChanged.connect(self._update_hint)
         self.editingFinished.connect(self._complete)
         if amount is not None:
             self.show_amount(amount)
@@ -122,7 +122,9 @@ class QuantityField(QLineEdit):
     @property
     def amount(self) -> float:
         """The quantity in bytes, bytes per second or seconds. Raises ValueError with a sentence."""
-        return self._exact if self._shown and self.text() == self._shown else self._measure.read(self.whole_text)
+        if self._shown and self.text() == self._shown:
+            return self._exact
+        return self._measure.read(self.whole_text)
 
     @property
     def whole_text(self) -> str:
@@ -133,11 +135,11 @@ class QuantityField(QLineEdit):
     def setText(self, text: str | None) -> None:
         """Set the text. The hint follows it even while signals are blocked."""
         super().setText(text)
-        self._follow()
+        self._update_hint()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
-        self._place()
+        self._place_hint()
 
     def _in_own_unit(self, amount: float) -> str:
         number = amount / self._measure.read(f"1 {self._unit}")
@@ -151,16 +153,16 @@ class QuantityField(QLineEdit):
     def _lacks_unit(self) -> bool:
         return _NUMBER.fullmatch(_ungrouped(self.text())) is not None
 
-    def _follow(self) -> None:
+    def _update_hint(self) -> None:
         """Show how the text is interpreted."""
         try:
             other = self._other_form()
         except ValueError:
             other = ""
         understood = f"= {other}" if other else ""
-        self._understood.setText(understood)
+        self._hint.setText(understood)
         self.setAccessibleDescription(understood)
-        self._place()
+        self._place_hint()
 
     def _other_form(self) -> str:
         """Return the quantity in the form that wasn't typed, or an empty string if that adds nothing."""
@@ -190,9 +192,9 @@ class QuantityField(QLineEdit):
         with QSignalBlocker(self):
             self.setText(text)
 
-    def _place(self) -> None:
+    def _place_hint(self) -> None:
         """Place the hint at the right end if the text doesn't reach it."""
-        label = self._understood
+        label = self._hint
         label.adjustSize()
         width = label.width() if label.text() else 0
         label.move(self.width() - width - _GAP, (self.height() - label.height()) // 2)
@@ -200,10 +202,10 @@ class QuantityField(QLineEdit):
 
 
 def _unit_of(text: str) -> str:
-    found = _UNIT.fullmatch(text)
-    return "" if found is None else found[1]
+    match = _UNIT.fullmatch(text)
+    return "" if match is None else match[1]
 
 
 def _ungrouped(text: str) -> str:
     """Remove the commas between thousands. Any other comma stays, so that `1,5 GB` is refused and not read as 15."""
-    return _GROUPED.sub(lambda found: found[0].replace(",", ""), text)
+    return _GROUPED.sub(lambda match: match[0].replace(",", ""), text)
