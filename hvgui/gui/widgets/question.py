@@ -218,16 +218,14 @@ def _forecast_panel(context: CommandContext) -> AnswerView:
 
 def _forecast_if_followed(question: RequestQuestion) -> None:
     """In a lab, the user would simply try it, and undo it."""
-    bridge = question.context.bridge
-    if bridge is None or bridge.following is None:
+    if not question.context.is_following:
         return
     from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  see above
 
     if isinstance(question.answer, ForecastPanel):
         question.answer.keeps_known = True
         question.review.forecast = question.answer
-    note = "hvgui doesn't do this on {name}. Copy its PowerShell, or rehearse it in a lab of this moment."
-    question.note.setText(tr(note, name=bridge.name))
+    question.note.setText(tr("You can copy its PowerShell, or rehearse it in a lab of this moment."))
     question.note.show()
 
 

@@ -203,7 +203,8 @@ def _press_every_button(qtbot: QtBot, dialog: QDialog) -> list[str]:
     if isinstance(dialog, DynamicMemoryDialog):
         dialog.form.maximum.value *= 2
     if isinstance(dialog, JobDialog):
-        qtbot.waitUntil(dialog.buttons.main.isEnabled)
+        qtbot.waitUntil(lambda: not dialog.job.draft.is_checking)
+        qtbot.wait_for_answers()
         qtbot.keyClick(dialog, Qt.Key.Key_Return)
     before, pressed = _open_dialogs(), []
     closing = [button for row in dialog.findChildren(BottomRow) for button in (row.main, row.cancel)]
@@ -254,7 +255,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         window.registry.give(command)
         qtbot.waitUntil(lambda: followed.bridge.time_ns == context.past.shown_ns)
         dialogs = _open_dialogs()
-        if command.is_real_step:
+        if command.as_offered(context).is_real_step:
             followed.read(1)
             qtbot.waitUntil(dialogs[0].buttons.main.isEnabled)
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview
@@ -293,7 +294,7 @@ def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     asking.close()
     delete(asking)
     question = visible_widget(followed.app, QDialog)
-    assert f"hvgui doesn't do this on {record.name}" in question.note.text()
+    assert question.buttons.reason.text() == f"Nothing is sent to {record.name}."
     press(qtbot, question)
     qtbot.waitUntil(lambda: len(followed.rehearsals) == 2)
     for path, moving in zip(followed.rehearsals, ([], [vm]), strict=True):

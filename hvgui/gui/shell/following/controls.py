@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtCore import QEvent, QObject, Qt, QTimer
 from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 
@@ -118,14 +118,18 @@ class FollowingControls(QObject):
         self.veil.setVisible(self._bridge.is_cut_off and not self._bridge.is_in_past)
 
     def _rehearse(self, rehearsal: WantedRehearsal) -> None:
-        from hvgui.gui.shell.following.rehearsing import open_rehearsal  # noqa: PLC0415  not before it is wanted
-
         if rehearsal.asks_first and rehearsal.start_ns is None:
             rehearsal_question(self._window.context, rehearsal.requests).open()
-            return
-        # A dialog that has asked for a change is about to close, and would take the question with it.
-        over = None if rehearsal.asks_first else QApplication.activeModalWidget()
-        open_rehearsal(self._bridge, self._session, rehearsal, over or self._window)
+        elif QApplication.activeModalWidget() is None:
+            self._open_rehearsal(rehearsal)
+        else:
+            # The dialog that has asked may be about to close, and would take the rehearsal's dialog with it.
+            QTimer.singleShot(0, self, partial(self._open_rehearsal, rehearsal))
+
+    def _open_rehearsal(self, rehearsal: WantedRehearsal) -> None:
+        from hvgui.gui.shell.following.rehearsing import open_rehearsal  # noqa: PLC0415  not before it is wanted
+
+        open_rehearsal(self._bridge, self._session, rehearsal, QApplication.activeModalWidget() or self._window)
 
     def _keep_folders(self) -> None:
         remember(_folders_key(self._session), self._session.arrangement)
