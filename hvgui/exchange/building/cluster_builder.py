@@ -81,10 +81,15 @@ class ClusterBuilder:
     """Adds VMs, LUNs and volumes to a cluster, and hands out their IDs and MAC addresses."""
 
     def __init__(self, base: ClusterRecord, host_addresses: Iterable[str] | None = None) -> None:
-        """`base` has the nodes and all that isn't added here. `host_addresses`: if they aren't the generated ones."""
-        self.base, self.platform = base, Platform.of(base.profile)
+        """Start from `base`, which has the nodes and everything else that isn't added here.
+
+        `host_addresses` determine the MAC address pools. The default is the addresses of generated nodes.
+        """
+        self.base = base
+        self.platform = Platform.of(base.profile)
         self.vms = {vm.id: vm for vm in base.vms}
-        self.luns, self.volumes = list(base.luns), list(base.volumes)
+        self.luns = list(base.luns)
+        self.volumes = list(base.volumes)
         generated = (node_address(row) for row in range(len(base.nodes)))
         self._macs = MacPools(generated if host_addresses is None else host_addresses)
 
@@ -98,9 +103,11 @@ class ClusterBuilder:
         """Add a VM and return it. If its state holds memory, it is as if it had been started on its owner."""
         if vm.state.holds_memory:
             processor = self.base.nodes[vm.owner].processor
-            seen = seen_with_compatibility(processor.features) if vm.processor_compatibility else processor.features
+            features = processor.features
+            if vm.processor_compatibility:
+                features = seen_with_compatibility(features)
             memory_bytes = vm.memory.settings.startup_bytes
-            vm = replace(vm, assigned_bytes=memory_bytes, seen_features=seen, booted_vendor=processor.vendor)
+            vm = replace(vm, assigned_bytes=memory_bytes, seen_features=features, booted_vendor=processor.vendor)
         self.vms[vm.id] = vm
         return vm
 
@@ -110,11 +117,13 @@ class ClusterBuilder:
 
     def disk_bytes(self) -> tuple[Counter[int], Counter[int]]:
         """Return for each volume the maximum size of the VMs' disks on it, and the size of their files."""
-        sizes, files = Counter[int](), Counter[int]()
-        for disk in (disk for vm in self.vms.values() for disk in vm.disks):
-            if disk.volume is not None:
-                sizes[disk.volume] += disk.size_bytes
-                files[disk.volume] += disk.file_bytes
+        sizes = Counter[int]()
+        files = Counter[int]()
+        for vm in self.vms.values():
+            for disk in vm.disks:
+                if disk.volume is not None:
+                    sizes[disk.volume] += disk.size_bytes
+                    files[disk.volume] += disk.file_bytes
         return sizes, files
 
     # Storage
@@ -150,7 +159,8 @@ class ClusterBuilder:
 
         Coordinators are assigned round-robin.
         """
-        nodes, files = len(self.base.nodes), self.disk_bytes()[1]
+        nodes = len(self.base.nodes)
+        files = self.disk_bytes()[1]
         for row, size in enumerate(volume_bytes):
             self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=files[row])
         if default_quorum(nodes, self.base.profile).needs_disk:
@@ -179,11 +189,13 @@ def with_pool(
         if model_of(Cluster(replace(record, vms=()))).needs_disk:
             quorum = replace(quorum, model=QuorumModel.NODE_AND_SHARE, witness_lun=None, witness_share=WITNESS_SHARE)
         freed = (
-            replace(one, use=LunUse.AVAILABLE) if one in luns and one.use is LunUse.WITNESS else one
-            for one in record.luns
+            replace(lun, use=LunUse.AVAILABLE) if lun in luns and lun.use is LunUse.WITNESS else lun
+            for lun in record.luns
         )
         record = replace(record, quorum=quorum, luns=tuple(freed))
-    name = record.sans[0].name if record.sans and record.sans[0].is_pool else f"Pool on {record.name}"
+    name = f"Pool on {record.name}"
+    if record.sans and record.sans[0].is_pool:
+        name = record.sans[0].name
     others = record.sans[1:]
     paths = tuple(path for path in record.paths if path.san != pool.san)
     record = replace(record, pool=pool, paths=paths, sans=(San(pool.san, name, GIGABIT, is_pool=True), *others))
@@ -217,7 +229,9 @@ def node_address(row: int, second_octet: int = 0) -> str:
 
 def random_guid(random: Random) -> str:
     """Return a random (version 4) GUID in Windows format, from the sample's own random generator."""
-    number = random.getrandbits(128) & ~(0xF000 << 64) & ~(0xC000 << 48) | (0x4000 << 64) | (0x8000 << 48)
+    number = random.getrandbits(128)
+    number = number & ~(0xF000 << 64) | (0x4000 << 64)  # The version.
+    number = number & ~(0xC000 << 48) | (0x8000 << 48)  # The variant.
     digits = f"{number:032x}"
     return f"{digits[:8]}-{digits[8:12]}-{digits[12:16]}-{digits[16:20]}-{digits[20:]}"
 
@@ -264,7 +278,7 @@ class MacPools:
         self._next_of_manager = _MANAGER_FIRST
 
     def take(self, host: int) -> str:
-        """A fresh address from the host's pool, or from Virtual Machine Manager's once that is empty."""
+        """Return the next address of the host's pool, or of Virtual Machine Manager's once that is empty."""
         if self._next[host] < self._end[host]:
             self._next[host] += 1
             return mac_text(self._next[host] - 1)

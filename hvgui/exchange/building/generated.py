@@ -67,10 +67,10 @@ def generate_cluster(
     if nodes < 1 or vms < 0:
         raise ValueError(f"A cluster of {nodes} nodes and {vms} VMs can't be generated.")
     random = Random(seed)
-    kinds = _kinds(vms, random)
+    kinds = _shuffled_kinds(vms, random)
     sizes = [(random.choice(kind.memory_gib) * GIB, random.choice(kind.vcpus)) for kind in kinds]
     node_records = _nodes(nodes, sizes, profile, domain)
-    owners = _owners(sizes, nodes)
+    owners = _assign_owners(sizes, nodes)
     cluster = ClusterBuilder(default_cluster(name, domain, profile, node_records, vms, link_bytes_per_second))
     machines = VmGenerator(cluster, random, default_volume_count(nodes, vms), load_factor(kinds, sizes, node_records))
     for row, (kind, size, owner) in enumerate(zip(kinds, sizes, owners, strict=True)):
@@ -80,29 +80,29 @@ def generate_cluster(
     return cluster.record()
 
 
-def _kinds(vms: int, random: Random) -> list[Workload]:
-    """Kinds in proportion to their frequency, at least one domain controller, shuffled."""
-    row = [kind for kind in WORKLOADS.values() for _ in range(kind.frequency)]
-    kinds = [row[number % len(row)] for number in range(vms)]
+def _shuffled_kinds(vms: int, random: Random) -> list[Workload]:
+    """Return a kind for each VM, in proportion to their frequency and in random order."""
+    weighted_kinds = [kind for kind in WORKLOADS.values() for _ in range(kind.frequency)]
+    kinds = [weighted_kinds[number % len(weighted_kinds)] for number in range(vms)]
     random.shuffle(kinds)
     return kinds
 
 
 def _nodes(count: int, sizes: list[tuple[int, int]], profile: Profile, domain: str) -> tuple[Node, ...]:
     """Return identical nodes that are large enough to host all VMs when one node is down."""
-    carriers = max(1, count - 1)
+    surviving_nodes = max(1, count - 1)
     memory = sum(size for size, _ in sizes)
     largest = max((size for size, _ in sizes), default=GIB)
     limits = profile.limits
     platform = Platform.of(profile)
     reserve = 2 * GIB if not platform.modern else 8 * GIB
     processor = smallest_processor(
-        -(-sum(vcpus for _, vcpus in sizes) // carriers),
+        -(-sum(vcpus for _, vcpus in sizes) // surviving_nodes),
         at_most_logical=limits.logical_processors,
         vcpus_per_logical=limits.vcpus_per_logical_processor or _STATED_RATIO,
         modern=platform.modern,
     )
-    installed = smallest_memory(memory // carriers + largest + reserve, limits.host_memory_bytes)
+    installed = smallest_memory(memory // surviving_nodes + largest + reserve, limits.host_memory_bytes)
     digits = max(2, len(str(count)))
     return tuple(
         Node(
@@ -130,13 +130,13 @@ def load_factor(kinds: list[Workload], sizes: list[tuple[int, int]], nodes: tupl
     return min(1.0, room / busiest) if busiest else 1.0
 
 
-def _owners(sizes: list[tuple[int, int]], nodes: int) -> list[NodeId]:
+def _assign_owners(sizes: list[tuple[int, int]], nodes: int) -> list[NodeId]:
     """Assign each VM to the node with the least memory assigned so far. The lower number wins a tie."""
-    given = [(0, row) for row in range(nodes)]
+    heap = [(0, row) for row in range(nodes)]
     owners: list[NodeId] = []
     for size, _ in sizes:
-        bytes_given, row = given[0]
-        heapq.heapreplace(given, (bytes_given + size, row))
+        assigned_bytes, row = heap[0]
+        heapq.heapreplace(heap, (assigned_bytes + size, row))
         owners.append(NodeId(row))
     return owners
 
@@ -145,7 +145,9 @@ class VmGenerator:
     """Adds VMs of typical kinds to a cluster. They are numbered, and share their loads, memory and guests."""
 
     def __init__(self, cluster: ClusterBuilder, random: Random, volumes: int, load_factor: float) -> None:
-        self._cluster, self._random, self._volumes = cluster, random, volumes
+        self._cluster = cluster
+        self._random = random
+        self._volumes = volumes
         self.load_factor = load_factor
         self._platform = cluster.platform
         self._dynamic = cluster.base.profile.features.dynamic_memory
@@ -153,18 +155,21 @@ class VmGenerator:
         self._memory: dict[tuple[str, int], GuestMemory] = {}
         self._loads: dict[str, tuple[Load, ...]] = {name: self._variants(kind) for name, kind in WORKLOADS.items()}
         self._clients = {name: Clients(kind.connections) for name, kind in WORKLOADS.items()}
-        self._server, self._desktop = Guest(self._platform.server), Guest(self._platform.desktop)
+        self._server = Guest(self._platform.server)
+        self._desktop = Guest(self._platform.desktop)
         self._controller = Guest(self._platform.server, is_domain_controller=True)
 
     @property
     def placed_bytes(self) -> list[int]:
         """Return the sizes of the virtual disks on each volume."""
-        return list(map(self._cluster.disk_bytes()[0].__getitem__, range(self._volumes)))
+        sizes, _ = self._cluster.disk_bytes()
+        return [sizes[volume] for volume in range(self._volumes)]
 
     @property
     def used_bytes(self) -> list[int]:
         """Return the sizes of their files."""
-        return list(map(self._cluster.disk_bytes()[1].__getitem__, range(self._volumes)))
+        _, files = self._cluster.disk_bytes()
+        return [files[volume] for volume in range(self._volumes)]
 
     def build(
         self,
@@ -185,7 +190,7 @@ class VmGenerator:
         if kind.name == "file server" and number == 1:
             clients = Clients(kind.connections, video=VideoStream())
         server = self._controller if kind.is_domain_controller else self._server
-        made = VirtualMachine(
+        record = VirtualMachine(
             id=vm,
             name=name,
             guid=random_guid(self._random),
@@ -201,7 +206,7 @@ class VmGenerator:
             clients=clients,
             priority=kind.priority,
         )
-        return self._cluster.add_vm(made)
+        return self._cluster.add_vm(record)
 
     def _variants(self, kind: Workload) -> tuple[Load, ...]:
         return tuple(
@@ -213,7 +218,8 @@ class VmGenerator:
         memory = self._memory.get((kind.name, memory_bytes))
         if memory is None:
             dynamic = self._dynamic and (kind.desktop or kind.name in ("web server", "test server"))
-            settings = MemorySettings(memory_bytes, maximum_bytes=2 * memory_bytes if dynamic else 0, dynamic=dynamic)
+            maximum_bytes = 2 * memory_bytes if dynamic else 0
+            settings = MemorySettings(memory_bytes, maximum_bytes=maximum_bytes, dynamic=dynamic)
             memory = GuestMemory(settings, regions_of(kind.regions, memory_bytes), kind.cold_zero_share)
             self._memory[kind.name, memory_bytes] = memory
         return memory
@@ -229,7 +235,7 @@ class VmGenerator:
         data = self._disk(path, self._random.choice(kind.data_gib), 0.6, volume, Controller.SCSI)
         return (system, replace(data, controller_location=self._platform.data_location))
 
-    def _disk(self, path: str, gib: int, full: float, volume: int, controller: Controller) -> VirtualDisk:
-        used = int(gib * full * self._random.uniform(0.5, 1.5) * 1024) * MIB
+    def _disk(self, path: str, gib: int, fill_share: float, volume: int, controller: Controller) -> VirtualDisk:
+        used_bytes = int(gib * fill_share * self._random.uniform(0.5, 1.5) * 1024) * MIB
         name = path.rpartition("\\")[2]
-        return VirtualDisk(name, gib * GIB, DiskKind.DYNAMIC, used, path, controller, volume=VolumeId(volume))
+        return VirtualDisk(name, gib * GIB, DiskKind.DYNAMIC, used_bytes, path, controller, volume=VolumeId(volume))

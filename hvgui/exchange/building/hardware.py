@@ -29,7 +29,8 @@ def smallest_processor(vcpus: int, *, at_most_logical: int, vcpus_per_logical: i
 
     Raises ValueError if there is none.
     """
-    for name in _LATER_SERVERS if modern else _R2_SERVERS:
+    candidates = _LATER_SERVERS if modern else _R2_SERVERS
+    for name in candidates:
         processor = PROCESSORS[name]
         if processor.logical <= at_most_logical and vcpus <= processor.logical * vcpus_per_logical:
             return processor
@@ -71,6 +72,7 @@ _GENERATIONS: tuple[tuple[str, str, str], ...] = (
     ("AMD", r"opteron.* ([28]2\d\d|[128]\d\d)\b", "opteron-2218"),
     ("AMD", r"opteron", "opteron-2356"),
 )
+"""Vendor, pattern of a processor's name, and the catalog model that stands for its generation. The first match wins."""
 
 
 def processor_vendor(manufacturer: str, model: str) -> str:
@@ -78,7 +80,9 @@ def processor_vendor(manufacturer: str, model: str) -> str:
     text = f"{manufacturer} {model}".lower()
     if "intel" in text:
         return "Intel"
-    return "AMD" if "amd" in text else manufacturer or "Intel"
+    if "amd" in text:
+        return "AMD"
+    return manufacturer or "Intel"
 
 
 def assumed_features(vendor: str, model: str) -> tuple[str, ...]:
@@ -98,6 +102,11 @@ def is_recognized(vendor: str, model: str) -> bool:
 
 
 def _generation(vendor: str, model: str) -> str | None:
-    named = next((key for key, one in PROCESSOR_MODELS.items() if one.name == model), None)
-    found = (key for maker, pattern, key in _GENERATIONS if maker == vendor and re.search(pattern, model.lower()))
-    return named or next(found, None)
+    """Return the key of the catalog model with this name, or else of the one of the same generation."""
+    for key, known_model in PROCESSOR_MODELS.items():
+        if known_model.name == model:
+            return key
+    for maker, pattern, key in _GENERATIONS:
+        if maker == vendor and re.search(pattern, model.lower()):
+            return key
+    return None

@@ -173,7 +173,9 @@ class LabPlan(msgspec.Struct, frozen=True):
     @property
     def site_names(self) -> tuple[str, ...]:
         """Return the names of the sites, or none if there is only one."""
-        return tuple(f"Site{row + 1}" for row in range(self.sites)) if self.sites > 1 else ()
+        if self.sites > 1:
+            return tuple(f"Site{row + 1}" for row in range(self.sites))
+        return ()
 
     @property
     def storage_systems(self) -> int:
@@ -183,8 +185,8 @@ class LabPlan(msgspec.Struct, frozen=True):
     def volume_of(self, vm: int, node: int) -> int:
         """Return the volume for the VM with that number. The volumes in its node's site are used round-robin."""
         first = self.site_of(node) if self.storage_per_site else 0
-        among = range(first, max(1, self.volumes), self.storage_systems)
-        return among[vm % len(among)] if among else 0
+        candidates = range(first, max(1, self.volumes), self.storage_systems)
+        return candidates[vm % len(candidates)] if candidates else 0
 
     @property
     def has_controller_vm(self) -> bool:
@@ -238,11 +240,11 @@ DIRECT = msgspec.structs.replace(HYPERCONVERGED, domain_controller=True)
 
 def typical_vm_mix(vms: int) -> tuple[VmGroup, ...]:
     """Return this many VMs in a typical mix: each kind as often as its `frequency` says."""
-    row = sorted(WORKLOADS.values(), key=lambda kind: -kind.frequency)
-    whole = sum(kind.frequency for kind in row)
-    counts = {kind.name: vms * kind.frequency // whole for kind in row}
-    left = vms - sum(counts.values())
-    for kind in row[:left]:
+    by_frequency = sorted(WORKLOADS.values(), key=lambda kind: -kind.frequency)
+    total_frequency = sum(kind.frequency for kind in by_frequency)
+    counts = {kind.name: vms * kind.frequency // total_frequency for kind in by_frequency}
+    remainder = vms - sum(counts.values())
+    for kind in by_frequency[:remainder]:
         counts[kind.name] += 1
     return tuple(VmGroup(kind.name, counts[kind.name]) for kind in WORKLOADS.values() if counts[kind.name])
 
@@ -253,13 +255,13 @@ def new_lab_command(plan: LabPlan, file: str = "lab.hvlab") -> str:
 
 
 def _options(plan: LabPlan) -> Iterator[str]:
-    usual = DIRECT if plan.is_direct else ARTICLE
+    defaults = DIRECT if plan.is_direct else ARTICLE
     if plan.is_direct:
         yield from ("--storage", plan.storage)
     for option, field in (_VALUES | (POOL_OPTIONS if plan.is_direct else SAN_OPTIONS)).items():
         value = getattr(plan, field)
-        if value != getattr(usual, field):
-            yield from (option, _written(field, value))
+        if value != getattr(defaults, field):
+            yield from (option, _format_value(field, value))
     for option, field in _SWITCHED_OFF.items():
         if not getattr(plan, field):
             yield option
@@ -269,15 +271,15 @@ def _options(plan: LabPlan) -> Iterator[str]:
         yield "--odx"
     if plan.storage_systems > 1:
         yield "--storage-per-site"
-    if plan.networks != usual.networks:
+    if plan.networks != defaults.networks:
         yield "--network"
-        yield from (_network(one) for one in plan.networks)
-    if plan.machines != usual.machines:
+        yield from (_format_network(network) for network in plan.networks)
+    if plan.machines != defaults.machines:
         yield "--vm"
         yield from (f"{group.kind}={group.count}" for group in plan.machines or (VmGroup("file server", 0),))
 
 
-def _written(field: str, value: object) -> str:
+def _format_value(field: str, value: object) -> str:
     """Format a value with a readable unit if that is exact, and otherwise in plain units."""
     if isinstance(value, enum.Enum):
         return str(value.value)
@@ -290,12 +292,14 @@ def _written(field: str, value: object) -> str:
     return repr(value) if isinstance(value, float) else str(value)
 
 
-def _speed(bytes_per_second: float) -> str:
+def _format_speed(bytes_per_second: float) -> str:
     megabits = bytes_per_second / 125_000.0
     if megabits != round(megabits):
         return repr(bytes_per_second)
-    return f"{megabits / 1000:.0f}Gbit/s" if megabits % 1000 == 0 else f"{megabits:.0f}Mbit/s"
+    if megabits % 1000 == 0:
+        return f"{megabits / 1000:.0f}Gbit/s"
+    return f"{megabits:.0f}Mbit/s"
 
 
-def _network(network: NetworkPlan) -> str:
-    return f"{network.name}={_speed(network.bytes_per_second)}:{_ROLE_NAMES[network.role]}"
+def _format_network(network: NetworkPlan) -> str:
+    return f"{network.name}={_format_speed(network.bytes_per_second)}:{_ROLE_NAMES[network.role]}"

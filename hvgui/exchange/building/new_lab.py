@@ -62,7 +62,8 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
     problems = plan_problems(plan)
     if problems:
         raise ValueError(problems[0].sentence)
-    layout, networks = layout_of(plan), _networks(plan)
+    layout = layout_of(plan)
+    networks = _networks(plan)
     cluster = ClusterBuilder(
         ClusterRecord(
             name=plan.cluster,
@@ -89,23 +90,27 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
 
 
 def _add_vms(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
-    kinds, sizes = [vm.kind for vm in layout.placed], [(vm.memory_bytes, vm.vcpus) for vm in layout.placed]
-    factor, network = load_factor(kinds, sizes, cluster.base.nodes), _client_network(cluster.base.networks)
+    kinds = [vm.kind for vm in layout.placed]
+    sizes = [(vm.memory_bytes, vm.vcpus) for vm in layout.placed]
+    factor = load_factor(kinds, sizes, cluster.base.nodes)
+    network = _client_network(cluster.base.networks)
     machines = VmGenerator(cluster, Random(plan.seed), max(1, plan.volumes), factor)
     load_by_the_clock = cache(by_the_clock)  # VMs go on sharing their loads.
     for row, placed in enumerate(layout.placed):
         owner = NodeId(placed.node)
         # The usual size of its data disk, so that volumes are as large as was planned.
-        kind, volume = replace(placed.kind, data_gib=placed.kind.data_gib[:1]), plan.volume_of(row, owner)
+        kind = replace(placed.kind, data_gib=placed.kind.data_gib[:1])
+        volume = plan.volume_of(row, owner)
         vm = machines.build(VmId(row), kind, placed.memory_bytes, placed.vcpus, owner, running=True, volume=volume)
-        vm = replace(vm, adapters=tuple(replace(one, network=network) for one in vm.adapters))
+        vm = replace(vm, adapters=tuple(replace(adapter, network=network) for adapter in vm.adapters))
         vm = replace(vm, load=load_by_the_clock(vm.load))
         if vm.clients.video is not None and not plan.video:
             vm = replace(vm, clients=replace(vm.clients, video=None))
         if placed.is_controller:
             vm = _as_domain_controller(vm, plan.domain)
         elif not plan.shared_volumes:
-            vm = _on_dedicated_lun(cluster, vm, SanId(plan.site_of(owner) if plan.storage_per_site else 0))
+            san = SanId(plan.site_of(owner) if plan.storage_per_site else 0)
+            vm = _on_dedicated_lun(cluster, vm, san)
         cluster.vms[vm.id] = vm
 
 
@@ -121,7 +126,7 @@ def _as_domain_controller(vm: VirtualMachine, domain: str) -> VirtualMachine:
 
 def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -> VirtualMachine:
     """Give a VM a dedicated LUN so that it can move alone. It is mounted in a folder, because drive letters run out."""
-    size = _stepped(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
+    size = _round_up_to_step(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
     lun = cluster.add_lun(f"LUN {vm.name}", size, LunUse.VM, vm.owner, san)
     disks = (replace(disk, path=f"C:\\VMStorage\\{vm.name}\\{disk.name}", volume=None, lun=lun) for disk in vm.disks)
     return replace(vm, disks=tuple(disks))
@@ -129,15 +134,16 @@ def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -
 
 def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
     """Add the planned volumes, which are all of one size."""
-    used, files = cluster.disk_bytes()[1], memory_files(cluster.base.profile, cluster.vms.values())
+    used = cluster.disk_bytes()[1]
+    files = memory_files(cluster.base.profile, cluster.vms.values())
     size = _volume_bytes(plan, layout)
     for row in range(plan.volumes):
-        san, used_bytes = SanId(row % plan.storage_systems), min(size, used[row] + files[VolumeId(row)])
+        san = SanId(row % plan.storage_systems)
+        used_bytes = min(size, used[row] + files[VolumeId(row)])
         node = _coordinator(plan, row, san)
         name = f"Volume{row + 1}"
-        cluster.add_volume(
-            name, lun_name_of(name) if plan.is_direct else f"LUN{row + 1}", size, node, san=san, used_bytes=used_bytes
-        )
+        lun_name = lun_name_of(name) if plan.is_direct else f"LUN{row + 1}"
+        cluster.add_volume(name, lun_name, size, node, san=san, used_bytes=used_bytes)
 
 
 def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
@@ -146,11 +152,12 @@ def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
         return plan.volume_bytes
     needed = clustered_disk_bytes(plan, layout)
     for number, vm in enumerate(layout.placed):
-        needed[plan.volume_of(number, vm.node)] += 0 if vm.is_controller else vm.memory_bytes
+        if not vm.is_controller:
+            needed[plan.volume_of(number, vm.node)] += vm.memory_bytes
     if any(needed):
-        return _stepped(max(needed))
+        return _round_up_to_step(max(needed))
     # Without VMs, leave space for the memory files of as many as the nodes can run.
-    size = _stepped(plan.nodes * plan.memory_bytes)
+    size = _round_up_to_step(plan.nodes * plan.memory_bytes)
     if plan.is_direct:
         return min(size, max(_STEP_BYTES, _usable_bytes(plan) // plan.volumes // _STEP_BYTES * _STEP_BYTES))
     return size
@@ -171,11 +178,11 @@ def drives_of(plan: LabPlan) -> tuple[Drive, ...]:
 
 def _coordinator(plan: LabPlan, volume: int, san: SanId) -> NodeId:
     """Choose a coordinator round-robin. With storage per site, only nodes in the volume's site are used."""
-    near = [node for node in range(plan.nodes) if not plan.storage_per_site or plan.site_of(node) == san]
-    return NodeId(near[volume // plan.storage_systems % len(near)])
+    candidates = [node for node in range(plan.nodes) if not plan.storage_per_site or plan.site_of(node) == san]
+    return NodeId(candidates[volume // plan.storage_systems % len(candidates)])
 
 
-def _stepped(size_bytes: int) -> int:
+def _round_up_to_step(size_bytes: int) -> int:
     return -(-size_bytes // _STEP_BYTES) * _STEP_BYTES
 
 
@@ -220,12 +227,14 @@ def _quorum(plan: LabPlan) -> QuorumSettings:
 
 def _networks(plan: LabPlan) -> tuple[Network, ...]:
     """Create networks with Windows' metrics: high with a gateway, low for cluster networks, the last one lowest."""
-    found: list[Network] = []
-    for row, one in enumerate(plan.networks):
-        first_of_clients = one.role is NetworkRole.CLUSTER_AND_CLIENT and not any(net.has_gateway for net in found)
-        metric = 10_000 if first_of_clients else 1_000 + 100 * (len(plan.networks) - 1 - row)
-        found.append(Network(NetworkId(row), one.name.strip(), one.role, first_of_clients, metric, str(subnet_of(row))))
-    return tuple(found)
+    networks: list[Network] = []
+    for row, planned in enumerate(plan.networks):
+        has_gateway = planned.role is NetworkRole.CLUSTER_AND_CLIENT and not any(net.has_gateway for net in networks)
+        metric = 10_000 if has_gateway else 1_000 + 100 * (len(plan.networks) - 1 - row)
+        networks.append(
+            Network(NetworkId(row), planned.name.strip(), planned.role, has_gateway, metric, str(subnet_of(row)))
+        )
+    return tuple(networks)
 
 
 def _client_network(networks: tuple[Network, ...]) -> NetworkId:
@@ -294,15 +303,18 @@ def can_virtualize(plan: LabPlan) -> bool:
 def planned_vms(plan: LabPlan, profile: Profile) -> list[tuple[Workload, int, int, bool]]:
     """Return each VM's kind, memory, virtual processors and whether it is the domain controller, which comes first."""
     limits = profile.limits
-    found: list[tuple[Workload, int, int, bool]] = []
+    vms: list[tuple[Workload, int, int, bool]] = []
     kinds = [CONTROLLER_KIND] if plan.has_controller_vm else []
     kinds.extend(group.kind for group in plan.machines for _ in range(group.count))
     for number, name in enumerate(kinds):
         kind = WORKLOADS[name]
-        memory = min(kind.memory_gib[0] * GIB, limits.memory_per_vm_bytes)
         is_controller = number == 0 and plan.has_controller_vm
-        found.append((kind, GIB if is_controller else memory, min(kind.vcpus[0], limits.vcpus_per_vm), is_controller))
-    return found
+        memory_bytes = min(kind.memory_gib[0] * GIB, limits.memory_per_vm_bytes)
+        if is_controller:
+            memory_bytes = GIB
+        vcpus = min(kind.vcpus[0], limits.vcpus_per_vm)
+        vms.append((kind, memory_bytes, vcpus, is_controller))
+    return vms
 
 
 @lru_cache(maxsize=8)
@@ -310,24 +322,25 @@ def layout_of(plan: LabPlan) -> LabLayout:
     """Place each VM on the node with the most free memory, and the domain controller on the first node."""
     profile = PROFILES[plan.profile]
     memory = max(0, plan.memory_bytes - default_host_reserve_bytes(plan.memory_bytes))
-    shadow = 0 if PROCESSOR_MODELS[plan.processor].slat else MIB
+    shadow_table_bytes = 0 if PROCESSOR_MODELS[plan.processor].slat else MIB
     free = [memory] * plan.nodes
     heap = [(-memory, node) for node in range(plan.nodes)]
     placed: list[PlacedVm] = []
     homeless = 0
     for kind, size, vcpus, is_controller in planned_vms(plan, profile):
         node = 0 if is_controller else heap[0][1]
-        if free[node] < size + shadow:
+        if free[node] < size + shadow_table_bytes:
             homeless += 1
             continue
-        free[node] -= size + shadow
+        free[node] -= size + shadow_table_bytes
         placed.append(PlacedVm(kind, size, vcpus, node, is_controller))
         if is_controller:
             heap[0] = (-free[0], 0)
             heapq.heapify(heap)
         else:
             heapq.heapreplace(heap, (-free[node], node))
-    vcpus_on, vms_on = Counter[int](), Counter[int]()
+    vcpus_on = Counter[int]()
+    vms_on = Counter[int]()
     for vm in placed:
         vcpus_on[vm.node] += vm.vcpus
         vms_on[vm.node] += 1
@@ -338,10 +351,11 @@ def layout_of(plan: LabPlan) -> LabLayout:
 
 
 def clustered_disk_bytes(plan: LabPlan, layout: LabLayout) -> list[int]:
-    """Bytes that virtual disks may grow to, by volume."""
+    """Return for each volume the size that its virtual disks can grow to."""
     placed = [0] * max(1, plan.volumes)
     for number, vm in enumerate(layout.placed):
-        placed[plan.volume_of(number, vm.node)] += 0 if vm.is_controller else disk_bytes(vm.kind)
+        if not vm.is_controller:
+            placed[plan.volume_of(number, vm.node)] += disk_bytes(vm.kind)
     return placed
 
 
@@ -353,34 +367,35 @@ def disk_bytes(kind: Workload) -> int:
 
 # Problems
 
-_Mistake = tuple[str, str]
+_FieldProblem = tuple[str, str]
 """The field of the plan, and what is wrong with it."""
 
 
 def plan_problems(plan: LabPlan) -> tuple[PlanProblem, ...]:
-    """Why the plan can't be carried out, in the order of its parts; empty: it can."""
-    found = [
-        *(PlanProblem(PlanPart.CLUSTER, text, field) for field, text in _cluster(plan)),
-        *(PlanProblem(PlanPart.DOMAIN, text, field) for field, text in _domain(plan)),
+    """Return why the plan can't be carried out, in the order of its parts. A valid plan has no problems."""
+    problems = [
+        *(PlanProblem(PlanPart.CLUSTER, text, field) for field, text in _cluster_problems(plan)),
+        *(PlanProblem(PlanPart.DOMAIN, text, field) for field, text in _domain_problems(plan)),
         *(PlanProblem(PlanPart.NODES, text, field) for field, text in _node_problems(plan)),
         *(PlanProblem(PlanPart.NETWORKS, text, field) for field, text in _network_problems(plan)),
-        *(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _storage(plan)),
+        *(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _storage_problems(plan)),
     ]
-    if not found:
-        found.extend(PlanProblem(PlanPart.MACHINES, text, field) for field, text in _machines(plan))
-    if not found:
-        found.extend(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _room(plan))
-    return tuple(found)
+    # VMs can only be placed in a valid cluster, and volumes can only be measured once they are placed.
+    if not problems:
+        problems.extend(PlanProblem(PlanPart.MACHINES, text, field) for field, text in _vm_problems(plan))
+    if not problems:
+        problems.extend(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _space_problems(plan))
+    return tuple(problems)
 
 
-def _cluster(plan: LabPlan) -> Iterator[_Mistake]:
+def _cluster_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     if not is_computer_name(plan.cluster):
         yield "cluster", f"'{plan.cluster[:40]}' isn't a valid cluster name. Use up to 15 letters, digits and hyphens."
     if plan.profile not in PROFILES:
         yield "profile", f"There is no platform '{plan.profile[:40]}'. Available: {', '.join(PROFILES)}."
 
 
-def _domain(plan: LabPlan) -> Iterator[_Mistake]:
+def _domain_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     profile = PROFILES.get(plan.profile)
     if not plan.domain:
         if profile is not None and profile.functional_level >= _WORKGROUPS_FROM and not plan.domain_controller:
@@ -390,20 +405,25 @@ def _domain(plan: LabPlan) -> Iterator[_Mistake]:
         yield "domain", f"'{plan.domain[:40]}' isn't a valid domain name. Enter a name such as lab.example."
 
 
-def _node_problems(plan: LabPlan) -> Iterator[_Mistake]:
+def _node_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     profile = PROFILES.get(plan.profile)
-    most = profile.limits.nodes if profile is not None else MAX_NODES
+    max_nodes = profile.limits.nodes if profile is not None else MAX_NODES
     model = PROCESSOR_MODELS.get(plan.processor)
-    if not 1 <= plan.nodes <= most:
-        yield "nodes", f"A cluster on Windows Server {plan.platform} has 1 to {most} nodes, not {plan.nodes:,}."
+    if not 1 <= plan.nodes <= max_nodes:
+        yield "nodes", f"A cluster on Windows Server {plan.platform} has 1 to {max_nodes} nodes, not {plan.nodes:,}."
     if not is_computer_name(plan.node_prefix + "01"):
         yield (
             "node_prefix",
             f"'{plan.node_prefix[:40]}' isn't a valid node prefix. Use up to 13 letters, digits and hyphens.",
         )
     if not 1 <= plan.sites <= min(MAX_SITES, max(1, plan.nodes)):
-        many = f"{plan.nodes:,} nodes can be in 1 to {min(MAX_SITES, plan.nodes)} sites, not {plan.sites:,}."
-        yield "sites", many if plan.nodes > 1 else f"One node can't be in {plan.sites:,} sites. Enter 1 site."
+        if plan.nodes > 1:
+            yield (
+                "sites",
+                f"{plan.nodes:,} nodes can be in 1 to {min(MAX_SITES, plan.nodes)} sites, not {plan.sites:,}.",
+            )
+        else:
+            yield "sites", f"One node can't be in {plan.sites:,} sites. Enter 1 site."
     elif plan.sites > 1 and profile is not None and not profile.failures.preferred_site:
         yield (
             "sites",
@@ -417,7 +437,8 @@ def _node_problems(plan: LabPlan) -> Iterator[_Mistake]:
         return
     if profile is None:
         return
-    logical, limits = model.processor(plan.sockets).logical, profile.limits
+    logical = model.processor(plan.sockets).logical
+    limits = profile.limits
     if logical > limits.most_logical_processors:
         most_logical = limits.most_logical_processors
         yield (
@@ -426,7 +447,8 @@ def _node_problems(plan: LabPlan) -> Iterator[_Mistake]:
             f"{plan.platform} supports only {most_logical:,}. Select fewer sockets or a smaller model.",
         )
     if not MIN_NODE_BYTES <= plan.memory_bytes <= limits.host_memory_bytes:
-        least, largest = format_bytes(MIN_NODE_BYTES), format_bytes(limits.host_memory_bytes)
+        least = format_bytes(MIN_NODE_BYTES)
+        largest = format_bytes(limits.host_memory_bytes)
         yield (
             "memory_bytes",
             f"A node with Windows Server {plan.platform} has {least} to {largest} of memory, not "
@@ -434,7 +456,7 @@ def _node_problems(plan: LabPlan) -> Iterator[_Mistake]:
         )
 
 
-def _network_problems(plan: LabPlan) -> Iterator[_Mistake]:
+def _network_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     if not 1 <= len(plan.networks) <= MAX_NETWORKS:
         yield "networks", f"A lab has 1 to {MAX_NETWORKS} networks, not {len(plan.networks)}."
     names = Counter(network.name.strip().casefold() for network in plan.networks)
@@ -450,7 +472,7 @@ def _network_problems(plan: LabPlan) -> Iterator[_Mistake]:
         yield "networks", "No network allows cluster communication. Set one to 'cluster only' or 'cluster and client'."
 
 
-def _storage(plan: LabPlan) -> Iterator[_Mistake]:
+def _storage_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     if plan.storage not in STORAGE_KINDS:
         yield "storage", f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
     if plan.is_direct and plan.profile in PROFILES:
@@ -473,7 +495,7 @@ def _storage(plan: LabPlan) -> Iterator[_Mistake]:
         yield "volume_bytes", "Enter a volume size between 1 GB and 1 PB."
 
 
-def _offloading_problems(plan: LabPlan, profile: Profile) -> Iterator[_Mistake]:
+def _offloading_problems(plan: LabPlan, profile: Profile) -> Iterator[_FieldProblem]:
     if plan.file_system is FileSystem.REFS and (why := why_no_refs(profile)):
         yield "file_system", f"{why} Select NTFS, or a later release."
     if plan.file_system is not None and not plan.shared_volumes:
@@ -489,7 +511,7 @@ def pool_plan_problems(plan: LabPlan, profile: Profile) -> Iterator[str]:
     return (sentence for _, sentence in _pool_problems(plan, profile))
 
 
-def _pool_problems(plan: LabPlan, profile: Profile) -> Iterator[_Mistake]:
+def _pool_problems(plan: LabPlan, profile: Profile) -> Iterator[_FieldProblem]:
     if why := pool_capacity.why_no_pool(profile, plan.nodes):
         yield "storage", why
         return
@@ -508,12 +530,12 @@ def _pool_problems(plan: LabPlan, profile: Profile) -> Iterator[_Mistake]:
         yield "cache_drives", "HDDs require a cache. Enter at least 2 cache drives per node."
     if not all(10**11 <= size <= 2 * 10**14 for size in (plan.drive_bytes, plan.cache_bytes)):
         yield "drive_bytes", "Enter a drive size between 100 GB and 200 TB."
-    of_node, of_pool = pool_capacity.max_raw_bytes(profile)
-    if plan.drives * plan.drive_bytes > min(of_node, of_pool // plan.nodes):
+    node_limit, pool_limit = pool_capacity.max_raw_bytes(profile)
+    if plan.drives * plan.drive_bytes > min(node_limit, pool_limit // plan.nodes):
         yield (
             "drives",
-            f"On Windows Server {plan.platform}, a node has up to {of_node // 10**12} TB of drives and a pool up to "
-            f"{of_pool // 10**15} PB. Use fewer or smaller drives.",
+            f"On Windows Server {plan.platform}, a node has up to {node_limit // 10**12} TB of drives and a pool up to "
+            f"{pool_limit // 10**15} PB. Use fewer or smaller drives.",
         )
     racks = [(str(plan.site_of(row)), "") for row in range(plan.nodes)]
     if plan.resiliency is not None and (why := pool_capacity.why_not_on(profile, racks, plan.resiliency)):
@@ -525,7 +547,7 @@ def _usable_bytes(plan: LabPlan) -> int:
     return pool_capacity.usable_bytes(StoragePool(drives=drives_of(plan)), resiliency)
 
 
-def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[_Mistake]:
+def _pool_space_problems(plan: LabPlan, volume_bytes: int) -> Iterator[_FieldProblem]:
     """Check that the pool holds the planned volumes and its reserve."""
     resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
     usable = _usable_bytes(plan)
@@ -538,30 +560,31 @@ def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[_Mistake]:
         )
 
 
-def _machines(plan: LabPlan) -> Iterator[_Mistake]:
+def _vm_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     unknown = [group.kind for group in plan.machines if group.kind not in WORKLOADS]
     if unknown:
         yield "machines", f"There is no virtual machine type '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
         return
-    wanted = sum(max(0, group.count) for group in plan.machines) + plan.has_controller_vm
-    most = min(MAX_VMS, PROFILES[plan.profile].limits.vms)
-    if wanted > most:
+    vm_count = sum(max(0, group.count) for group in plan.machines) + plan.has_controller_vm
+    max_vms = min(MAX_VMS, PROFILES[plan.profile].limits.vms)
+    if vm_count > max_vms:
         yield (
             "machines",
-            f"A cluster on Windows Server {plan.platform} supports up to {most:,} virtual machines, not {wanted:,}.",
+            f"A cluster on Windows Server {plan.platform} supports up to {max_vms:,} virtual machines, "
+            f"not {vm_count:,}.",
         )
         return
-    if wanted and not can_virtualize(plan):
+    if vm_count and not can_virtualize(plan):
         yield (
             "hardware_virtualisation",
             "Hyper-V can't start virtual machines because the nodes have no hardware virtualization. Turn it on, "
             "or leave out the virtual machines and the domain controller.",
         )
         return
-    yield from _places(plan, layout_of(plan))
+    yield from _placement_problems(plan, layout_of(plan))
 
 
-def _places(plan: LabPlan, layout: LabLayout) -> Iterator[_Mistake]:
+def _placement_problems(plan: LabPlan, layout: LabLayout) -> Iterator[_FieldProblem]:
     if layout.homeless:
         wanted = len(layout.placed) + layout.homeless
         verb = "doesn't" if layout.homeless == 1 else "don't"
@@ -573,12 +596,12 @@ def _places(plan: LabPlan, layout: LabLayout) -> Iterator[_Mistake]:
     limits = PROFILES[plan.profile].limits
     logical = limits.used_logical_processors(processor_of(plan).logical)
     ratio = limits.vcpus_per_logical_processor
-    most = min(limits.vcpus_per_node, ratio * logical) if ratio else limits.vcpus_per_node
-    if max(layout.vcpus) > most:
+    max_vcpus = min(limits.vcpus_per_node, ratio * logical) if ratio else limits.vcpus_per_node
+    if max(layout.vcpus) > max_vcpus:
         yield (
             "machines",
             f"A node would have {max(layout.vcpus):,} virtual processors on {logical:,} logical processors. On "
-            f"Windows Server {plan.platform}, the maximum is {most:,}. Use fewer virtual machines, more nodes or "
+            f"Windows Server {plan.platform}, the maximum is {max_vcpus:,}. Use fewer virtual machines, more nodes or "
             "larger processors.",
         )
     if max(layout.vms) > limits.running_vms_per_node:
@@ -589,10 +612,10 @@ def _places(plan: LabPlan, layout: LabLayout) -> Iterator[_Mistake]:
         )
 
 
-def _room(plan: LabPlan) -> Iterator[_Mistake]:
+def _space_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
     """Check that the volumes are large enough for their disks at maximum size."""
     if plan.is_direct:
-        yield from _pool_room(plan, _volume_bytes(plan, layout_of(plan)))
+        yield from _pool_space_problems(plan, _volume_bytes(plan, layout_of(plan)))
     if not plan.shared_volumes or not plan.volume_bytes:
         return
     needed = max(clustered_disk_bytes(plan, layout_of(plan)))
@@ -606,5 +629,5 @@ def _room(plan: LabPlan) -> Iterator[_Mistake]:
 
 
 def subnet_of(number: int) -> ipaddress.IPv4Network:
-    """The subnet of the network of that number: 10.0.0.0/16, 10.1.0.0/16, ..."""
+    """Return the subnet of the network with that number: 10.0.0.0/16, 10.1.0.0/16, ..."""
     return ipaddress.IPv4Network((f"10.{number}.0.0", 16))

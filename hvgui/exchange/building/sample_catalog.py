@@ -58,7 +58,9 @@ def sample_named(text: str) -> str | None:
 
 def sample_title(name: str) -> str:
     """Return the title of a sample, or its name if there is no such sample."""
-    return INHERITED.title if name == INHERITED.name else samples.sample_title(name)
+    if name == INHERITED.name:
+        return INHERITED.title
+    return samples.sample_title(name)
 
 
 def inherited_inventories() -> tuple[Path, ...]:

@@ -50,13 +50,15 @@ class SampleEdition(NamedTuple):
 
 
 def _with_dynamic_memory(record: ClusterRecord, _random: Random) -> ClusterRecord:
-    def changed(vm: VirtualMachine) -> VirtualMachine:
+    def with_dynamic_memory(vm: VirtualMachine) -> VirtualMachine:
+        if _DYNAMIC_TAGS.isdisjoint(vm.tags):
+            return vm
         static = vm.memory.settings
         startup_bytes = static.startup_bytes
         settings = replace(static, dynamic=True, minimum_bytes=startup_bytes // 4, maximum_bytes=2 * startup_bytes)
         return replace(vm, memory=replace(vm.memory, settings=settings))
 
-    return replace(record, vms=tuple(vm if _DYNAMIC_TAGS.isdisjoint(vm.tags) else changed(vm) for vm in record.vms))
+    return replace(record, vms=tuple(map(with_dynamic_memory, record.vms)))
 
 
 def _able_to_lose_a_site(record: ClusterRecord, _random: Random) -> ClusterRecord:

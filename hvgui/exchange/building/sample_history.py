@@ -10,9 +10,14 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import DailySeries, Readings, daily_series
 
 _DAYS = 365
-_MEMORY_GROWTH, _CPU_GROWTH, _VOLUME_GROWTH = 0.36, 0.28, 0.55
-"""What was added in the year, as a share of today's use."""
-_MEMORY_NOISE, _CPU_NOISE, _VOLUME_NOISE = 0.02, 0.08, 0.01
+# What was added in the year, as a share of today's use.
+_MEMORY_GROWTH = 0.36
+_CPU_GROWTH = 0.28
+_VOLUME_GROWTH = 0.55
+# How far a day can be from the trend, as a share of today's use.
+_MEMORY_NOISE = 0.02
+_CPU_NOISE = 0.08
+_VOLUME_NOISE = 0.01
 _SATURDAY = 5
 _WEEKEND_CPU = 0.7
 """The processor load of a weekend, as a share of a working day's."""
@@ -38,7 +43,9 @@ def _series(record: ClusterRecord, today: date, random: Random) -> Iterator[Dail
         yield daily_series("clusternode.memory.usage.guest", node.name.lower(), memory)
         percent = 100 * sum(vm.vcpus * vm.load.cpu.usual for vm in running) / node.processor.logical
         cpu = grown(percent, _CPU_GROWTH, _CPU_NOISE)
-        cpu = {day: used * _WEEKEND_CPU if day.weekday() >= _SATURDAY else used for day, used in cpu.items()}
+        for day in days:
+            if day.weekday() >= _SATURDAY:
+                cpu[day] *= _WEEKEND_CPU
         yield daily_series("clusternode.cpu.usage", node.name.lower(), cpu)
     for volume in record.volumes:
         used_bytes = grown(volume.used_bytes, _VOLUME_GROWTH, _VOLUME_NOISE)

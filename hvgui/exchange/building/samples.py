@@ -72,23 +72,25 @@ class SampleInfo(msgspec.Struct, frozen=True):
 
 
 def sample_names() -> tuple[str, ...]:
-    """The samples' names, in the order of the welcome menu."""
+    """Return the samples' names, in the order of the welcome menu."""
     return tuple(_definitions())
 
 
 def sample_infos() -> tuple[SampleInfo, ...]:
-    """Every sample with its title and description, in the order of the welcome menu."""
-    return tuple(SampleInfo(name, one.title, one.description) for name, one in _definitions().items())
+    """Return every sample with its title and description, in the order of the welcome menu."""
+    return tuple(
+        SampleInfo(name, definition.title, definition.description) for name, definition in _definitions().items()
+    )
 
 
 def sample_title(name: str) -> str:
-    """The title of a sample, or its name if there is no such sample."""
+    """Return the title of a sample, or its name if there is no such sample."""
     definition = _definition(released_name(name))
     return name if definition is None else definition.title
 
 
 def sample_named(text: str) -> str | None:
-    """The name of the sample that a person means, by its name or by its title in any case. None: there is none."""
+    """Return the name of the sample that has this name or title in any case, or None."""
     wanted = text.strip().casefold()
     if wanted in EDITIONS or wanted in _files():
         return wanted
@@ -97,16 +99,16 @@ def sample_named(text: str) -> str | None:
 
 
 def sample(name: str, seed: int = 1) -> ClusterRecord:
-    """The sample with that name or title; the same seed gives the same cluster.
+    """Build the sample with that name or title. The same seed gives the same cluster.
 
     Raises ValueError, which lists the available samples.
     """
-    found = sample_named(name) or name
-    definition = _definition(released_name(found))
+    edition = sample_named(name) or name
+    definition = _definition(released_name(edition))
     if definition is None:
         raise ValueError(f"There is no sample cluster '{name}'. Available: {', '.join(sample_names())}.")
     record = build_sample(definition, seed)
-    return as_edition(found, record, seed) if found in EDITIONS else record
+    return as_edition(edition, record, seed) if edition in EDITIONS else record
 
 
 @cache
@@ -118,8 +120,8 @@ def _files() -> dict[str, Path]:
 def _read(path: Path) -> SampleDefinition:
     try:
         return msgspec.toml.decode(path.read_bytes(), type=SampleDefinition)
-    except msgspec.DecodeError as wrong:
-        raise ValueError(f"The sample {path.name} is damaged ({wrong}). Reinstall hvgui to repair it.") from wrong
+    except msgspec.DecodeError as error:
+        raise ValueError(f"The sample {path.name} is damaged ({error}). Reinstall hvgui to repair it.") from error
 
 
 def _definition(name: str) -> SampleDefinition | None:
@@ -193,7 +195,8 @@ class PoolTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def drives_of(self, node: NodeId) -> tuple[Drive, ...]:
         """Return the drives of a node."""
-        size, cache = parse_drive_bytes(self.drive_size), parse_drive_bytes(self.cache_size)
+        size = parse_drive_bytes(self.drive_size)
+        cache = parse_drive_bytes(self.cache_size)
         return node_drives(node, self.drives, size, cache_count=self.cache_drives, cache_bytes=cache)
 
 
@@ -324,12 +327,13 @@ def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
     """
     if definition.generate is not None:
         return _generated(definition, seed)
-    return _Listed(replace(definition, vm=tuple(_single_vms(definition))), seed).record()
+    return _ListedSampleBuilder(replace(definition, vm=tuple(_single_vms(definition))), seed).record()
 
 
 def _single_vms(definition: SampleDefinition) -> Iterator[VmTable]:
     """Return a table for each VM, also for those that are only counted."""
-    nodes, volumes = [one.name for one in definition.node], [one.name for one in definition.volume]
+    nodes = [node.name for node in definition.node]
+    volumes = [volume.name for volume in definition.volume]
     for table in definition.vm:
         if not table.count:
             yield table
@@ -354,20 +358,20 @@ def _generated(definition: SampleDefinition, seed: int) -> ClusterRecord:
     )
 
 
-class _Listed:
+class _ListedSampleBuilder:
     """Turns a definition that lists its nodes and VMs into records."""
 
     def __init__(self, definition: SampleDefinition, seed: int) -> None:
         self._definition = definition
         self._random = Random(seed)
-        sans = definition.san
-        self._san_tables = sans if isinstance(sans, tuple) else () if sans is None else (sans,)
+        sans = () if definition.san is None else definition.san
+        self._san_tables = sans if isinstance(sans, tuple) else (sans,)
         nodes = tuple(self._node(row, table) for row, table in enumerate(definition.node))
         self._node_ids = {node.name: node.id for node in nodes}
         self._network_ids = {table.name: NetworkId(row) for row, table in enumerate(definition.network)}
         self._volume_ids = {table.name: VolumeId(row) for row, table in enumerate(definition.volume)}
-        alone = (table.name for table in definition.vm if table.own_lun)
-        self._lun_ids = {name: LunId(row) for row, name in enumerate(alone, start=len(definition.volume))}
+        vms_with_lun = (table.name for table in definition.vm if table.own_lun)
+        self._lun_ids = {name: LunId(row) for row, name in enumerate(vms_with_lun, start=len(definition.volume))}
         base = ClusterRecord(
             name=definition.cluster,
             domain=definition.domain,
@@ -375,8 +379,8 @@ class _Listed:
             nodes=nodes,
             sans=self._sans(),
             networks=tuple(
-                Network(NetworkId(row), one.name, _ROLES[one.role], one.gateway, one.metric, one.address)
-                for row, one in enumerate(definition.network)
+                Network(NetworkId(row), table.name, _ROLES[table.role], table.gateway, table.metric, table.address)
+                for row, table in enumerate(definition.network)
             ),
             links=self._links(),
             surroundings=self._surroundings(),
@@ -397,14 +401,14 @@ class _Listed:
     def _surroundings(self) -> LabSurroundings:
         definition = self._definition
         machines = (
-            OutsideMachine(one.name, one.role, self._network(one.network, one.name), one.address)
-            for one in definition.machine
+            OutsideMachine(table.name, table.role, self._network(table.network, table.name), table.address)
+            for table in definition.machine
         )
         return LabSurroundings(definition.switch, tuple(machines))
 
-    def _network(self, name: str, of: str) -> NetworkId:
+    def _network(self, name: str, referrer: str) -> NetworkId:
         if name not in self._network_ids:
-            raise ValueError(f"{of}: there is no network '{name}' in this sample")
+            raise ValueError(f"{referrer}: there is no network '{name}' in this sample")
         return self._network_ids[name]
 
     def _node(self, row: int, table: NodeTable) -> Node:
@@ -435,26 +439,34 @@ class _Listed:
         return tuple(self._san(SanId(row), table) for row, table in enumerate(self._san_tables))
 
     def _san(self, san: SanId, table: SanTable) -> San:
-        rate, latency = parse_rate(table.rate), parse_duration(table.latency)
-        made = San(san, table.name, rate, table.iops, latency, site=table.site)
-        return replace(made, network=self._network(table.network, table.name)) if table.network else made
+        rate = parse_rate(table.rate)
+        latency = parse_duration(table.latency)
+        record = San(san, table.name, rate, table.iops, latency, site=table.site)
+        if table.network:
+            return replace(record, network=self._network(table.network, table.name))
+        return record
 
     def _san_of(self, table: VolumeTable) -> SanId:
-        names = [one.name for one in self._san_tables]
+        names = [san.name for san in self._san_tables]
         if table.san and table.san not in names:
             raise ValueError(f"{table.name}: there is no SAN '{table.san}' in this sample")
         return SanId(names.index(table.san) if table.san else 0)
 
     def _add_storage(self) -> None:
-        cluster, used = self._cluster, self._cluster.disk_bytes()[1]
+        cluster = self._cluster
+        used = self._cluster.disk_bytes()[1]
         pool = self._definition.pool
         for row, table in enumerate(self._definition.volume):
-            size, node = parse_bytes(table.size), self._owner(table.coordinator, table.name)
+            size = parse_bytes(table.size)
+            node = self._owner(table.coordinator, table.name)
             lun = f"LUN{row + 1}" if pool is None else lun_name_of(table.name)
             cluster.add_volume(table.name, lun, size, node, san=self._san_of(table), used_bytes=used[row])
         for vm in self._definition.vm:
             if vm.own_lun:
-                size = sum(parse_bytes(one) for one in (vm.system_disk, vm.data_disk) if one) + _SPARE_BYTES
+                size = (
+                    sum(parse_bytes(disk_size) for disk_size in (vm.system_disk, vm.data_disk) if disk_size)
+                    + _SPARE_BYTES
+                )
                 cluster.add_lun(f"LUN {vm.name}", size, LunUse.VM, self._owner(vm.owner, vm.name))
         for spare in self._definition.lun:
             cluster.add_lun(spare.name, parse_bytes(spare.size), LunUse.AVAILABLE, NodeId(0))
@@ -474,9 +486,9 @@ class _Listed:
                 )
         return tuple(links)
 
-    def _owner(self, node: str, of: str) -> NodeId:
+    def _owner(self, node: str, referrer: str) -> NodeId:
         if node not in self._node_ids:
-            raise ValueError(f"{of}: the node '{node}' isn't in this sample")
+            raise ValueError(f"{referrer}: the node '{node}' isn't in this sample")
         return self._node_ids[node]
 
     def _vm(self, vm: VmId, table: VmTable) -> VirtualMachine:
@@ -484,7 +496,9 @@ class _Listed:
         owner = self._owner(table.owner, table.name)
         memory_bytes = parse_bytes(table.memory)
         system = self._platform.desktop if kind.desktop else self._platform.server
-        possible = table.possible_owners
+        possible_owners = None
+        if table.possible_owners is not None:
+            possible_owners = tuple(self._owner(node, table.name) for node in table.possible_owners)
         return VirtualMachine(
             id=vm,
             name=table.name,
@@ -504,7 +518,7 @@ class _Listed:
             clients=_clients(table, kind),
             processor_compatibility=table.processor_compatibility,
             preferred_owners=tuple(self._owner(node, table.name) for node in table.preferred_owners),
-            possible_owners=None if possible is None else tuple(self._owner(node, table.name) for node in possible),
+            possible_owners=possible_owners,
             anti_affinity=table.anti_affinity,
             priority=Priority[table.priority.upper()] if table.priority else kind.priority,
             highly_available=table.clustered,
@@ -517,8 +531,8 @@ class _Listed:
         load = kind.load(self._random.uniform(-3600.0, 3600.0), table.cpu_factor)
         if table.is_steady:
             load = _steady(load)
-        written = {"cpu": table.cpu, "memory": table.memory_demand}
-        return replace(load, **{name: curve for name, curve in written.items() if curve is not None})
+        overrides = {"cpu": table.cpu, "memory": table.memory_demand}
+        return replace(load, **{name: curve for name, curve in overrides.items() if curve is not None})
 
     def _disks(self, table: VmTable, owner: NodeId) -> tuple[VirtualDisk, ...]:
         system = self._disk(table, owner, f"{table.name}", table.system_disk, self._platform.system_controller)
@@ -597,4 +611,6 @@ def _clients(table: VmTable, kind: Workload) -> Clients:
     video = None
     if table.video is not None:
         video = VideoStream(parse_rate(table.video.rate), parse_duration(table.video.buffer))
-    return Clients(connections if table.state is VmState.RUNNING else 0, table.guest_cluster, video)
+    if table.state is not VmState.RUNNING:
+        connections = 0
+    return Clients(connections, table.guest_cluster, video)

@@ -42,7 +42,9 @@ class KnownGuest(msgspec.Struct, frozen=True):
     @property
     def usual_cpu(self) -> float:
         """Return the processor share assumed for the guest's load. Even idle guests get a small load."""
-        return USUAL_CPU if self.cpu_share is None else min(1.0, max(0.01, self.cpu_share))
+        if self.cpu_share is None:
+            return USUAL_CPU
+        return min(1.0, max(0.01, self.cpu_share))
 
 
 def assumed_regions(guest: KnownGuest) -> tuple[MemoryRegion, ...]:
