@@ -19,11 +19,15 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
 
-IDE, SCSI = "83f8638b-8dca-4152-9eda-2ca8b33039b4", "d422512d-2bf2-4752-809d-7b82b5fcb1b4"
+IDE = "83f8638b-8dca-4152-9eda-2ca8b33039b4"
+SCSI = "d422512d-2bf2-4752-809d-7b82b5fcb1b4"
 """Device IDs, which are the same on every Hyper-V host."""
-ADAPTER, LEGACY_ADAPTER = "2fc216b0-d2e2-4967-9b6d-b8a5c9ca2778", "60a5e8bf-2ce9-4b8b-8f08-c4e2e0e9f6a1"
+ADAPTER = "2fc216b0-d2e2-4967-9b6d-b8a5c9ca2778"
+LEGACY_ADAPTER = "60a5e8bf-2ce9-4b8b-8f08-c4e2e0e9f6a1"
 """Devices in the manifest. The second ID is our own, because we found no source for it."""
-HVGUI, RECORD = "hvgui", "record"
+HVGUI = "hvgui"
+RECORD = "record"
+"""The element that only hvgui reads, and its child that holds the VM's record."""
 _VERSION = 1280
 _HUNDRED_PERCENT = 100_000
 
@@ -46,31 +50,31 @@ class ConfigurationContext(msgspec.Struct, frozen=True):
     """hvgui's own part, for the VM's own configuration."""
 
 
-def configuration_xml(vm: VirtualMachine, around: ConfigurationContext) -> bytes:
+def configuration_xml(vm: VirtualMachine, context: ConfigurationContext) -> bytes:
     """Return the configuration file of a VM."""
     properties: dict[str, str | int | bool] = {
         "type_id": "Virtual Machines",
         "highly_available": vm.highly_available,
     }
-    return _xml(vm, vm.guid, vm.name, properties, around)
+    return _xml(vm, vm.guid, vm.name, properties, context)
 
 
-def snapshot_xml(vm: VirtualMachine, one: Snapshot, around: ConfigurationContext) -> bytes:
+def snapshot_xml(vm: VirtualMachine, snapshot: Snapshot, context: ConfigurationContext) -> bytes:
     """Return the configuration file of a snapshot, with the settings that the VM had at that time."""
     before = msgspec.structs.replace(
         vm,
-        disks=one.disks,
-        vcpus=one.vcpus,
-        memory=one.memory,
-        processor_compatibility=one.processor_compatibility,
+        disks=snapshot.disks,
+        vcpus=snapshot.vcpus,
+        memory=snapshot.memory,
+        processor_compatibility=snapshot.processor_compatibility,
     )
     properties: dict[str, str | int | bool] = {
         "type_id": "Snapshots",
-        "parent_instance_guid": snapshot_guid(vm, one.parent) if one.parent else "",
+        "parent_instance_guid": snapshot_guid(vm, snapshot.parent) if snapshot.parent else "",
         "virtual_system": vm.guid.upper(),
-        "snapshot_number": one.id,
+        "snapshot_number": snapshot.id,
     }
-    return _xml(before, snapshot_guid(vm, one.id), one.name, properties, around)
+    return _xml(before, snapshot_guid(vm, snapshot.id), snapshot.name, properties, context)
 
 
 def snapshot_guid(vm: VirtualMachine, number: int) -> str:
@@ -79,63 +83,70 @@ def snapshot_guid(vm: VirtualMachine, number: int) -> str:
 
 
 def _xml(
-    vm: VirtualMachine, guid: str, name: str, more: dict[str, str | int | bool], around: ConfigurationContext
+    vm: VirtualMachine,
+    guid: str,
+    name: str,
+    extra_properties: dict[str, str | int | bool],
+    context: ConfigurationContext,
 ) -> bytes:
     root = ElementTree.Element("configuration")
     properties = ElementTree.SubElement(root, "properties")
-    leaves = {"global_id": guid.upper(), "name": name, "notes": vm.notes, "version": _version(vm), **more}
-    for key, value in {**leaves, "disk_merge_pending": around.merges}.items():
-        _leaf(properties, key, value)
+    leaves = {"global_id": guid.upper(), "name": name, "notes": vm.notes, "version": _version(vm), **extra_properties}
+    for key, value in {**leaves, "disk_merge_pending": context.merges}.items():
+        _add_leaf(properties, key, value)
     settings = ElementTree.SubElement(root, "settings")
-    _leaf(ElementTree.SubElement(settings, "global"), "logical_id", vm.guid.upper())
-    _memory(settings, vm.memory)
-    _processors(settings, vm)
-    _manifest(root, vm)
-    _guest(root, vm, around.record)
-    _drives(root, vm, around.places)
+    _add_leaf(ElementTree.SubElement(settings, "global"), "logical_id", vm.guid.upper())
+    _add_memory(settings, vm.memory)
+    _add_processors(settings, vm)
+    _add_manifest(root, vm)
+    _add_guest(root, vm, context.record)
+    _add_drives(root, vm, context.places)
     for number, adapter in enumerate(vm.adapters):
-        _adapter(root, _adapter_id(vm, number), adapter, around.networks)
+        _add_adapter(root, _adapter_id(vm, number), adapter, context.networks)
     ElementTree.indent(root)
     text = ElementTree.tostring(root, encoding="unicode")
-    return (
-        ("\ufeff" + '<?xml version="1.0" encoding="UTF-16"?>\n' + text + "\n").replace("\n", "\r\n").encode("utf-16-le")
-    )
+    document = '\ufeff<?xml version="1.0" encoding="UTF-16"?>\n' + text + "\n"
+    return document.replace("\n", "\r\n").encode("utf-16-le")
 
 
 def _version(vm: VirtualMachine) -> int:
     """Return the configuration version as it is stored in files: 8.3 is 0x803."""
-    whole, tenths = divmod(round(vm.version * 10), 10)
-    return 256 * whole + tenths if vm.version else _VERSION
+    major, minor = divmod(round(vm.version * 10), 10)
+    return 256 * major + minor if vm.version else _VERSION
 
 
-def _leaf(parent: ElementTree.Element, name: str, value: str | int | bool) -> None:
-    kind = "bool" if isinstance(value, bool) else "integer" if isinstance(value, int) else "string"
+def _add_leaf(parent: ElementTree.Element, name: str, value: str | int | bool) -> None:
+    if isinstance(value, bool):
+        kind = "bool"
+    elif isinstance(value, int):
+        kind = "integer"
+    else:
+        kind = "string"
     leaf = ElementTree.SubElement(parent, name, {"type": kind})
-    text = str(value) if kind != "bool" else ("True" if value else "False")
-    leaf.text = "".join(letter for letter in text if letter in "\t\n\r" or _may_stand(ord(letter)))
+    leaf.text = "".join(letter for letter in str(value) if letter in "\t\n\r" or _is_xml_character(ord(letter)))
 
 
-def _may_stand(code: int) -> bool:
+def _is_xml_character(code: int) -> bool:
     """Return whether XML 1.0 allows a character."""
     return 0x20 <= code <= 0xD7FF or 0xE000 <= code <= 0xFFFD or code >= 0x10000
 
 
-def _memory(settings: ElementTree.Element, memory: GuestMemory) -> None:
+def _add_memory(settings: ElementTree.Element, memory: GuestMemory) -> None:
     """Write the memory settings in MB: startup memory, minimum and maximum."""
     bank = ElementTree.SubElement(ElementTree.SubElement(settings, "memory"), "bank")
-    asked = memory.settings
+    configured = memory.settings
     for name, value in (
-        ("size", asked.startup_bytes // MIB),
-        ("reservation", asked.least_bytes // MIB),
-        ("limit", asked.most_bytes // MIB),
-        ("dynamic_memory_enabled", asked.dynamic),
-        ("priority", asked.weight),
-        ("target_memory_buffer", asked.buffer_percent),
+        ("size", configured.startup_bytes // MIB),
+        ("reservation", configured.least_bytes // MIB),
+        ("limit", configured.most_bytes // MIB),
+        ("dynamic_memory_enabled", configured.dynamic),
+        ("priority", configured.weight),
+        ("target_memory_buffer", configured.buffer_percent),
     ):
-        _leaf(bank, name, value)
+        _add_leaf(bank, name, value)
 
 
-def _processors(settings: ElementTree.Element, vm: VirtualMachine) -> None:
+def _add_processors(settings: ElementTree.Element, vm: VirtualMachine) -> None:
     processors = ElementTree.SubElement(settings, "processors")
     for name, value in (
         ("count", vm.vcpus),
@@ -143,14 +154,17 @@ def _processors(settings: ElementTree.Element, vm: VirtualMachine) -> None:
         ("reservation", vm.scheduling.reserve_percent * _HUNDRED_PERCENT // 100),
         ("weight", vm.scheduling.weight),
     ):
-        _leaf(processors, name, value)
-    _leaf(ElementTree.SubElement(processors, "features"), "limit", vm.processor_compatibility)
+        _add_leaf(processors, name, value)
+    _add_leaf(ElementTree.SubElement(processors, "features"), "limit", vm.processor_compatibility)
 
 
-def _manifest(root: ElementTree.Element, vm: VirtualMachine) -> None:
+def _add_manifest(root: ElementTree.Element, vm: VirtualMachine) -> None:
     """Write the controllers and network adapters of the VM."""
-    devices = [(IDE, IDE, "Emulated IDE Controller")] if vm.generation == 1 else []
-    devices += [(SCSI, SCSI, "Synthetic SCSI Controller")] if vm.scsi_controller_count else []
+    devices = []
+    if vm.generation == 1:
+        devices.append((IDE, IDE, "Emulated IDE Controller"))
+    if vm.scsi_controller_count:
+        devices.append((SCSI, SCSI, "Synthetic SCSI Controller"))
     for number, adapter in enumerate(vm.adapters):
         kind, name = (LEGACY_ADAPTER, "Emulated") if adapter.legacy else (ADAPTER, "Synthetic")
         devices.append((kind, _adapter_id(vm, number), f"{name} Ethernet Port"))
@@ -158,21 +172,21 @@ def _manifest(root: ElementTree.Element, vm: VirtualMachine) -> None:
     for number, (device, instance, name) in enumerate(devices, start=1):
         entry = ElementTree.SubElement(manifest, f"vdev{number:03d}")
         for key, value in (("device", device), ("instance", instance), ("name", name)):
-            _leaf(entry, key, value)
-    _leaf(manifest, "size", len(devices))
+            _add_leaf(entry, key, value)
+    _add_leaf(manifest, "size", len(devices))
 
 
-def _guest(root: ElementTree.Element, vm: VirtualMachine, record: str) -> None:
+def _add_guest(root: ElementTree.Element, vm: VirtualMachine, record: str) -> None:
     """Write the part of the configuration that only hvgui reads."""
     guest = ElementTree.SubElement(root, HVGUI)
-    _leaf(guest, "guest_system", vm.guest.system)
-    _leaf(guest, "integration_components", vm.guest.integration_components)
-    _leaf(guest, "generation", vm.generation)
+    _add_leaf(guest, "guest_system", vm.guest.system)
+    _add_leaf(guest, "integration_components", vm.guest.integration_components)
+    _add_leaf(guest, "generation", vm.generation)
     if record:
-        _leaf(guest, RECORD, record)
+        _add_leaf(guest, RECORD, record)
 
 
-def _drives(root: ElementTree.Element, vm: VirtualMachine, places: dict[str, str]) -> None:
+def _add_drives(root: ElementTree.Element, vm: VirtualMachine, places: dict[str, str]) -> None:
     buses = {Controller.IDE: 2, Controller.SCSI: vm.scsi_controller_count}
     for bus, name in ((Controller.IDE, IDE), (Controller.SCSI, SCSI)):
         device = ElementTree.SubElement(root, f"_{name}_")
@@ -182,23 +196,26 @@ def _drives(root: ElementTree.Element, vm: VirtualMachine, places: dict[str, str
                 if (disk.controller, disk.controller_number) == (bus, number):
                     drive = ElementTree.SubElement(controller, f"drive{disk.controller_location}")
                     place = places.get(file_key(disk), disk.path)
-                    _leaf(drive, "pathname", place.replace("/", "\\"))
-                    _leaf(drive, "type", "PHYSICAL" if disk.kind is DiskKind.PHYSICAL else "VHD")
+                    _add_leaf(drive, "pathname", place.replace("/", "\\"))
+                    _add_leaf(drive, "type", "PHYSICAL" if disk.kind is DiskKind.PHYSICAL else "VHD")
 
 
 def _adapter_id(vm: VirtualMachine, number: int) -> str:
     return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid.lower()} adapter {number}"))
 
 
-def _adapter(root: ElementTree.Element, identity: str, adapter: NetworkAdapter, networks: dict[int, str]) -> None:
+def _add_adapter(root: ElementTree.Element, identity: str, adapter: NetworkAdapter, networks: dict[int, str]) -> None:
     device = ElementTree.SubElement(root, f"_{identity}_")
+    switch = adapter.switch or ""
+    if not switch and adapter.network is not None:
+        switch = networks.get(adapter.network, "")
     for name, value in (
         ("FriendlyName", adapter.name),
         ("MacAddress", adapter.mac),
         ("IsLegacy", adapter.legacy),
-        ("SwitchName", adapter.switch or ("" if adapter.network is None else networks.get(adapter.network, ""))),
+        ("SwitchName", switch),
     ):
-        _leaf(device, name, value)
+        _add_leaf(device, name, value)
 
 
 class ExportedFile(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -239,34 +256,40 @@ def exported_vm(
     cluster: Cluster, vm: VirtualMachine, places: dict[str, str], *, configuration_only: bool
 ) -> ExportedVm:
     """Return a VM's record as it is written to the file. `places` is indexed by `file_key`."""
-    frozen = [disk for one in vm.snapshots for disk in one.disks]
-    files = {file_key(disk): _kept_file(cluster, disk, places) for disk in (*frozen, *vm.disks)}
-    names, networks = _node_names(cluster), cluster.networks
+    snapshot_disks = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+    files = {file_key(disk): _exported_file(cluster, disk, places) for disk in (*snapshot_disks, *vm.disks)}
+    names = _node_names(cluster)
+    networks = cluster.networks
+    possible_owners = None
+    if vm.possible_owners is not None:
+        possible_owners = tuple(names[node] for node in vm.possible_owners if node in names)
     return ExportedVm(
         format=FORMAT,
         machine=without_cluster_references(vm),
         owner=names.get(vm.owner, ""),
         preferred_owners=tuple(names[node] for node in vm.preferred_owners if node in names),
-        possible_owners=None
-        if vm.possible_owners is None
-        else tuple(names[node] for node in vm.possible_owners if node in names),
-        migration_networks=tuple(networks[one].name for one in vm.migration_networks if one in networks),
+        possible_owners=possible_owners,
+        migration_networks=tuple(networks[network].name for network in vm.migration_networks if network in networks),
         networks=_network_names(cluster, vm.adapters),
         files=tuple(files.values()),
         configuration_only=configuration_only,
         held_networks=tuple(
-            _network_names(cluster, () if one.held is None else one.held.adapters) for one in vm.snapshots
+            _network_names(cluster, () if snapshot.held is None else snapshot.held.adapters)
+            for snapshot in vm.snapshots
         ),
     )
 
 
 def _network_names(cluster: Cluster, adapters: tuple[NetworkAdapter, ...]) -> tuple[str, ...]:
     """Return the name of each adapter's network, or an empty text if it has none."""
-    found = (None if one.network is None else cluster.networks.get(one.network) for one in adapters)
-    return tuple("" if network is None else network.name for network in found)
+    names = []
+    for adapter in adapters:
+        network = None if adapter.network is None else cluster.networks.get(adapter.network)
+        names.append("" if network is None else network.name)
+    return tuple(names)
 
 
-def _kept_file(cluster: Cluster, disk: VirtualDisk, places: dict[str, str]) -> ExportedFile:
+def _exported_file(cluster: Cluster, disk: VirtualDisk, places: dict[str, str]) -> ExportedFile:
     home = ""
     if disk.volume is not None:
         home = cluster.volumes[disk.volume].name
@@ -290,7 +313,7 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
         task=None,
         disks=_unbound_disks(vm.disks),
         adapters=_unbound_adapters(vm.adapters),
-        snapshots=tuple(_unbound_snapshot(one) for one in vm.snapshots),
+        snapshots=tuple(_unbound_snapshot(snapshot) for snapshot in vm.snapshots),
         preferred_owners=(),
         possible_owners=None,
         migration_networks=(),
@@ -306,22 +329,22 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
     )
 
 
-def _unbound_snapshot(one: Snapshot) -> Snapshot:
-    held = None if one.held is None else replace(one.held, adapters=_unbound_adapters(one.held.adapters))
-    return replace(one, disks=_unbound_disks(one.disks), held=held)
+def _unbound_snapshot(snapshot: Snapshot) -> Snapshot:
+    held = None if snapshot.held is None else replace(snapshot.held, adapters=_unbound_adapters(snapshot.held.adapters))
+    return replace(snapshot, disks=_unbound_disks(snapshot.disks), held=held)
 
 
 def _unbound_adapters(adapters: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
-    return tuple(replace(one, network=None) for one in adapters)
+    return tuple(replace(adapter, network=None) for adapter in adapters)
 
 
 def _unbound_disks(disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
     return tuple(replace(disk, volume=None, lun=None, local_node=None) for disk in disks)
 
 
-def encode_exported_vm(kept: ExportedVm) -> str:
+def encode_exported_vm(exported: ExportedVm) -> str:
     """Return the record as ASCII text, because XML doesn't allow all characters that JSON can contain."""
-    return json.dumps(msgspec.to_builtins(kept), separators=(",", ":"), ensure_ascii=True)
+    return json.dumps(msgspec.to_builtins(exported), separators=(",", ":"), ensure_ascii=True)
 
 
 def decode_exported_vm(text: str) -> ExportedVm:
@@ -329,11 +352,11 @@ def decode_exported_vm(text: str) -> ExportedVm:
     if len(text) > MAX_TEXT:
         raise ValueError(f"it has {len(text):,} characters, which is too long for a VM")
     try:
-        kept = msgspec.json.decode(text, type=ExportedVm)
+        exported = msgspec.json.decode(text, type=ExportedVm)
     except (msgspec.DecodeError, RecursionError) as error:
         raise ValueError(f"it isn't valid ({error})") from None
-    if kept.format != FORMAT:
+    if exported.format != FORMAT:
         raise ValueError(
-            f"it has format version {kept.format}, but this version of hvgui supports only version {FORMAT}"
+            f"it has format version {exported.format}, but this version of hvgui supports only version {FORMAT}"
         )
-    return kept
+    return exported

@@ -30,7 +30,9 @@ from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, MAX_BYTES, SECTOR_BYTES
 from hvgui.requests.core.problems import busy_problem
 from hvgui.requests.vms.import_and_clone import export_problem
 
-DISKS, SNAPSHOTS, MACHINES = "Virtual Hard Disks", "Snapshots", "Virtual Machines"
+DISKS = "Virtual Hard Disks"
+SNAPSHOTS = "Snapshots"
+MACHINES = "Virtual Machines"
 """The folders of an export, named as in Hyper-V."""
 _NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
 _NAME_BYTES = 200
@@ -40,9 +42,10 @@ _TABLES_BYTES = 4 * 1024 * 1024
 """Headers, log and tables of a disk file, as a VHDX has them. A VHD needs less."""
 
 PIECE_BYTES = 4096
-_OURS = uuid.uuid5(uuid.NAMESPACE_DNS, "exports.hvgui")
+_ID_NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "exports.hvgui")
 _GOLDEN = (math.sqrt(5) - 1) / 2
-_FIRST_SECONDS, _SPAN_SECONDS = 315_532_800, 126_230_400
+_FIRST_SECONDS = 315_532_800
+_SPAN_SECONDS = 126_230_400
 """File time stamps fall between 2010 and 2013, the years of the platform, and count from the format's epoch."""
 
 
@@ -73,11 +76,13 @@ class ExportPlan(msgspec.Struct, frozen=True):
     @property
     def has_disk_data(self) -> bool:
         """Whether the disk files would be smaller as empty dynamic disks."""
-        return any(one.disk.file_bytes or one.disk.kind is DiskKind.FIXED for one in self.disks)
+        return any(planned.disk.file_bytes or planned.disk.kind is DiskKind.FIXED for planned in self.disks)
 
     def needed_bytes(self, *, has_holes: bool) -> int:
         """Return about how much space the export takes on a drive that can or can't store sparse files."""
-        return self.written_bytes + (0 if has_holes else self.shown_bytes + len(self.disks) * _TABLES_BYTES)
+        if has_holes:
+            return self.written_bytes
+        return self.written_bytes + self.shown_bytes + len(self.disks) * _TABLES_BYTES
 
 
 def plan_export(
@@ -89,40 +94,43 @@ def plan_export(
     off when it is imported.
     """
     vm = cluster.vms[vm_id]
-    found = export_problem(cluster, vm)
-    if found is None and vm.task is not None:
-        found = busy_problem(cluster, vm, vm.task)
-    if found is not None:
-        raise VhdError(str(found).replace("Can't", "can't", 1).rstrip("."))
+    problem = export_problem(cluster, vm)
+    if problem is None and vm.task is not None:
+        problem = busy_problem(cluster, vm, vm.task)
+    if problem is not None:
+        raise VhdError(str(problem).replace("Can't", "can't", 1).rstrip("."))
     vm = replace(vm, version=version_of(cluster, vm))
     if vm.state.holds_memory:
         vm = replace(vm, state=VmState.OFF, assigned_bytes=0, saved_bytes=0, seen_features=(), booted_vendor="")
     if dynamic_disks:
-        snapshots = tuple(replace(one, disks=_emptied(one.disks, vm.guid)) for one in vm.snapshots)
+        snapshots = tuple(replace(snapshot, disks=_emptied(snapshot.disks, vm.guid)) for snapshot in vm.snapshots)
         vm = replace(vm, disks=_emptied(vm.disks, vm.guid), snapshots=snapshots)
     disks = () if configuration_only else _disks(vm)
-    places = {file_key(one.disk): one.place for one in disks}
-    shown = sum(one.disk.size_bytes if one.disk.kind is DiskKind.FIXED else one.disk.file_bytes for one in disks)
-    memories = vm.saved_bytes + sum(one.memory_bytes for one in vm.snapshots)
+    places = {file_key(planned.disk): planned.place for planned in disks}
+    disk_bytes = sum(_apparent_bytes(planned.disk) for planned in disks)
+    memory_bytes = vm.saved_bytes + sum(snapshot.memory_bytes for snapshot in vm.snapshots)
     return ExportPlan(
         vm=vm,
         folder=safe_file_name(vm.name),
         disks=disks,
         around=ConfigurationContext(
             places=places,
-            networks={int(one.id): one.name for one in cluster.networks.values()},
-            merges=any(one.is_deleted for one in vm.snapshots),
+            networks={int(network.id): network.name for network in cluster.networks.values()},
+            merges=any(snapshot.is_deleted for snapshot in vm.snapshots),
             record=encode_exported_vm(exported_vm(cluster, vm, places, configuration_only=configuration_only)),
         ),
         configuration_only=configuration_only,
-        shown_bytes=shown + (0 if configuration_only else memories),
-        written_bytes=sum(_written_bytes(one.disk) for one in disks) + _CONFIGURATION_BYTES * (1 + len(vm.snapshots)),
+        shown_bytes=disk_bytes + (0 if configuration_only else memory_bytes),
+        written_bytes=sum(_written_bytes(planned.disk) for planned in disks)
+        + _CONFIGURATION_BYTES * (1 + len(vm.snapshots)),
     )
 
 
 def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ...]:
-    """Return the disks as files that grow and have no blocks yet. With its blocks, a dynamic disk would be no smaller
-    than a fixed one. They get marks of their own, because their files differ from the full ones."""
+    """Return the disks as empty dynamic disks. With its blocks, a dynamic disk would be no smaller than a fixed one.
+
+    They get marks of their own, because their files differ from the full ones.
+    """
     return tuple(
         replace(
             disk,
@@ -135,6 +143,10 @@ def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ..
     )
 
 
+def _apparent_bytes(disk: VirtualDisk) -> int:
+    return disk.size_bytes if disk.kind is DiskKind.FIXED else disk.file_bytes
+
+
 def _written_bytes(disk: VirtualDisk) -> int:
     """Each piece touches two pages of the file system: its own, and that of the bitmap before it."""
     return used_blocks(disk) * 2 * PIECE_BYTES + 2 * PIECE_BYTES + 4 * (disk.size_bytes // BLOCK_BYTES)
@@ -142,60 +154,67 @@ def _written_bytes(disk: VirtualDisk) -> int:
 
 def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
     """Return all disk files of the VM, parents first."""
-    frozen = [disk for one in vm.snapshots for disk in one.disks]
-    every = {file_key(disk): disk for disk in (*frozen, *vm.disks)}
+    snapshot_disks = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+    disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks)}
     places: dict[str, str] = {}
-    for key, disk in every.items():
+    for key, disk in disks.items():
         if disk.kind is DiskKind.PHYSICAL:
             raise VhdError(
                 f"can't export {disk.name} of {vm.name} because it is a pass-through disk, which has no file"
             )
-        is_new = _is_vhdx(disk, every)
-        if size_in_whole_sectors(disk) > MAX_BYTES and not is_new:
+        is_vhdx = _is_vhdx(disk, disks)
+        if size_in_whole_sectors(disk) > MAX_BYTES and not is_vhdx:
             raise VhdError(
                 f"can't export {disk.name} of {vm.name} because it is larger than 2,040 GB, the maximum for a VHD"
             )
-        places[key] = _place(disk, set(places.values()), "x" if is_new else "")
-    return tuple(PlannedDisk(disk, places[key], _parent_place(disk, places)) for key, disk in _parents_first(every))
+        places[key] = _unused_place(disk, set(places.values()), "x" if is_vhdx else "")
+    return tuple(PlannedDisk(disk, places[key], _parent_place(disk, places)) for key, disk in _parents_first(disks))
 
 
 def _parent_place(disk: VirtualDisk, places: dict[str, str]) -> str:
     """Return the parent's location, or an empty text if it isn't a file of this VM (the disk is then standalone)."""
-    return places.get(disk.parent.lower(), "") if disk.kind is DiskKind.DIFFERENCING else ""
+    if disk.kind is DiskKind.DIFFERENCING:
+        return places.get(disk.parent.lower(), "")
+    return ""
 
 
-def _parents_first(every: dict[str, VirtualDisk]) -> list[tuple[str, VirtualDisk]]:
+def _parents_first(disks: dict[str, VirtualDisk]) -> list[tuple[str, VirtualDisk]]:
     depths: dict[str, int] = {}
-    for key, disk in every.items():
-        depth, above = 0, {key}
+    for key, disk in disks.items():
+        depth = 0
+        visited = {key}
         parent = disk.parent.lower()
-        if parent in every and size_in_whole_sectors(every[parent]) != size_in_whole_sectors(disk):
+        if parent in disks and size_in_whole_sectors(disks[parent]) != size_in_whole_sectors(disk):
             raise VhdError(f"{disk.name} and its parent disk have different sizes")
-        while parent in every:
-            if parent in above:
+        while parent in disks:
+            if parent in visited:
                 raise VhdError(f"{disk.name} has a circular disk chain")
-            above.add(parent)
-            depth, parent = depth + 1, every[parent].parent.lower()
+            visited.add(parent)
+            depth += 1
+            parent = disks[parent].parent.lower()
         depths[key] = depth
-    return sorted(every.items(), key=lambda item: depths[item[0]])
+    return sorted(disks.items(), key=lambda item: depths[item[0]])
 
 
-def _is_vhdx(disk: VirtualDisk, every: dict[str, VirtualDisk]) -> bool:
+def _is_vhdx(disk: VirtualDisk, disks: dict[str, VirtualDisk]) -> bool:
     """Decide by the name of the base disk of the chain, because all disks in a chain have its format."""
-    for _ in every:
-        below = every.get(disk.parent.lower()) if disk.kind is DiskKind.DIFFERENCING else None
-        if below is None:
+    # A loop with a bound, because the chain may be circular.
+    for _ in disks:
+        parent = disks.get(disk.parent.lower()) if disk.kind is DiskKind.DIFFERENCING else None
+        if parent is None:
             break
-        disk = below
+        disk = parent
     return (disk.path or disk.name).lower().endswith((".vhdx", ".avhdx", ".vhds"))
 
 
-def _place(disk: VirtualDisk, taken: set[str], newer: str) -> str:
+def _unused_place(disk: VirtualDisk, taken: set[str], extension_suffix: str) -> str:
     folder = SNAPSHOTS if disk.path.lower().endswith((".avhd", ".avhdx")) else DISKS
     stem = safe_file_name(PureWindowsPath(disk.path or disk.name).stem)
-    ending = ("avhd" if folder == SNAPSHOTS else "vhd") + newer
-    place, number, lower = f"{folder}/{stem}.{ending}", 1, {one.lower() for one in taken}
-    while place.lower() in lower:
+    ending = ("avhd" if folder == SNAPSHOTS else "vhd") + extension_suffix
+    place = f"{folder}/{stem}.{ending}"
+    number = 1
+    taken_lowercase = {name.lower() for name in taken}
+    while place.lower() in taken_lowercase:
         number += 1
         place = f"{folder}/{stem}-{number}.{ending}"
     return place
@@ -203,10 +222,10 @@ def _place(disk: VirtualDisk, taken: set[str], newer: str) -> str:
 
 def safe_file_name(name: str) -> str:
     """Return a file name that is valid on every file system and can't lead to another folder."""
-    made = _NOT_IN_NAMES.sub("_", name).strip(" .")[:100]
-    made = made.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore").strip(" .")
-    made = made or "unnamed"
-    return f"_{made}" if is_device_name(made) else made
+    safe_name = _NOT_IN_NAMES.sub("_", name).strip(" .")[:100]
+    safe_name = safe_name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore").strip(" .")
+    safe_name = safe_name or "unnamed"
+    return f"_{safe_name}" if is_device_name(safe_name) else safe_name
 
 
 def export_folder(plan: ExportPlan, into: Path) -> Path:
@@ -216,12 +235,14 @@ def export_folder(plan: ExportPlan, into: Path) -> Path:
 
 def disk_mark(disk: VirtualDisk, guid: str) -> str:
     """Return the mark that distinguishes a disk's data from that of all other disks. See `content_mark`."""
-    return content_mark(disk, guid) if disk.path or disk.origin else f"{guid.lower()} {disk.name.lower()}"
+    if disk.path or disk.origin:
+        return content_mark(disk, guid)
+    return f"{guid.lower()} {disk.name.lower()}"
 
 
 def disk_id(mark: str, parent: uuid.UUID | None = None) -> uuid.UUID:
     """Return the unique ID of a disk's file, which also depends on its parent."""
-    return uuid.uuid5(parent or _OURS, mark)
+    return uuid.uuid5(parent or _ID_NAMESPACE, mark)
 
 
 def created_seconds(identity: uuid.UUID) -> int:
@@ -240,7 +261,10 @@ def used_blocks(disk: VirtualDisk) -> int:
 
 
 def block_contents(disk: VirtualDisk, identity: uuid.UUID) -> Iterator[tuple[int, bytes]]:
-    """Offset and bytes of each block's piece, in allocation order, so existing pieces stay the same as a file grows."""
+    """Yield the offset and bytes of each block's piece.
+
+    They come in the order of allocation, so existing pieces stay the same as a file grows.
+    """
     size = size_in_whole_sectors(disk)
     total = -(-size // BLOCK_BYTES)
     stride = _stride(total)

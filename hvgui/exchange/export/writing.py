@@ -70,25 +70,26 @@ def export_vm(plan: ExportPlan, into: Path, *, watch: Watch = ignore_progress) -
     """
     target = export_folder(plan, into)
     try:
-        _check_place(into, target)
+        _check_target(into, target)
         remove_abandoned_exports(into)
         with draft_folder(target) as draft:
-            _check_room(plan, into)
-            _fill(plan, draft, watch)
+            _check_free_space(plan, into)
+            _write_files(plan, draft, watch)
     except OSError as error:
         raise VhdError(f"can't write {target}: {(error.strerror or str(error)).lower()}") from None
     return target
 
 
-def _check_place(into: Path, target: Path) -> None:
+def _check_target(into: Path, target: Path) -> None:
     if not into.is_dir():
         raise VhdError(f"the folder {into} doesn't exist")
     if target.exists():
         raise VhdError(f"{target} already exists")
 
 
-def _check_room(plan: ExportPlan, into: Path) -> None:
-    has_holes, free = sparse_files.can_have_holes(into), shutil.disk_usage(into).free
+def _check_free_space(plan: ExportPlan, into: Path) -> None:
+    has_holes = sparse_files.can_have_holes(into)
+    free = shutil.disk_usage(into).free
     needed = plan.needed_bytes(has_holes=has_holes)
     if needed <= free:
         return
@@ -97,14 +98,16 @@ def _check_room(plan: ExportPlan, into: Path) -> None:
     if not has_holes:
         text += (
             f", because its drive can't store sparse files. On an NTFS drive, the export takes "
-            f"{format_bytes(plan.written_bytes)}. Select another folder, or export {_smaller(plan)}"
+            f"{format_bytes(plan.written_bytes)}. Select another folder, or export {_smaller_export(plan)}"
         )
     raise VhdError(text)
 
 
-def _smaller(plan: ExportPlan) -> str:
+def _smaller_export(plan: ExportPlan) -> str:
     """Return the kind of export that takes less space."""
-    return "empty dynamic disks (--dynamic-disks)" if plan.has_disk_data else "only the configuration"
+    if plan.has_disk_data:
+        return "empty dynamic disks (--dynamic-disks)"
+    return "only the configuration"
 
 
 def note_on_space(plan: ExportPlan, into: Path) -> str:
@@ -114,7 +117,7 @@ def note_on_space(plan: ExportPlan, into: Path) -> str:
     needed = format_bytes(plan.needed_bytes(has_holes=False))
     return (
         f"The export will take about {needed} because its drive can't store sparse files. "
-        f"To save space, export {_smaller(plan)}."
+        f"To save space, export {_smaller_export(plan)}."
     )
 
 
@@ -126,48 +129,50 @@ def keeps_holes(into: Path) -> bool:
         return True
 
 
-def _fill(plan: ExportPlan, draft: Path, watch: Watch) -> None:
+def _write_files(plan: ExportPlan, draft: Path, watch: Watch) -> None:
     for name in (MACHINES, DISKS, SNAPSHOTS):
         (draft / name).mkdir()
-    whole = max(1, sum(one.disk.file_bytes for one in plan.disks))
-    done = 0
-    for one in plan.disks:
-        _write_disk(plan, one, draft, partial(_report_progress, watch, done, whole))
-        done += one.disk.file_bytes
-    watch(done, whole)
+    total_bytes = max(1, sum(planned.disk.file_bytes for planned in plan.disks))
+    done_bytes = 0
+    for planned in plan.disks:
+        _write_disk(plan, planned, draft, partial(_report_progress, watch, done_bytes, total_bytes))
+        done_bytes += planned.disk.file_bytes
+    watch(done_bytes, total_bytes)
     _write_machine(plan, draft / MACHINES)
     for snapshot in shown(plan.vm.snapshots):
         guid = snapshot_guid(plan.vm, snapshot.id)
         raw = snapshot_xml(plan.vm, snapshot, plan.around)
         mark = f"{identity_of(plan.vm)} snapshot {snapshot.id}"
         _write_state(plan, draft / SNAPSHOTS, guid, raw, snapshot.memory_bytes, mark)
-    watch(whole, whole)
+    watch(total_bytes, total_bytes)
 
 
-def _report_progress(watch: Watch, before: int, whole: int, part: int) -> None:
-    watch(before + part, whole)
+def _report_progress(watch: Watch, earlier_bytes: int, total_bytes: int, disk_bytes: int) -> None:
+    watch(earlier_bytes + disk_bytes, total_bytes)
 
 
-def _write_disk(plan: ExportPlan, one: PlannedDisk, draft: Path, told: Callable[[int], None]) -> None:
-    path = draft / one.place
-    if one.parent:
-        with open_image(draft / one.parent, within=draft) as parent:
-            _pour(plan, one, path, parent, told)
+def _write_disk(plan: ExportPlan, planned: PlannedDisk, draft: Path, on_progress: Callable[[int], None]) -> None:
+    path = draft / planned.place
+    if planned.parent:
+        with open_image(draft / planned.parent, within=draft) as parent:
+            _write_disk_file(plan, planned, path, parent, on_progress)
     else:
-        _pour(plan, one, path, None, told)
+        _write_disk_file(plan, planned, path, None, on_progress)
 
 
-def _pour(plan: ExportPlan, one: PlannedDisk, path: Path, parent: Image | None, told: Callable[[int], None]) -> None:
-    kind = _KINDS[one.disk.kind]
+def _write_disk_file(
+    plan: ExportPlan, planned: PlannedDisk, path: Path, parent: Image | None, on_progress: Callable[[int], None]
+) -> None:
+    kind = _KINDS[planned.disk.kind]
     if kind is VhdType.DIFFERENCING and parent is None:
         kind = VhdType.DYNAMIC  # its parent isn't one of this VM's files, so it is written as a standalone disk
-    identity = disk_id(disk_mark(one.disk, plan.vm.guid), None if parent is None else parent.unique_id)
+    identity = disk_id(disk_mark(planned.disk, plan.vm.guid), None if parent is None else parent.unique_id)
     with new_file(path) as file:
         sparse_files.make_sparse(file)
-        writer = _writer(file, path, kind, size_in_whole_sectors(one.disk), identity, parent)
-        for number, (offset, data) in enumerate(block_contents(one.disk, identity)):
+        writer = _writer(file, path, kind, size_in_whole_sectors(planned.disk), identity, parent)
+        for number, (offset, data) in enumerate(block_contents(planned.disk, identity)):
             if number % 64 == 0:
-                told(min(one.disk.file_bytes, number * BLOCK_BYTES))
+                on_progress(min(planned.disk.file_bytes, number * BLOCK_BYTES))
             writer.write(offset, data)
         writer.finish()
 
@@ -229,7 +234,7 @@ def draft_folder(target: Path) -> Iterator[Path]:
     Raises VhdError if the target was created in the meantime or no lock is available, and OSError for file system
     errors.
     """
-    draft, lock = _claimed(target)
+    draft, lock = _lock_draft(target)
     try:
         draft.mkdir()
         yield draft
@@ -244,7 +249,7 @@ def draft_folder(target: Path) -> Iterator[Path]:
         lock.release()
 
 
-def _claimed(target: Path) -> tuple[Path, FileLock]:
+def _lock_draft(target: Path) -> tuple[Path, FileLock]:
     """Return an unused folder name and its lock."""
     stem = target.name.encode("utf-8")[:120].decode("utf-8", errors="ignore")
     for _ in range(_ATTEMPTS):
