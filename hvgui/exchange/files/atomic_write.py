@@ -75,9 +75,9 @@ def write_text_atomically(pieces: Iterable[str], path: Path, yield_control: Call
 def _remove_dead_drafts(folder: Path) -> None:
     with contextlib.suppress(OSError):
         for path in list(folder.glob(".*.part-writing")):
-            found = _LOCK.fullmatch(path.name)
-            if found is not None and (lock := FileLock.taken(path)) is not None:
-                _remove(folder / found[1])
+            match = _LOCK.fullmatch(path.name)
+            if match is not None and (lock := FileLock.taken(path)) is not None:
+                _remove(folder / match[1])
                 lock.release()
 
 
@@ -97,9 +97,11 @@ else:
     import fcntl
 
     def _full_sync() -> Callable[[int], object] | None:
-        """What reaches the drive's own memory, too; None where the system has no such thing."""
+        """Return the function that also flushes the drive's own cache, or None if the system has none."""
         command: int | None = getattr(fcntl, "F_FULLFSYNC", None)
-        return None if command is None else lambda handle: fcntl.fcntl(handle, command)
+        if command is None:
+            return None
+        return lambda handle: fcntl.fcntl(handle, command)
 
 
 def sync(handle: int) -> None:
@@ -139,6 +141,6 @@ def with_extension(path: Path, ending: str, *others: str) -> Path:
     The text after the last dot can be part of the name: `cluster 1.5` becomes `cluster 1.5.hvlab`.
     """
     name = path.name.lower()
-    if any(name.endswith(one.lower()) and len(name) > len(one) for one in (ending, *others)):
+    if any(name.endswith(extension.lower()) and len(name) > len(extension) for extension in (ending, *others)):
         return path
     return path.with_name(path.name + ending)

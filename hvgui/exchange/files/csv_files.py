@@ -24,7 +24,7 @@ from hvgui.exchange.files.atomic_write import atomic_write
 
 _SEPARATORS = ";\t|,"
 """The comma comes last, because it also occurs in titles and numbers."""
-_LOOKED_AT = 50
+_SAMPLE_LINES = 50
 """Number of lines used to detect the separator."""
 _SEPARATOR_LINE = re.compile(r'\s*"?sep=(.)"?[\s,;]*', re.IGNORECASE)
 _LONGEST_CELL = 2**24
@@ -36,7 +36,7 @@ _COMMA = re.compile(
     r"[-+]?(?:\d{1,3}(?:\.\d{3})+,\d+|\d{1,3}(?:\.\d{3}){2,}|\d*,(?:\d{1,2}|\d{4,})|0?,\d+|\d{4,},\d+)(?:[eE][+-]?\d+)?"
 )
 _EITHER = re.compile(r"[-+]?[1-9]\d{0,2}[.,]\d{3}")
-_SPACES = re.compile(r"(?<=\d)[\s\u00a0\u202f'’](?=\d{3})")
+_GROUPING_SPACES = re.compile(r"(?<=\d)[\s\u00a0\u202f'’](?=\d{3})")
 _PLAIN = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?")
 
 _FORMULA = ("=", "+", "-", "@", "\t", "\r")
@@ -72,40 +72,43 @@ class CsvTable(msgspec.Struct, frozen=True):
 def read_csv(text: str) -> CsvTable:
     """Return the rows of a CSV text. Raises NotCsvError."""
     first, _, rest = text.partition("\n")
-    named = _SEPARATOR_LINE.fullmatch(first.rstrip("\r"))
-    if named is not None:
-        return CsvTable(named[1], _rows(rest, named[1], before=1))
+    declared = _SEPARATOR_LINE.fullmatch(first.rstrip("\r"))
+    if declared is not None:
+        return CsvTable(declared[1], _rows(rest, declared[1], skipped_lines=1))
     separator = _separator_of(text)
     return CsvTable(separator, _rows(text, separator))
 
 
-def _rows(text: str, separator: str, before: int = 0) -> list[CsvRow]:
+def _rows(text: str, separator: str, skipped_lines: int = 0) -> list[CsvRow]:
     csv.field_size_limit(_LONGEST_CELL)
     reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
-    has_guards = "'" in text
+    may_have_escapes = "'" in text
+    rows = []
     try:
-        return [
-            CsvRow(reader.line_num + before, [unescape_formula(cell) for cell in cells] if has_guards else cells)
-            for cells in reader
-            if "".join(cells).strip()
-        ]
+        for cells in reader:
+            if not "".join(cells).strip():
+                continue
+            texts = [unescape_formula(cell) for cell in cells] if may_have_escapes else cells
+            rows.append(CsvRow(reader.line_num + skipped_lines, texts))
     except csv.Error as error:
-        raise NotCsvError(reader.line_num + before, str(error)) from None
+        raise NotCsvError(reader.line_num + skipped_lines, str(error)) from None
+    return rows
 
 
 def _separator_of(text: str) -> str:
     """Return the separator that gives the most rows of equal width. The widest rows break a tie."""
     end = 0
-    for _ in range(_LOOKED_AT):
+    for _ in range(_SAMPLE_LINES):
         following = text.find("\n", end) + 1
         if not following:
             end = len(text)
             break
         end = following
-    return max(_SEPARATORS, key=lambda one: _fit(text[:end], one))
+    return max(_SEPARATORS, key=lambda separator: _separator_score(text[:end], separator))
 
 
-def _fit(text: str, separator: str) -> tuple[int, int]:
+def _separator_score(text: str, separator: str) -> tuple[int, int]:
+    """Return how many rows have the most common width, and that width."""
     widths: Counter[int] = Counter()
     try:
         for cells in csv.reader(io.StringIO(text, newline=""), delimiter=separator):
@@ -150,14 +153,20 @@ class NumberStyle:
             if "," in text or "." in text:
                 points += _POINT.fullmatch(text) is not None
                 commas += _COMMA.fullmatch(text) is not None
-        self._decimal = decimal or ("." if points > commas else "," if commas > points else "")
-        if not self._decimal and separator == ",":
-            self._decimal = "."  # comma-separated files use decimal points
+        if decimal:
+            self._decimal = decimal
+        elif points != commas:
+            self._decimal = "." if points > commas else ","
+        elif separator == ",":
+            self._decimal = "."  # Comma-separated files use decimal points.
+        else:
+            self._decimal = ""
 
     def number(self, text: str) -> float:
         """Return the number in a cell. Raises ValueError, or AmbiguousNumberError where it could be two numbers."""
-        # Full-width digits and other Unicode variants of the same characters.
-        plain = _SPACES.sub("", text if text.isascii() else unicodedata.normalize("NFKC", text)).strip()
+        if not text.isascii():
+            text = unicodedata.normalize("NFKC", text)  # Full-width digits and other variants of the same characters.
+        plain = _GROUPING_SPACES.sub("", text).strip()
         if (self._are_whole or not self._decimal) and _EITHER.fullmatch(plain):
             digits = re.sub(r"[.,]", "", plain)
             if self._are_whole:
@@ -165,7 +174,9 @@ class NumberStyle:
             raise AmbiguousNumberError(f"can mean {digits} or {plain.replace(',', '.')}")
         # A number that is valid in only one style is read in that style, even in a file that mixes both.
         if _COMMA.fullmatch(plain) or (self._decimal == "," and not _POINT.fullmatch(plain)):
-            plain = plain.replace(".", "").replace(",", ".") if _is_grouped(plain, ".") else plain.replace(",", ".")
+            if _is_grouped(plain, "."):
+                plain = plain.replace(".", "")
+            plain = plain.replace(",", ".")
         elif _is_grouped(plain, ","):
             plain = plain.replace(",", "")
         if not _PLAIN.fullmatch(plain):
@@ -176,8 +187,8 @@ class NumberStyle:
 def _is_grouped(text: str, sign: str) -> bool:
     """Return whether `sign` is used as the thousands separator."""
     other = "," if sign == "." else "."
-    whole = text.partition(other)[0].lstrip("+-")
-    groups = whole.split(sign)
+    integer_part = text.partition(other)[0].lstrip("+-")
+    groups = integer_part.split(sign)
     return len(groups) > 1 and 1 <= len(groups[0]) <= 3 and all(len(group) == 3 for group in groups[1:])
 
 
@@ -188,10 +199,14 @@ def write_csv(path: Path, rows: Iterable[Sequence[str]]) -> None:
 
 
 def unescape_formula(cell: str) -> str:
-    """Undo `as_text`: return the original text of a cell."""
-    return cell[1:] if cell.startswith("'") and cell[1:].startswith(_FORMULA) else cell
+    """Undo `escape_formula`: return the original text of a cell."""
+    if cell.startswith("'") and cell[1:].startswith(_FORMULA):
+        return cell[1:]
+    return cell
 
 
 def escape_formula(cell: str) -> str:
     """Escape a cell so that spreadsheets don't treat it as a formula. Numbers stay numbers."""
-    return f"'{cell}" if cell.startswith(_FORMULA) and not _NUMBER.fullmatch(cell) else cell
+    if cell.startswith(_FORMULA) and not _NUMBER.fullmatch(cell):
+        return f"'{cell}"
+    return cell

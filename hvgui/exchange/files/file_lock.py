@@ -15,20 +15,20 @@ from typing import Self
 if sys.platform == "win32":
     import msvcrt
 
-    def _seize(handle: int) -> None:
+    def _lock(handle: int) -> None:
         msvcrt.locking(handle, msvcrt.LK_NBLCK, 1)
 
-    def _let_go(handle: int) -> None:
+    def _unlock(handle: int) -> None:
         os.lseek(handle, 0, os.SEEK_SET)
         msvcrt.locking(handle, msvcrt.LK_UNLCK, 1)
 
 else:
     import fcntl
 
-    def _seize(handle: int) -> None:
+    def _lock(handle: int) -> None:
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
-    def _let_go(handle: int) -> None:
+    def _unlock(handle: int) -> None:
         fcntl.flock(handle, fcntl.LOCK_UN)
 
 
@@ -48,7 +48,7 @@ class FileLock:
         except OSError:
             return None
         try:
-            _seize(handle)
+            _lock(handle)
         except OSError:
             os.close(handle)
             return None
@@ -66,7 +66,7 @@ class FileLock:
             with contextlib.suppress(OSError):
                 self._path.unlink()
         with contextlib.suppress(OSError):
-            _let_go(handle)
+            _unlock(handle)
         os.close(handle)
         if sys.platform == "win32":
             with contextlib.suppress(OSError):

@@ -18,29 +18,34 @@ if sys.platform == "win32":
     import msvcrt
     from ctypes import wintypes
 
-    _FSCTL_SET_SPARSE, _FSCTL_QUERY_ALLOCATED_RANGES = 0x000900C4, 0x000940CF
+    _FSCTL_SET_SPARSE = 0x000900C4
+    _FSCTL_QUERY_ALLOCATED_RANGES = 0x000940CF
     _FILE_END_OF_FILE_INFO = 6
     _kernel32 = ctypes.WinDLL("kernel32", use_last_error=True)
     _Range = ctypes.c_int64 * 2
 
-    def _control(descriptor: int, code: int, asked: ctypes.Array[ctypes.c_int64] | None = None) -> int | None:
+    def _control(descriptor: int, code: int, query_range: ctypes.Array[ctypes.c_int64] | None = None) -> int | None:
         """Send a control code to the file system. Returns the size of its answer, or None if it fails."""
-        answer, answer_bytes = None if asked is None else _Range(), wintypes.DWORD()
-        size = 0 if asked is None else ctypes.sizeof(_Range)
+        answer = None if query_range is None else _Range()
+        answer_bytes = wintypes.DWORD()
+        size = 0 if query_range is None else ctypes.sizeof(_Range)
         handle = wintypes.HANDLE(msvcrt.get_osfhandle(descriptor))
-        done = _kernel32.DeviceIoControl(handle, code, asked, size, answer, size, ctypes.byref(answer_bytes), None)
+        done = _kernel32.DeviceIoControl(
+            handle, code, query_range, size, answer, size, ctypes.byref(answer_bytes), None
+        )
         return answer_bytes.value if done else None
 
-    def _mark(descriptor: int) -> bool:
+    def _mark_sparse(descriptor: int) -> bool:
         return _control(descriptor, _FSCTL_SET_SPARSE) is not None
 
     def _set_length(descriptor: int, size_bytes: int) -> None:
-        handle, end = wintypes.HANDLE(msvcrt.get_osfhandle(descriptor)), ctypes.c_int64(size_bytes)
+        handle = wintypes.HANDLE(msvcrt.get_osfhandle(descriptor))
+        end = ctypes.c_int64(size_bytes)
         if not _kernel32.SetFileInformationByHandle(handle, _FILE_END_OF_FILE_INFO, ctypes.byref(end), 8):
             raise ctypes.WinError(ctypes.get_last_error())
 
     def _can_have_holes(descriptor: int) -> bool:
-        return _mark(descriptor)
+        return _mark_sparse(descriptor)
 
     def _has_data(descriptor: int, offset: int, length: int) -> bool:
         return _control(descriptor, _FSCTL_QUERY_ALLOCATED_RANGES, _Range(offset, length)) != 0
@@ -48,7 +53,7 @@ if sys.platform == "win32":
 else:
     _PROBE_BYTES = 4 * 1024 * 1024
 
-    def _mark(descriptor: int) -> bool:
+    def _mark_sparse(descriptor: int) -> bool:
         return True
 
     def _set_length(descriptor: int, size_bytes: int) -> None:
@@ -71,7 +76,7 @@ else:
 
 def make_sparse(file: IO[bytes]) -> None:
     """Make a new file sparse if its file system supports that. Call this before skipping any bytes."""
-    _mark(file.fileno())
+    _mark_sparse(file.fileno())
 
 
 def set_length(file: IO[bytes], size_bytes: int) -> None:

@@ -48,10 +48,10 @@ def sqlite_uri(path: PurePath, **options: str) -> str:
 
     SQLite only accepts an empty authority, so a server name goes into the path: `file:////server/share/lab`.
     """
-    steps = _EXTENDED.sub(lambda found: "//" if found[1] else "", path.as_posix())
-    drive = "" if steps.startswith("/") else "/"
+    posix_path = _EXTENDED.sub(lambda match: "//" if match[1] else "", path.as_posix())
+    slash_before_drive = "" if posix_path.startswith("/") else "/"
     query = "&".join(f"{name}={value}" for name, value in options.items())
-    return f"file://{drive}{quote(os.fsencode(steps), safe='/:')}{'?' if query else ''}{query}"
+    return f"file://{slash_before_drive}{quote(os.fsencode(posix_path), safe='/:')}{'?' if query else ''}{query}"
 
 
 def harden(connection: sqlite3.Connection) -> None:

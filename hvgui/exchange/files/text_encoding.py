@@ -26,7 +26,8 @@ class DamagedTextError(ValueError):
 
     def __init__(self, encoding: str, place: int) -> None:
         super().__init__(f"it is {encoding.upper()} text that is damaged near byte {place:,}")
-        self.encoding, self.place = encoding, place
+        self.encoding = encoding
+        self.place = place
 
 
 class TextBytes(msgspec.Struct, frozen=True):
@@ -40,7 +41,7 @@ class TextBytes(msgspec.Struct, frozen=True):
 
     @property
     def text(self) -> str:
-        """The text itself."""
+        """Return the decoded text."""
         return self.utf8.decode()
 
 
@@ -54,18 +55,20 @@ def as_utf8(data: bytes) -> TextBytes:
         text = data[start:] if start else data
         if _is_utf8(text):
             return TextBytes(text, encoding)
-        page = ansi_code_page()
-        return TextBytes(text.decode(page, "replace").encode(), page, is_guess=True)
+        code_page = ansi_code_page()
+        return TextBytes(text.decode(code_page, "replace").encode(), code_page, is_guess=True)
     try:
         return TextBytes(data[start:].decode(encoding).encode(), encoding)
-    except (UnicodeDecodeError, UnicodeEncodeError) as wrong:
-        raise DamagedTextError(encoding, wrong.start + start) from None
+    except (UnicodeDecodeError, UnicodeEncodeError) as error:
+        raise DamagedTextError(encoding, error.start + start) from None
 
 
 def ansi_code_page() -> str:
     """Return the code page that Windows programs use for plain text here, or the Western one on other systems."""
-    page = locale.getencoding().lower() if sys.platform == "win32" else _USUAL_ANSI
-    return page if re.fullmatch(r"cp(125\d|874|93[26]|949|950)", page) else _USUAL_ANSI
+    code_page = locale.getencoding().lower() if sys.platform == "win32" else _USUAL_ANSI
+    if re.fullmatch(r"cp(125\d|874|93[26]|949|950)", code_page):
+        return code_page
+    return _USUAL_ANSI
 
 
 def detect_encoding(data: bytes) -> tuple[str, int]:
@@ -73,6 +76,7 @@ def detect_encoding(data: bytes) -> tuple[str, int]:
     for mark, encoding in _MARKS:
         if data.startswith(mark):
             return encoding, len(mark)
+    # Without a mark, UTF-16 shows in the zero byte of a first letter that is ASCII.
     head = data[:2]
     if len(head) == 2 and 0 in head and head != b"\0\0":
         return ("utf-16-be" if head[0] == 0 else "utf-16-le"), 0
@@ -80,7 +84,7 @@ def detect_encoding(data: bytes) -> tuple[str, int]:
 
 
 def _is_utf8(data: bytes) -> bool:
-    """Checks in chunks, so that no second copy of the whole file is made."""
+    """Check the data in chunks, so that no second copy of the whole file is made."""
     decoder = codecs.getincrementaldecoder("utf-8")()
     try:
         for start in range(0, len(data), MIB):
