@@ -20,7 +20,7 @@ from hvgui.exchange.building.workloads import (
 )
 from hvgui.exchange.imports.found_vms import ImportNotes
 
-_CIM = {
+_CIM_SYSTEMS = {
     1: "Other",
     18: "Windows NT",
     21: "NetWare",
@@ -89,7 +89,7 @@ _CODE_NAMES = (
 """VMware's names for these systems, which differ from the names they were released under."""
 _SERVER = re.compile(r"(?:win|microsoft|^w).*?(?:20|2k)(00|03|3|08|8|11|12|16|19|22|25)\.?(r2)?")
 _CLIENT = re.compile(r"(?:win|microsoft)[a-z]*(vista|xp|nt|11|10|8\.?1|8|7)")
-_OTHERS = (
+_OTHER_SYSTEMS = (
     ("solaris", "Solaris"),
     ("redhat", "Red Hat Enterprise Linux"),
     ("rhel", "Red Hat Enterprise Linux"),
@@ -115,7 +115,7 @@ _OTHERS = (
     ("vmkernel", "VMware ESXi"),
     ("esxi", "VMware ESXi"),
 )
-_SAYS_NOTHING = ("installed guest type", "guest operating system", "operating system installed")
+_PLACEHOLDER_TEXTS = ("installed guest type", "guest operating system", "operating system installed")
 
 
 def assumed_vm(
@@ -159,27 +159,30 @@ def disk_slots_for(wanted: Sequence[Slot | None], generation: int, name: str, no
     first: Slot = (Controller.IDE, 0, 0) if generation == 1 else (Controller.SCSI, 0, 0)
     if wanted and wanted[0] != first and generation == 1:
         notes.assume(f"{name}: Hyper-V boots from IDE, so the first disk was attached to IDE 0:0.")
-    free, found = _every_place(generation), []
+    free = _secondary_slots(generation)
+    slots = []
     taken: set[Slot] = set()
-    for number, asked in enumerate(wanted):
-        place = first if number == 0 else asked
-        if place is None or place in taken or not _exists(place, generation):
-            place = next((one for one in free if one not in taken), (Controller.SCSI, 0, 64))
-        taken.add(place)
-        found.append(place)
-    return found
+    for number, wanted_slot in enumerate(wanted):
+        slot = first if number == 0 else wanted_slot
+        if slot is None or slot in taken or not _slot_exists(slot, generation):
+            slot = next((candidate for candidate in free if candidate not in taken), (Controller.SCSI, 0, 64))
+        taken.add(slot)
+        slots.append(slot)
+    return slots
 
 
-def _exists(place: Slot, generation: int) -> bool:
+def _slot_exists(place: Slot, generation: int) -> bool:
     bus, number, location = place
     if bus is Controller.IDE:
         return generation == 1 and (number, location) in ((0, 0), (0, 1), (1, 1))  # 1:0 is reserved for the DVD drive
     return 0 <= number < 4 and 0 <= location < 64
 
 
-def _every_place(generation: int) -> Iterator[Slot]:
-    for place in ((0, 1), (1, 1)) if generation == 1 else ():
-        yield (Controller.IDE, *place)
+def _secondary_slots(generation: int) -> Iterator[Slot]:
+    """Yield the slots for the disks after the boot disk, in the order in which they are filled."""
+    if generation == 1:
+        yield (Controller.IDE, 0, 1)
+        yield (Controller.IDE, 1, 1)
     for number in range(4):
         for location in range(64):
             yield (Controller.SCSI, number, location)
@@ -187,17 +190,21 @@ def _every_place(generation: int) -> Iterator[Slot]:
 
 def guest_system_named(texts: Iterable[str], cim: str = "") -> str | None:
     """Return the operating system that the first suitable text names, or else the CIM number. None: unknown."""
-    told = [one_line(text).strip() for text in texts]
-    told = [text for text in told if text and not any(part in text.lower() for part in _SAYS_NOTHING)]
-    for text in told:
-        name = _known(text)
+    descriptions = [one_line(text).strip() for text in texts]
+    descriptions = [
+        text for text in descriptions if text and not any(part in text.lower() for part in _PLACEHOLDER_TEXTS)
+    ]
+    for text in descriptions:
+        name = _recognized_system(text)
         if name is not None:
             return name
-    number = _CIM.get(int(cim[:6])) if cim.isascii() and cim.isdecimal() else None
-    if number not in (None, "Other"):
-        return number
-    plain = next((text for text in told if " " in text or text.istitle()), None)
-    return plain.removeprefix("Microsoft ") if plain else number
+    cim_name = None
+    if cim.isascii() and cim.isdecimal():
+        cim_name = _CIM_SYSTEMS.get(int(cim[:6]))
+    if cim_name not in (None, "Other"):
+        return cim_name
+    plain = next((text for text in descriptions if " " in text or text.istitle()), None)
+    return plain.removeprefix("Microsoft ") if plain else cim_name
 
 
 def default_guest(generation: int) -> Guest:
@@ -206,27 +213,32 @@ def default_guest(generation: int) -> Guest:
 
 
 def guest_with_drivers(system: str | None, generation: int = 1) -> Guest:
-    """Return a guest with this operating system. Windows includes the drivers from 2008 R2 on, others need them
-    installed."""
+    """Return a guest with this operating system.
+
+    Windows includes the integration drivers from 2008 R2 on. Other systems need them installed.
+    """
     guest = Guest(system) if system else default_guest(generation)
     return Guest(guest.system, integration_components=system_of(guest).components == "built in")
 
 
-def _known(text: str) -> str | None:
-    packed = re.sub(r"[^a-z0-9.]", "", text.lower())
-    code = next((name for part, name in _CODE_NAMES if part in packed), None)
+def _recognized_system(text: str) -> str | None:
+    compact = re.sub(r"[^a-z0-9.]", "", text.lower())
+    code = next((name for part, name in _CODE_NAMES if part in compact), None)
     if code is not None:
         return code
-    server = _SERVER.search(packed)
+    server = _SERVER.search(compact)
     if server is not None:
         year = {"00": "2000", "11": "2008"}.get(server[1], f"20{server[1]:0>2}")
         release = " R2" if server[2] or server[1] == "11" else ""
-        return "Windows 2000" if year == "2000" else f"Windows Server {year}{release}"
-    client = _CLIENT.search(packed)
+        if year == "2000":
+            return "Windows 2000"
+        return f"Windows Server {year}{release}"
+    client = _CLIENT.search(compact)
     if client is not None:
-        return {"vista": "Windows Vista", "xp": "Windows XP", "nt": "Windows NT", "81": "Windows 8.1"}.get(
-            client[1], f"Windows {client[1]}"
-        )
-    name = next((name for part, name in _OTHERS if part in packed), None)
+        irregular_names = {"vista": "Windows Vista", "xp": "Windows XP", "nt": "Windows NT", "81": "Windows 8.1"}
+        return irregular_names.get(client[1], f"Windows {client[1]}")
+    name = next((name for part, name in _OTHER_SYSTEMS if part in compact), None)
     # A user's description is more specific than the family: "CentOS 7 (64-bit)".
-    return text if name is not None and " " in text and system_of(Guest(text)) == system_of(Guest(name)) else name
+    if name is not None and " " in text and system_of(Guest(text)) == system_of(Guest(name)):
+        return text
+    return name

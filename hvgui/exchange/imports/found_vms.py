@@ -17,13 +17,18 @@ from hvgui.cluster.values.units import MIB, TIB, format_bytes, one_line
 from hvgui.requests.core.problems import Problem, Severity, blockers
 
 MAX_VCPUS = 2_048
-MIN_MEMORY, MAX_MEMORY = 1 * MIB, 240 * TIB
+MIN_MEMORY = 1 * MIB
+MAX_MEMORY = 240 * TIB
 MAX_DISK_BYTES = 64 * TIB
 MAX_CONNECTIONS = 10_000_000
 MAX_FAILURES = 10_000
 MAX_DELAY_SECONDS = 30 * 86_400
-MAX_DISKS, MAX_ADAPTERS, MAX_SNAPSHOTS = 260, 68, 500
-LONGEST_NAME, LONGEST_NOTES, LONGEST_PATH = 100, 10_000, 1_000
+MAX_DISKS = 260
+MAX_ADAPTERS = 68
+MAX_SNAPSHOTS = 500
+LONGEST_NAME = 100
+LONGEST_NOTES = 10_000
+LONGEST_PATH = 1_000
 _MAX_FLOAT = 2.0**62
 _MAX_ITEMS = 1_000_000
 
@@ -120,7 +125,7 @@ class ImportNotes:
     def __init__(self) -> None:
         self._problems: dict[str, Problem] = {}
         self._assumed: dict[str, None] = {}
-        self._beyond = 0
+        self._dropped_count = 0
 
     def block(self, code: str, message: str, remedy: str) -> None:
         """Add a problem that prevents the import."""
@@ -139,16 +144,16 @@ class ImportNotes:
         if text in self._problems or len(self._problems) < self.MOST or problem.severity is Severity.BLOCKER:
             self._problems.setdefault(text, problem)
         else:
-            self._beyond += 1
+            self._dropped_count += 1
 
     @property
     def problems(self) -> tuple[Problem, ...]:
         """Return all problems, the most serious first."""
-        found = sorted(self._problems.values(), key=lambda problem: problem.severity is not Severity.BLOCKER)
-        if self._beyond:
-            text = f"There are {self._beyond:,} more warnings of this type."
-            found.append(Problem("more", text, severity=Severity.WARNING))
-        return tuple(found[: 2 * self.MOST])
+        problems = sorted(self._problems.values(), key=lambda problem: problem.severity is not Severity.BLOCKER)
+        if self._dropped_count:
+            text = f"There are {self._dropped_count:,} more warnings of this type."
+            problems.append(Problem("more", text, severity=Severity.WARNING))
+        return tuple(problems[: 2 * self.MOST])
 
     @property
     def assumed(self) -> tuple[str, ...]:
@@ -169,27 +174,30 @@ SOURCES = {
 
 def invalid_values(vm: VirtualMachine) -> tuple[str, ...]:
     """Return what is invalid in a VM's record, as sentence fragments such as `has 0 processors`."""
-    wild = next(_wild(vm), None)
-    if wild is not None:
-        return (wild,)
-    return tuple(
-        text for texts in (_self(vm), _memory(vm.memory), _figures(vm), _disks(vm), _snapshots(vm)) for text in texts
+    # The other checks would put such a value into their sentences.
+    extreme = next(_extreme_values(vm), None)
+    if extreme is not None:
+        return (extreme,)
+    return (
+        *_basic_problems(vm),
+        *_memory_problems(vm.memory),
+        *_setting_problems(vm),
+        *_disk_list_problems(vm),
+        *_snapshot_tree_problems(vm),
     )
 
 
-def _wild(value: object) -> Iterator[str]:
+def _extreme_values(value: object) -> Iterator[str]:
     """Return invalid numbers and texts or lists that are too long, anywhere in the record."""
-    waiting = [value]
-    while waiting:
-        part = waiting.pop()
+    pending = [value]
+    while pending:
+        part = pending.pop()
         if isinstance(part, bool) or part is None:
             continue
-        if isinstance(part, int) and abs(part) >= 2**62:
-            yield (
-                f"contains a number with {len(str(abs(part)))} digits"
-                if abs(part) < 10**100
-                else "contains an infinite value"
-            )
+        if isinstance(part, int) and abs(part) >= 10**100:
+            yield "contains an infinite value"
+        elif isinstance(part, int) and abs(part) >= 2**62:
+            yield f"contains a number with {len(str(abs(part)))} digits"
         elif isinstance(part, float) and not abs(part) < _MAX_FLOAT:
             yield "contains an invalid number"
         elif isinstance(part, str) and len(part) > LONGEST_NOTES:
@@ -198,13 +206,13 @@ def _wild(value: object) -> Iterator[str]:
             if len(part) > _MAX_ITEMS:
                 yield f"contains a list of {len(part):,} entries"
             else:
-                waiting += part
+                pending += part
         elif isinstance(part, msgspec.Struct):
-            waiting += msgspec.structs.astuple(part)
+            pending += msgspec.structs.astuple(part)
 
 
-def _self(vm: VirtualMachine) -> Iterator[str]:
-    yield from _name("its name", vm.name)
+def _basic_problems(vm: VirtualMachine) -> Iterator[str]:
+    yield from _name_problems("its name", vm.name)
     if not 1 <= vm.vcpus <= MAX_VCPUS:
         yield f"has {vm.vcpus:,} processors, but a VM can have 1 to {MAX_VCPUS:,}"
     if vm.state not in (VmState.OFF, VmState.SAVED):
@@ -226,19 +234,23 @@ def _self(vm: VirtualMachine) -> Iterator[str]:
         yield f"has {vm.clients.connections:,} connections"
 
 
-def _name(what: str, text: str) -> Iterator[str]:
+def _name_problems(subject: str, text: str) -> Iterator[str]:
     if not text.strip() or len(text) > LONGEST_NAME or text != one_line(text):
         yield (
-            f"has an invalid name: {what} is '{one_line(text)[:40]}', but a name must have 1 to {LONGEST_NAME} "
+            f"has an invalid name: {subject} is '{one_line(text)[:40]}', but a name must have 1 to {LONGEST_NAME} "
             "characters"
         )
 
 
-def _memory(memory: GuestMemory) -> Iterator[str]:
+def _memory_problems(memory: GuestMemory) -> Iterator[str]:
     settings = memory.settings
-    for what, size in (("", settings.startup_bytes), ("least ", settings.least_bytes), ("most ", settings.most_bytes)):
+    for qualifier, size in (
+        ("", settings.startup_bytes),
+        ("least ", settings.least_bytes),
+        ("most ", settings.most_bytes),
+    ):
         if not MIN_MEMORY <= size <= MAX_MEMORY:
-            yield f"has {format_bytes(max(0, size))} of {what}memory, but a VM can have 1 MB to 240 TB"
+            yield f"has {format_bytes(max(0, size))} of {qualifier}memory, but a VM can have 1 MB to 240 TB"
     if not settings.least_bytes <= settings.startup_bytes <= settings.most_bytes:
         yield "has startup memory that is less than its minimum or more than its maximum"
     if not (5 <= settings.buffer_percent <= 2_000 and 0 <= settings.weight <= 10_000):
@@ -252,37 +264,38 @@ def _memory(memory: GuestMemory) -> Iterator[str]:
             yield f"has an invalid value in the memory region '{one_line(region.name)[:40]}'"
 
 
-def _figures(vm: VirtualMachine) -> Iterator[str]:
-    what = out_of_range(vm)
-    if what:
-        yield f"has invalid values: {one_line(what)[:200]}"
-    load, asked = vm.load, vm.scheduling
-    shares = 0 <= load.disk_read_share <= 1 and 0 <= (load.cpu_at_write_rates or 0.0) < MAX_FIGURE
-    if not shares or load.disk_bytes_per_io <= 0 or not 1 <= asked.weight <= 10_000:
+def _setting_problems(vm: VirtualMachine) -> Iterator[str]:
+    out_of_range_text = out_of_range(vm)
+    if out_of_range_text:
+        yield f"has invalid values: {one_line(out_of_range_text)[:200]}"
+    load = vm.load
+    has_valid_shares = 0 <= load.disk_read_share <= 1 and 0 <= (load.cpu_at_write_rates or 0.0) < MAX_FIGURE
+    if not has_valid_shares or load.disk_bytes_per_io <= 0 or not 1 <= vm.scheduling.weight <= 10_000:
         yield "has an invalid load or processor weight"
-    policy, hours = vm.failover, range(24)
-    often = 0 <= (policy.most_failures or 0) <= MAX_FAILURES and 0 < policy.period_hours < MAX_FIGURE
-    if not often or policy.from_hour not in hours or policy.to_hour not in hours:
+    policy = vm.failover
+    hours = range(24)
+    has_valid_limit = 0 <= (policy.most_failures or 0) <= MAX_FAILURES and 0 < policy.period_hours < MAX_FIGURE
+    if not has_valid_limit or policy.from_hour not in hours or policy.to_hour not in hours:
         yield "has an invalid failover policy"
     if not 0 <= vm.start_delay_seconds < MAX_DELAY_SECONDS or len(vm.anti_affinity) > LONGEST_NAME:
         yield "has an invalid start delay or an invalid list of anti-affinity classes"
 
 
-def _disks(vm: VirtualMachine) -> Iterator[str]:
+def _disk_list_problems(vm: VirtualMachine) -> Iterator[str]:
     if len(vm.disks) > MAX_DISKS:
         yield f"has {len(vm.disks):,} disks, but a VM can have up to {MAX_DISKS}"
         return
     slots = [disk.slot for disk in vm.disks]
     if len(set(slots)) != len(slots):
         yield "has two disks at the same controller location"
-    every = [*vm.disks, *(disk for snapshot in vm.snapshots[:MAX_SNAPSHOTS] for disk in snapshot.disks[:MAX_DISKS])]
-    if len({(disk.path or disk.name).lower() for disk in every}) != len(every):
+    all_disks = [*vm.disks, *(disk for snapshot in vm.snapshots[:MAX_SNAPSHOTS] for disk in snapshot.disks[:MAX_DISKS])]
+    if len({(disk.path or disk.name).lower() for disk in all_disks}) != len(all_disks):
         yield "has two disks that use the same file"
-    for disk in every:
-        yield from _disk(disk)
+    for disk in all_disks:
+        yield from _disk_problems(disk)
 
 
-def _disk(disk: VirtualDisk) -> Iterator[str]:
+def _disk_problems(disk: VirtualDisk) -> Iterator[str]:
     name = one_line(disk.name)[:60]
     texts = (disk.name, disk.path, disk.parent, disk.origin)
     if not disk.name.strip() or any(len(text) > LONGEST_PATH or text != one_line(text) for text in texts):
@@ -297,53 +310,52 @@ def _disk(disk: VirtualDisk) -> Iterator[str]:
     if disk.kind is DiskKind.PHYSICAL:
         yield f"has a pass-through disk '{name}', which is a LUN of another cluster"
     if disk.contents is not None:
-        yield from _contents(disk.contents, disk.size_bytes, name)
+        yield from _partition_problems(disk.contents, disk.size_bytes, name)
 
 
-def _contents(contents: DiskContents, size_bytes: int, name: str) -> Iterator[str]:
+def _partition_problems(contents: DiskContents, size_bytes: int, name: str) -> Iterator[str]:
     sizes = [partition.size_bytes for partition in contents.partitions]
     if len(sizes) > 128 or any(size <= 0 for size in sizes) or sum(sizes) > size_bytes:
         yield f"has partitions on '{name}' that don't fit on the disk"
     for partition in contents.partitions:
-        if (
-            partition.letter and (len(partition.letter) != 1 or partition.letter not in LETTERS)
-        ) or not 0 <= partition.used_bytes <= size_bytes:
+        letter = partition.letter
+        has_valid_letter = not letter or (len(letter) == 1 and letter in LETTERS)
+        if not has_valid_letter or not 0 <= partition.used_bytes <= size_bytes:
             yield f"has a partition with an invalid drive letter or size on '{name}'"
 
 
-def _snapshots(vm: VirtualMachine) -> Iterator[str]:
+def _snapshot_tree_problems(vm: VirtualMachine) -> Iterator[str]:
     tree = vm.snapshots
     if len(tree) > MAX_SNAPSHOTS:
         yield f"has {len(tree):,} checkpoints (snapshots)"
         return
     known: set[int] = set()
     for snapshot in tree:
-        if (
-            snapshot.id in known
-            or not 1 <= snapshot.id <= vm.last_snapshot
-            or (snapshot.parent and snapshot.parent not in known)
-        ):
+        has_valid_id = snapshot.id not in known and 1 <= snapshot.id <= vm.last_snapshot
+        has_valid_parent = not snapshot.parent or snapshot.parent in known
+        if not has_valid_id or not has_valid_parent:
             yield f"has a checkpoint (snapshot) '{one_line(snapshot.name)[:40]}' with an invalid parent"
         known.add(snapshot.id)
-        yield from _snapshot(snapshot)
+        yield from _snapshot_problems(snapshot)
     if (vm.current_snapshot and vm.current_snapshot not in known) or not 0 <= vm.last_snapshot < 2**31:
         yield "is based on a checkpoint (snapshot) that is missing"
 
 
-def _snapshot(snapshot: Snapshot) -> Iterator[str]:
-    yield from _name("the name of a checkpoint (snapshot)", snapshot.name)
-    if not (
-        1 <= snapshot.vcpus <= MAX_VCPUS and 0 <= snapshot.memory_bytes <= MAX_MEMORY and 0 <= snapshot.taken_ns < 2**62
-    ):
+def _snapshot_problems(snapshot: Snapshot) -> Iterator[str]:
+    yield from _name_problems("the name of a checkpoint (snapshot)", snapshot.name)
+    has_valid_size = 1 <= snapshot.vcpus <= MAX_VCPUS and 0 <= snapshot.memory_bytes <= MAX_MEMORY
+    if not has_valid_size or not 0 <= snapshot.taken_ns < 2**62:
         yield f"has a checkpoint (snapshot) '{one_line(snapshot.name)[:40]}' with an invalid value"
     if len(snapshot.disks) > MAX_DISKS:
         yield f"has a checkpoint (snapshot) with {len(snapshot.disks):,} disks"
-    yield from _memory(snapshot.memory)
+    yield from _memory_problems(snapshot.memory)
     held = snapshot.held
     if held is not None:
-        asked = held.scheduling
-        claims = 1 <= asked.weight <= 10_000 and 0 <= asked.reserve_percent <= 100 and 1 <= asked.limit_percent <= 100
-        if not claims or not 0 <= held.scsi_controllers <= 4 or len(held.adapters) > MAX_ADAPTERS:
+        scheduling = held.scheduling
+        has_valid_shares = 0 <= scheduling.reserve_percent <= 100 and 1 <= scheduling.limit_percent <= 100
+        has_valid_scheduling = has_valid_shares and 1 <= scheduling.weight <= 10_000
+        has_valid_devices = 0 <= held.scsi_controllers <= 4 and len(held.adapters) <= MAX_ADAPTERS
+        if not has_valid_scheduling or not has_valid_devices:
             yield f"has a checkpoint (snapshot) '{one_line(snapshot.name)[:40]}' with invalid settings"
 
 

@@ -85,7 +85,7 @@ class ConfigurationFiles(msgspec.Struct, frozen=True):
     """Whether disk files are expected. A single configuration file or a configuration-only export has none."""
 
 
-class _Frozen(msgspec.Struct, frozen=True):
+class _DiskSet(msgspec.Struct, frozen=True):
     """A snapshot, or the current state, with the disk files that it uses."""
 
     disks: tuple[VirtualDisk, ...]
@@ -95,50 +95,55 @@ class _Frozen(msgspec.Struct, frozen=True):
     @property
     def depth(self) -> int:
         """Return the number of parents of a disk file."""
-        return max((len(one.parents) for one in self.real.values()), default=0)
+        return max((len(disk.parents) for disk in self.real.values()), default=0)
 
 
-def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
+def read_hyper_v_vm(files: ConfigurationFiles) -> FoundVm:
     """Read a VM from Hyper-V's configuration and its files."""
     notes = ImportNotes()
-    name = vm_name_of(given.root, notes, given.file.stem)
-    guid = vm_guid_of(given.root, notes, name, f"{name} {given.file.stem}")
-    vm = configured_vm(given.root, notes, name, guid)
-    gathered = _Gathering(given, notes, name)
-    now = gathered.frozen(given.root)
-    before = [(path, root, gathered.frozen(root)) for path, root in given.snapshots]
-    tree, disks = _tree(vm, sorted(before, key=lambda one: (one[2].depth, one[0].name)), now, gathered)
-    saved = saved_bytes(given.file, given.folder, vm.memory.settings.most_bytes)
+    name = vm_name_of(files.root, notes, files.file.stem)
+    guid = vm_guid_of(files.root, notes, name, f"{name} {files.file.stem}")
+    vm = configured_vm(files.root, notes, name, guid)
+    collector = _DiskCollector(files, notes, name)
+    current = collector.disks_of(files.root)
+    snapshots = [(path, root, collector.disks_of(root)) for path, root in files.snapshots]
+    # Parents first: their disk chains are shorter.
+    snapshots.sort(key=lambda entry: (entry[2].depth, entry[0].name))
+    tree, disks = _snapshot_tree(vm, snapshots, current, collector)
+    memory_bytes = saved_bytes(files.file, files.folder, vm.memory.settings.most_bytes)
     vm = replace(
         vm,
         disks=disks,
         snapshots=tree,
-        current_snapshot=_standing_on(disks, tree),
+        current_snapshot=_parent_snapshot(disks, tree),
         last_snapshot=len(tree),
-        state=VmState.SAVED if saved else VmState.OFF,
-        saved_bytes=saved,
+        state=VmState.SAVED if memory_bytes else VmState.OFF,
+        saved_bytes=memory_bytes,
     )
-    with_value_blockers(vm, notes, given.file.name)
+    with_value_blockers(vm, notes, files.file.name)
     return FoundVm(
         machine=vm,
-        source=given.source,
-        file=str(given.file),
-        disks=tuple(gathered.found.values()),
-        networks=adapters_of(given.root)[1],
+        source=files.source,
+        file=str(files.file),
+        disks=tuple(collector.found_disks.values()),
+        networks=adapters_of(files.root)[1],
         problems=notes.problems,
         assumed=notes.assumed,
     )
 
 
-class _Gathering:
+class _DiskCollector:
     """Collects the disks of a VM, reading each file once."""
 
-    def __init__(self, given: ConfigurationFiles, notes: ImportNotes, name: str) -> None:
-        self._given, self.notes, self.name = given, notes, name
-        self.found: dict[str, FoundDisk] = {}
-        self._folder, self._reader = ImportFolder(given.folder), DiskReader(given.folder)
+    def __init__(self, files: ConfigurationFiles, notes: ImportNotes, name: str) -> None:
+        self._files = files
+        self.notes = notes
+        self.name = name
+        self.found_disks: dict[str, FoundDisk] = {}
+        self._folder = ImportFolder(files.folder)
+        self._reader = DiskReader(files.folder)
 
-    def frozen(self, root: Element) -> _Frozen:
+    def disks_of(self, root: Element) -> _DiskSet:
         """Return the disks that a configuration names."""
         disks: list[VirtualDisk] = []
         real: dict[str, RealDisk] = {}
@@ -147,98 +152,104 @@ class _Gathering:
                 text = f"{self.name} has a pass-through disk, which is a LUN of another cluster."
                 self.notes.doubt("pass-through", text, "The disk was left out. Add a LUN after the import.")
             elif drive.type != "iso":
-                one = self._look(drive)
-                disks.append(self._disk(drive, one))
-                if one is not None:
-                    real[drive.path] = one
-        return _Frozen(tuple(disks), real)
+                real_disk = self._read_file(drive)
+                disks.append(self._disk(drive, real_disk))
+                if real_disk is not None:
+                    real[drive.path] = real_disk
+        return _DiskSet(tuple(disks), real)
 
-    def _disk(self, drive: AttachedDrive, one: RealDisk | None) -> VirtualDisk:
+    def _disk(self, drive: AttachedDrive, real: RealDisk | None) -> VirtualDisk:
         bus, number, location = drive.slot
         name = short_file_name(drive.path)
-        self.found[drive.path.lower()] = _told(drive.path, name, one)
-        return VirtualDisk(
+        self.found_disks[drive.path.lower()] = _found_disk(drive.path, name, real)
+        disk = VirtualDisk(
             name=name,
-            size_bytes=DEFAULT_DISK_BYTES if one is None else one.size_bytes,
-            kind=DiskKind.DYNAMIC if one is None else one.kind,
-            file_bytes=0 if one is None else one.file_bytes,
+            size_bytes=DEFAULT_DISK_BYTES,
+            kind=DiskKind.DYNAMIC,
+            file_bytes=0,
             path=drive.path,
             controller=bus,
             controller_number=number,
             controller_location=location,
-            origin="" if one is None else f"vhd {one.unique_id}",
         )
+        if real is None:
+            return disk
+        origin = f"vhd {real.unique_id}"
+        return replace(disk, size_bytes=real.size_bytes, kind=real.kind, file_bytes=real.file_bytes, origin=origin)
 
-    def _look(self, drive: AttachedDrive) -> RealDisk | None:
-        what = f"{short_file_name(drive.path)} of {self.name}"
+    def _read_file(self, drive: AttachedDrive) -> RealDisk | None:
+        subject = f"{short_file_name(drive.path)} of {self.name}"
         assumed = "An empty dynamic disk of 127 GB is used instead."
         try:
             path = self._folder.located(drive.path)
             if path is not None:
                 return self._reader.look_at(path)
         except OutsideFolderError as error:
-            self.notes.block("outside", f"Can't use {what}: {error}.", "Replace the link with a copy of the file.")
+            self.notes.block("outside", f"Can't use {subject}: {error}.", "Replace the link with a copy of the file.")
         except OtherFormatError as error:
-            self.notes.doubt("format", f"Can't read {what}: {error}.", assumed)
+            self.notes.doubt("format", f"Can't read {subject}: {error}.", assumed)
         except VhdError as error:
             remedy = "Export the VM again, or repair the disk with hvgui vhd."
-            self.notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", remedy)
+            self.notes.block("damaged", f"Can't use {subject}: {one_line(str(error))}.", remedy)
         else:
-            self._missing(what, assumed)
+            self._report_missing(subject, assumed)
         return None
 
-    def _missing(self, what: str, assumed: str) -> None:
-        if self._given.brings_disks:
+    def _report_missing(self, subject: str, remedy_for_lone_file: str) -> None:
+        if self._files.brings_disks:
             remedy = "Copy its file to the Virtual Hard Disks folder of the export."
-            self.notes.block("missing-disk", f"{what} is missing.", remedy)
+            self.notes.block("missing-disk", f"{subject} is missing.", remedy)
         else:
-            self.notes.doubt("missing-disk", f"{what} is missing.", assumed)
+            self.notes.doubt("missing-disk", f"{subject} is missing.", remedy_for_lone_file)
 
 
-def _told(key: str, name: str, one: RealDisk | None) -> FoundDisk:
-    if one is None:
+def _found_disk(key: str, name: str, real: RealDisk | None) -> FoundDisk:
+    if real is None:
         return FoundDisk(key.lower(), name)
-    parents = tuple(parent.name for parent in one.parents)
-    return FoundDisk(key.lower(), name, str(one.path), one.kind, one.size_bytes, one.file_bytes, parents)
+    parents = tuple(parent.name for parent in real.parents)
+    return FoundDisk(key.lower(), name, str(real.path), real.kind, real.size_bytes, real.file_bytes, parents)
 
 
-def _tree(
-    vm: VirtualMachine, before: list[tuple[Path, Element, _Frozen]], now: _Frozen, gathered: _Gathering
+def _snapshot_tree(
+    vm: VirtualMachine, snapshots: list[tuple[Path, Element, _DiskSet]], current: _DiskSet, collector: _DiskCollector
 ) -> tuple[tuple[Snapshot, ...], tuple[VirtualDisk, ...]]:
     """Return the snapshots in disk chain order: each snapshot's parent is the one that has its parent disks."""
     owners: dict[Path, VirtualDisk] = {}
     tree: list[Snapshot] = []
-    for number, (path, root, frozen) in enumerate(before, start=1):
-        disks = _linked(frozen, owners, gathered)
+    for number, (path, root, disk_set) in enumerate(snapshots, start=1):
+        disks = _linked_to_parents(disk_set, owners, collector)
         settings = with_snapshot_settings(root, vm)
-        called = (
-            one_line(element_text(root, "properties", "name") or path.stem)[:LONGEST_NAME].strip() or path.stem[:40]
-        )
+        written_name = element_text(root, "properties", "name") or path.stem
+        name = one_line(written_name)[:LONGEST_NAME].strip() or path.stem[:40]
         tree.append(
             Snapshot(
                 id=number,
-                name=called,
+                name=name,
                 taken_ns=0,
                 disks=disks,
                 vcpus=settings.vcpus,
                 memory=settings.memory,
-                parent=_standing_on(disks, tuple(tree)),
+                parent=_parent_snapshot(disks, tuple(tree)),
                 memory_bytes=saved_bytes(path, path.parent, settings.memory.settings.most_bytes),
                 processor_compatibility=settings.processor_compatibility,
             )
         )
-        owners |= {one.path.resolve(): disk for disk in disks if (one := frozen.real.get(disk.path)) is not None}
-    return tuple(tree), _linked(now, owners, gathered)
+        for disk in disks:
+            if disk.path in disk_set.real:
+                owners[disk_set.real[disk.path].path.resolve()] = disk
+    return tuple(tree), _linked_to_parents(current, owners, collector)
 
 
-def _linked(frozen: _Frozen, owners: dict[Path, VirtualDisk], gathered: _Gathering) -> tuple[VirtualDisk, ...]:
+def _linked_to_parents(
+    disk_set: _DiskSet, owners: dict[Path, VirtualDisk], collector: _DiskCollector
+) -> tuple[VirtualDisk, ...]:
     """Link differencing disks to their parent disk in a snapshot.
 
     A disk whose parent belongs to no snapshot is merged with it.
     """
     linked = []
-    for disk in frozen.disks:
-        real = frozen.real.get(disk.path)
+    for disk in disk_set.disks:
+        real = disk_set.real.get(disk.path)
         if real is None or disk.kind is not DiskKind.DIFFERENCING:
             linked.append(disk)
             continue
@@ -247,18 +258,21 @@ def _linked(frozen: _Frozen, owners: dict[Path, VirtualDisk], gathered: _Gatheri
             linked.append(replace(disk, parent=owner.path))
             continue
         text = (
-            f"{disk.name} of {gathered.name} has the parent {real.parents[0].name}, which no "
+            f"{disk.name} of {collector.name} has the parent {real.parents[0].name}, which no "
             "configuration file of this VM mentions."
         )
-        gathered.notes.doubt("own-parent", text, "The two disks are merged into one dynamic disk.")
+        collector.notes.doubt("own-parent", text, "The two disks are merged into one dynamic disk.")
         linked.append(replace(disk, kind=DiskKind.DYNAMIC, file_bytes=min(real.all_bytes, 2 * disk.size_bytes)))
     return tuple(linked)
 
 
-def _standing_on(disks: tuple[VirtualDisk, ...], tree: tuple[Snapshot, ...]) -> int:
+def _parent_snapshot(disks: tuple[VirtualDisk, ...], tree: tuple[Snapshot, ...]) -> int:
     """Return the number of the snapshot that has the parent disks, or 0 if there is none."""
     parents = {disk.parent for disk in disks if disk.parent}
-    return next((one.id for one in reversed(tree) if any(disk.path in parents for disk in one.disks)), 0)
+    for snapshot in reversed(tree):
+        if any(disk.path in parents for disk in snapshot.disks):
+            return snapshot.id
+    return 0
 
 
 class AttachedDrive(msgspec.Struct, frozen=True):
@@ -270,29 +284,31 @@ class AttachedDrive(msgspec.Struct, frozen=True):
     """`vhd`, `physical`, `iso` ..."""
 
 
-def vm_name_of(root: Element, notes: ImportNotes, otherwise: str) -> str:
+def vm_name_of(root: Element, notes: ImportNotes, fallback: str) -> str:
     """Return the name of the VM, shortened if necessary."""
-    told = element_text(root, "properties", "name") or ""
-    name = one_line(told)[:LONGEST_NAME].strip()
+    written = element_text(root, "properties", "name") or ""
+    name = one_line(written)[:LONGEST_NAME].strip()
     if not name:
-        name = one_line(otherwise)[:LONGEST_NAME].strip() or "unnamed"
-        notes.doubt("no-name", f"The configuration {otherwise} doesn't contain a VM name.", f"The VM was named {name}.")
-    elif name != told:
+        name = one_line(fallback)[:LONGEST_NAME].strip() or "unnamed"
+        notes.doubt("no-name", f"The configuration {fallback} doesn't contain a VM name.", f"The VM was named {name}.")
+    elif name != written:
         notes.doubt(
             "name", f"The name of {name} is too long or contains invalid characters.", "The name was shortened."
         )
     return name
 
 
-def vm_guid_of(root: Element, notes: ImportNotes, name: str, drawn_from: str) -> str:
+def vm_guid_of(root: Element, notes: ImportNotes, name: str, seed_text: str) -> str:
     """Return the ID of the VM. If it is invalid, a new one is derived from the file."""
-    told = element_text(root, "properties", "global_id") or element_text(root, "settings", "global", "logical_id") or ""
+    written = (
+        element_text(root, "properties", "global_id") or element_text(root, "settings", "global", "logical_id") or ""
+    )
     try:
-        return str(uuid.UUID(told.strip("{}")))
+        return str(uuid.UUID(written.strip("{}")))
     except ValueError:
         text = f"{name} has no valid unique ID."
         notes.doubt("no-id", text, "A new ID was generated from the file.")
-        return str(uuid.uuid5(uuid.NAMESPACE_OID, drawn_from))
+        return str(uuid.uuid5(uuid.NAMESPACE_OID, seed_text))
 
 
 def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> VirtualMachine:
@@ -303,7 +319,12 @@ def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> Vi
     if count is None:
         notes.assume(f"{name}: the number of processors isn't specified. One processor was assumed.")
     adapters, _ = adapters_of(root)
-    generation = element_integer(root, HVGUI, "generation") or 1 + (element_integer(root, "properties", "subtype") or 0)
+    generation = element_integer(root, HVGUI, "generation")
+    if not generation:
+        generation = 1 + (element_integer(root, "properties", "subtype") or 0)
+    vm_notes = element_text(root, "properties", "notes", longest=LONGEST_NOTES)
+    if not vm_notes:
+        vm_notes = element_text(root, "notes", longest=LONGEST_NOTES) or ""
     notes.assume(
         f"{name}: configuration files don't describe the workload. Typical load and memory activity, and no "
         "clients, were assumed."
@@ -323,9 +344,7 @@ def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> Vi
         processor_compatibility=element_boolean(root, "settings", "processors", "features", "limit") or False,
         highly_available=element_boolean(root, "properties", "highly_available") is not False,
         generation=generation,
-        notes=element_text(root, "properties", "notes", longest=LONGEST_NOTES)
-        or element_text(root, "notes", longest=LONGEST_NOTES)
-        or "",
+        notes=vm_notes,
         scheduling=_scheduling(root),
         version=_version(root),
     )
@@ -335,16 +354,18 @@ def _version(root: Element) -> float:
     """Return the configuration version (9.0 is written as 0x900), or 0 if it is missing or invalid."""
     written = element_integer(root, "properties", "version") or 0
     version = written // 256 + written % 256 / 10
-    return version if 0x500 <= written <= 0x6300 and written % 256 < 10 else 0.0
+    if 0x500 <= written <= 0x6300 and written % 256 < 10:
+        return version
+    return 0.0
 
 
-def with_snapshot_settings(root: Element, before: VirtualMachine) -> VirtualMachine:
+def with_snapshot_settings(root: Element, vm: VirtualMachine) -> VirtualMachine:
     """Return a VM with the processors and the memory that a snapshot's configuration names."""
     notes = ImportNotes()
     return msgspec.structs.replace(
-        before,
-        vcpus=element_integer(root, "settings", "processors", "count") or before.vcpus,
-        memory=msgspec.structs.replace(before.memory, settings=_memory(root, notes, before.name)),
+        vm,
+        vcpus=element_integer(root, "settings", "processors", "count") or vm.vcpus,
+        memory=msgspec.structs.replace(vm.memory, settings=_memory(root, notes, vm.name)),
         processor_compatibility=element_boolean(root, "settings", "processors", "features", "limit") or False,
     )
 
@@ -358,32 +379,36 @@ def _memory(root: Element, notes: ImportNotes, name: str) -> MemorySettings:
         notes.assume(f"{name}: the memory isn't specified. {DEFAULT_MEMORY_MB} MB was assumed.")
         size = DEFAULT_MEMORY_MB
     dynamic = element_boolean(bank, "dynamic_memory_enabled") or False
-    least, most = (element_integer(bank, "reservation"), element_integer(bank, "limit")) if dynamic else (None, None)
+    minimum_mb = maximum_mb = None
+    if dynamic:
+        minimum_mb = element_integer(bank, "reservation")
+        maximum_mb = element_integer(bank, "limit")
+    startup_bytes = _from_megabytes(size)
     return MemorySettings(
-        startup_bytes=_bytes(size),
-        minimum_bytes=min(_bytes(least or 0), _bytes(size)),
-        maximum_bytes=max(_bytes(most), _bytes(size)) if most else 0,
+        startup_bytes=startup_bytes,
+        minimum_bytes=min(_from_megabytes(minimum_mb or 0), startup_bytes),
+        maximum_bytes=max(_from_megabytes(maximum_mb), startup_bytes) if maximum_mb else 0,
         dynamic=dynamic,
-        buffer_percent=min(2_000, max(5, _or(element_integer(bank, "target_memory_buffer"), 20))),
-        weight=min(10_000, max(0, _or(element_integer(bank, "priority"), 5_000))),
+        buffer_percent=min(2_000, max(5, _or_default(element_integer(bank, "target_memory_buffer"), 20))),
+        weight=min(10_000, max(0, _or_default(element_integer(bank, "priority"), 5_000))),
     )
 
 
-def _or(value: int | None, otherwise: int) -> int:
-    return otherwise if value is None else value
+def _or_default(value: int | None, default: int) -> int:
+    return default if value is None else value
 
 
-def _bytes(megabytes: int) -> int:
+def _from_megabytes(megabytes: int) -> int:
     return max(-1, min(megabytes, _MAX_MB)) * MIB
 
 
 def _scheduling(root: Element) -> Scheduling:
-    """Shares are in thousandths of a percent."""
+    """Return the processor weight, reserve and limit. The file has shares in thousandths of a percent."""
     processors = find_child(root, "settings", "processors")
     return Scheduling(
-        weight=min(10_000, max(1, _or(element_integer(processors, "weight"), 100))),
-        reserve_percent=min(100, max(0, _or(element_integer(processors, "reservation"), 0) // 1_000)),
-        limit_percent=min(100, max(1, _or(element_integer(processors, "limit"), 100_000) // 1_000)),
+        weight=min(10_000, max(1, _or_default(element_integer(processors, "weight"), 100))),
+        reserve_percent=min(100, max(0, _or_default(element_integer(processors, "reservation"), 0) // 1_000)),
+        limit_percent=min(100, max(1, _or_default(element_integer(processors, "limit"), 100_000) // 1_000)),
     )
 
 
@@ -393,25 +418,36 @@ def _guest(root: Element, notes: ImportNotes, name: str, generation: int) -> Gue
     guest = Guest(one_line(system)) if system else default_guest(generation)
     if not system:
         notes.assume(f"{name}: the guest operating system isn't specified. {guest.system} was assumed.")
-    return guest if components is None else msgspec.structs.replace(guest, integration_components=components)
+    if components is None:
+        return guest
+    return msgspec.structs.replace(guest, integration_components=components)
 
 
 def drives_of(root: Element) -> list[AttachedDrive]:
     """Return everything that is attached to the controllers, in order."""
-    found = []
+    drives: list[AttachedDrive] = []
     counts = {Controller.IDE: 0, Controller.SCSI: 0}
     for bus, device in _buses(root):
+        # Each SCSI device counts its controllers from 0.
         first = counts[bus] if bus is Controller.SCSI else 0
         for controller in device:
             number = _number(controller)
-            for drive in controller if number is not None else ():
-                location, path = _number(drive), element_text(drive, "pathname", longest=LONGEST_PATH + 1)
-                if number is not None and location is not None and path:
-                    kind = (element_text(drive, "type") or "vhd").lower()
-                    place = (bus, first + number, location)
-                    found.append(AttachedDrive(place, path, "iso" if path.lower().endswith(".iso") else kind))
+            if number is not None:
+                drives.extend(_drives_on(controller, bus, first + number))
             counts[bus] = max(counts[bus], first + (number or 0) + 1)
-    return found
+    return drives
+
+
+def _drives_on(controller: Element, bus: Controller, controller_number: int) -> Iterator[AttachedDrive]:
+    for drive in controller:
+        location = _number(drive)
+        path = element_text(drive, "pathname", longest=LONGEST_PATH + 1)
+        if location is None or not path:
+            continue
+        kind = (element_text(drive, "type") or "vhd").lower()
+        if path.lower().endswith(".iso"):
+            kind = "iso"
+        yield AttachedDrive((bus, controller_number, location), path, kind)
 
 
 def _buses(root: Element) -> Iterator[tuple[Controller, Element]]:
@@ -430,7 +466,7 @@ def _buses(root: Element) -> Iterator[tuple[Controller, Element]]:
             kinds[instance] = kind
     for device in root:
         if local_name(device) == "vm-controllers":
-            yield from ((Controller.SCSI, one) for one in find_children(device, "scsi"))
+            yield from ((Controller.SCSI, controller) for controller in find_children(device, "scsi"))
             yield Controller.IDE, device
         else:
             bus = kinds.get(local_name(device).strip("_"))
@@ -462,7 +498,9 @@ def adapters_of(root: Element) -> tuple[tuple[NetworkAdapter, ...], tuple[str, .
         legacy = element_boolean(device, "IsLegacy") or False
         name = element_text(device, "FriendlyName", longest=LONGEST_NAME) or "Network Adapter"
         adapters.append(NetworkAdapter(one_line(name), normalized_mac(mac), None, legacy))
-        switches.append(one_line(switch)[:LONGEST_NAME] if element_boolean(device, "IsConnected") is not False else "")
+        if element_boolean(device, "IsConnected") is False:
+            switch = ""
+        switches.append(one_line(switch)[:LONGEST_NAME])
     return tuple(adapters), tuple(switches)
 
 
@@ -471,7 +509,7 @@ def normalized_mac(text: str) -> str:
     digits = text.upper().replace("-", "").replace(":", "").strip()
     if not _MAC.fullmatch(digits) or digits == "000000000000":
         return ""
-    return "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+    return "-".join(digits[start : start + 2] for start in range(0, 12, 2))
 
 
 def memory_file(configuration: Path, folder: Path) -> Path | None:
@@ -489,8 +527,10 @@ def saved_bytes(configuration: Path, folder: Path, most_bytes: int) -> int:
     try:
         if path is not None:
             return max(0, min(path.stat().st_size, most_bytes))
-        states = (configuration.with_suffix(suffix) for suffix in (".vmrs", ".VMRS"))
-        size = max((one.stat().st_size for one in states if one.is_file() and file_within(folder, one)), default=0)
+        state_files = (configuration.with_suffix(suffix) for suffix in (".vmrs", ".VMRS"))
+        size = max(
+            (file.stat().st_size for file in state_files if file.is_file() and file_within(folder, file)), default=0
+        )
         return min(size, most_bytes) if size >= MIN_BYTES else 0
     except (OSError, OutsideFolderError):
         return 0

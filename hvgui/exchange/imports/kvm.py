@@ -41,24 +41,27 @@ from hvgui.exchange.vhd.errors import VhdError
 from hvgui.requests.core.problems import Problem, Severity
 
 _DEFAULT_BYTES = 127 * GIB
-_SOURCES = ("file", "dev", "volume", "name", "dir")
-_NETWORKS = ("network", "bridge", "dev", "portgroup")
+_DISK_SOURCE_ATTRIBUTES = ("file", "dev", "volume", "name", "dir")
+_NETWORK_ATTRIBUTES = ("network", "bridge", "dev", "portgroup")
 _X86 = ("x86_64", "amd64", "i686", "i586", "i486", "i386")
 _EXTENT = re.compile(rb"^(?:RW|RDONLY) +(\d{1,15}) ", re.MULTILINE)
 """An extent in a VMDK descriptor, with its number of sectors."""
 _UNITS = {"b": "byte", "bytes": "byte", "k": "kb", "m": "mb", "g": "gb", "t": "tb"}
 
 MAX_MACHINES = 1_000
-_KINDS = ("qemu", "lxc", "node", "storage", "sdn", "pool", "openvz", "network")
+_PROXMOX_TYPES = ("qemu", "lxc", "node", "storage", "sdn", "pool", "openvz", "network")
 
 _Row = dict[str, Value]
 
 
 def domain_in(root: Element) -> Element | None:
     """Return the domain element, which can be inside the description of a running domain or of a snapshot."""
-    found = root if local_name(root) == "domain" else find_child(root, "domain")
-    known = found is not None and (find_child(found, "name") is not None or find_child(found, "devices") is not None)
-    return found if known else None
+    domain = root if local_name(root) == "domain" else find_child(root, "domain")
+    if domain is None:
+        return None
+    if find_child(domain, "name") is None and find_child(domain, "devices") is None:
+        return None
+    return domain
 
 
 def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
@@ -68,21 +71,23 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
     _check_architecture(domain, name, notes)
     devices = find_child(domain, "devices")
     generation = 2 if _boots_by_efi(domain) else 1
-    disks, found = _disks(file, name, find_children(devices, "disk"), generation, notes)
+    disks, found_disks = _disks(file, name, find_children(devices, "disk"), generation, notes)
     ports = find_children(devices, "interface")[:64]
-    system = guest_system_named([attribute_text(one, "id") for one in domain.iter() if local_name(one) == "os"])
+    system = guest_system_named(
+        [attribute_text(element, "id") for element in domain.iter() if local_name(element) == "os"]
+    )
     guest = guest_with_drivers(system, generation)
     if system is None:
         notes.assume(f"{name}: the guest operating system isn't specified. {guest.system} was assumed.")
+    macs = [normalized_mac(_child_attribute(port, "mac", "address")) for port in ports]
+    networks = [_first_attribute(find_child(port, "source"), _NETWORK_ATTRIBUTES) for port in ports]
     vm = assumed_vm(
         name,
-        _identity(domain, name, notes),
+        _guid(domain, name, notes),
         vcpus=_processors(domain, name, notes),
         memory=_memory(domain, name, notes),
         disks=disks,
-        adapters=tuple(
-            NetworkAdapter("Network Adapter", normalized_mac(_inner(one, "mac", "address")), None) for one in ports
-        ),
+        adapters=tuple(NetworkAdapter("Network Adapter", mac, None) for mac in macs),
         guest=guest,
         generation=generation,
         notes=element_text(domain, "description", longest=LONGEST_NOTES) or "",
@@ -93,24 +98,27 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
         machine=vm,
         source=SourceFormat.LIBVIRT,
         file=str(file),
-        disks=found,
-        networks=tuple(one_line(_first(find_child(one, "source"), _NETWORKS))[:LONGEST_NAME] for one in ports),
+        disks=found_disks,
+        networks=tuple(one_line(network)[:LONGEST_NAME] for network in networks),
         problems=notes.problems,
         assumed=notes.assumed,
     )
 
 
-def _inner(element: Element, tag: str, name: str) -> str:
-    found = find_child(element, tag)
-    return "" if found is None else attribute_text(found, name)
+def _child_attribute(element: Element, tag: str, name: str) -> str:
+    child = find_child(element, tag)
+    return "" if child is None else attribute_text(child, name)
 
 
-def _first(element: Element | None, names: tuple[str, ...]) -> str:
-    texts = (attribute_text(element, name) for name in names) if element is not None else ()
+def _first_attribute(element: Element | None, names: tuple[str, ...]) -> str:
+    """Return the value of the first of these attributes that has one."""
+    if element is None:
+        return ""
+    texts = (attribute_text(element, name) for name in names)
     return next((text for text in texts if text), "")
 
 
-def _identity(domain: Element, name: str, notes: ImportNotes) -> str:
+def _guid(domain: Element, name: str, notes: ImportNotes) -> str:
     try:
         return str(uuid.UUID(element_text(domain, "uuid") or ""))
     except ValueError:
@@ -120,18 +128,17 @@ def _identity(domain: Element, name: str, notes: ImportNotes) -> str:
 
 def _boots_by_efi(domain: Element) -> bool:
     system = find_child(domain, "os")
-    loader = (element_text(system, "loader") or "").lower()
     if system is None:
         return False
-    is_flash = _inner(system, "loader", "type") == "pflash" or find_child(system, "nvram") is not None
-    return (
-        is_flash or attribute_text(system, "firmware") == "efi" or any(one in loader for one in ("ovmf", "efi", "edk2"))
-    )
+    loader = (element_text(system, "loader") or "").lower()
+    is_efi_loader = any(word in loader for word in ("ovmf", "efi", "edk2"))
+    is_flash = _child_attribute(system, "loader", "type") == "pflash" or find_child(system, "nvram") is not None
+    return is_flash or is_efi_loader or attribute_text(system, "firmware") == "efi"
 
 
 def _check_architecture(domain: Element, name: str, notes: ImportNotes) -> None:
     system = find_child(domain, "os")
-    architecture = "" if system is None else _inner(system, "type", "arch")
+    architecture = "" if system is None else _child_attribute(system, "type", "arch")
     if architecture and architecture.lower() not in _X86:
         text = f"{name} requires {one_line(architecture)[:40]} processors, so it can't run on x64 nodes."
         notes.doubt(
@@ -140,24 +147,28 @@ def _check_architecture(domain: Element, name: str, notes: ImportNotes) -> None:
 
 
 def _processors(domain: Element, name: str, notes: ImportNotes) -> int:
-    told = find_child(domain, "vcpu")
-    current = "" if told is None else attribute_text(told, "current")
-    count = int(current[:9]) if current.isascii() and current.isdecimal() else element_integer(domain, "vcpu")
+    element = find_child(domain, "vcpu")
+    current = "" if element is None else attribute_text(element, "current")
+    if current.isascii() and current.isdecimal():
+        return int(current[:9])
+    count = element_integer(domain, "vcpu")
     if count is None:
         notes.assume(f"{name}: the number of processors isn't specified. One processor was assumed.")
-    return 1 if count is None else count
+        return 1
+    return count
 
 
 def _memory(domain: Element, name: str, notes: ImportNotes) -> MemorySettings:
     """Return the memory settings. Memory is dynamic if the current size is below the maximum."""
     sizes = [_size(find_child(domain, tag)) for tag in ("memory", "currentMemory")]
-    most, present = sizes[0] or sizes[1], sizes[1] or sizes[0]
-    if most is None or present is None:
+    maximum_bytes = sizes[0] or sizes[1]
+    current_bytes = sizes[1] or sizes[0]
+    if maximum_bytes is None or current_bytes is None:
         notes.assume(f"{name}: the memory isn't specified. 512 MB was assumed.")
         return MemorySettings(512 * MIB)
-    if present < most:
-        return MemorySettings(present, minimum_bytes=present, maximum_bytes=most, dynamic=True)
-    return MemorySettings(present)
+    if current_bytes < maximum_bytes:
+        return MemorySettings(current_bytes, minimum_bytes=current_bytes, maximum_bytes=maximum_bytes, dynamic=True)
+    return MemorySettings(current_bytes)
 
 
 def _size(element: Element | None) -> int | None:
@@ -169,44 +180,50 @@ def _size(element: Element | None) -> int | None:
 
 
 def _disks(
-    file: Path, name: str, told: list[Element], generation: int, notes: ImportNotes
+    file: Path, name: str, elements: list[Element], generation: int, notes: ImportNotes
 ) -> tuple[tuple[VirtualDisk, ...], tuple[FoundDisk, ...]]:
-    drives = [one for one in told if (attribute_text(one, "device") or "disk") in ("disk", "lun")][:256]
-    places = disk_slots_for([_was_at(one) for one in drives], generation, name, notes)
+    drives = [element for element in elements if (attribute_text(element, "device") or "disk") in ("disk", "lun")][:256]
+    slots = disk_slots_for([_original_slot(drive) for drive in drives], generation, name, notes)
     folder = ImportFolder(file.parent)
     disks: list[VirtualDisk] = []
-    found: list[FoundDisk] = []
-    for number, (drive, slot) in enumerate(zip(drives, places, strict=True)):
-        source = _first(find_child(drive, "source"), _SOURCES) or f"disk{number}"
+    found_disks: list[FoundDisk] = []
+    for number, (drive, slot) in enumerate(zip(drives, slots, strict=True)):
+        source = _first_attribute(find_child(drive, "source"), _DISK_SOURCE_ATTRIBUTES) or f"disk{number}"
         label = short_file_name(source)
-        image, size = _image(folder, source, _inner(drive, "driver", "type"))
+        image, size = _image(folder, source, _child_attribute(drive, "driver", "type"))
         if size is None:
             why = "can't be read" if image else "wasn't found in the same folder"
             text = f"The size of {label} of {name} isn't specified, and its image {why}."
             notes.doubt("no-size", text, "A size of 127 GB was assumed.")
-        stem = f"{number}-{Path(label).stem}" if source in {one.path for one in disks} else Path(label).stem
+        stem = Path(label).stem
+        path = source[: LONGEST_PATH + 1]
+        if any(earlier.path == source for earlier in disks):
+            stem = f"{number}-{stem}"
+            path = f"{stem}.vhd"
         disk = VirtualDisk(
             name=f"{stem[:100] or 'disk'}.vhd",
             size_bytes=size or _DEFAULT_BYTES,
             kind=DiskKind.DYNAMIC,
             file_bytes=0,
-            path=source[: LONGEST_PATH + 1] if stem == Path(label).stem else f"{stem}.vhd",
+            path=path,
             controller=slot[0],
             controller_number=slot[1],
             controller_location=slot[2],
         )
         disks.append(disk)
-        found.append(FoundDisk(disk.path.lower(), disk.name, image, size_bytes=disk.size_bytes))
-    return tuple(disks), tuple(found)
+        found_disks.append(FoundDisk(disk.path.lower(), disk.name, image, size_bytes=disk.size_bytes))
+    return tuple(disks), tuple(found_disks)
 
 
-def _was_at(drive: Element) -> Slot | None:
+def _original_slot(drive: Element) -> Slot | None:
     """Derive the location from the guest's device name: `sda` is the first on SCSI, `hdb` the second on IDE."""
-    target = _inner(drive, "target", "dev")
-    letter = ord(target[2]) - ord("a") if len(target) == 3 and "a" <= target[2] <= "z" else None
-    if letter is None or not target.startswith(("sd", "hd")):
+    target = _child_attribute(drive, "target", "dev")
+    if len(target) != 3 or not target.startswith(("sd", "hd")) or not "a" <= target[2] <= "z":
         return None
-    return (Controller.SCSI, 0, letter) if target.startswith("sd") else (Controller.IDE, letter // 2, letter % 2)
+    letter = ord(target[2]) - ord("a")
+    if target.startswith("sd"):
+        return (Controller.SCSI, 0, letter)
+    return (Controller.IDE, letter // 2, letter % 2)
 
 
 def _image(folder: ImportFolder, source: str, kind: str) -> tuple[str, int | None]:
@@ -217,16 +234,17 @@ def _image(folder: ImportFolder, source: str, kind: str) -> tuple[str, int | Non
         size = None if path is None else _guest_bytes(path, kind)
     except (OSError, OutsideFolderError, VhdError):
         size = None
-    return str(path or ""), (size or 0) // 512 * 512 or None
+    size_in_whole_sectors = (size or 0) // 512 * 512
+    return str(path or ""), size_in_whole_sectors or None
 
 
 def _guest_bytes(path: Path, kind: str) -> int | None:
-    """Only a raw image is as large as its disk. Raises OSError, VhdError."""
+    """Return the size that the guest sees. Only a raw image is as large as its disk. Raises OSError and VhdError."""
     with path.open("rb") as file:
         head = file.read(64 * 1024)
-    if head.startswith(b"QFI\xfb"):
+    if head.startswith(b"QFI\xfb"):  # QCOW2
         return int.from_bytes(head[24:32], "big")
-    if head.startswith(b"KDMV"):
+    if head.startswith(b"KDMV"):  # A sparse VMDK
         return int.from_bytes(head[12:20], "little") * 512
     if head.startswith(b"# Disk DescriptorFile"):
         return sum(map(int, _EXTENT.findall(head))) * 512
@@ -243,47 +261,39 @@ def proxmox_resources(value: Value) -> list[_Row] | None:
     rows = value.get("data") if isinstance(value, dict) else value
     if not isinstance(rows, list) or not rows:
         return None
-    found = [one for one in rows if isinstance(one, dict)]
-    kinds = [one.get("type") for one in found]
-    is_own = len(found) == len(rows) and all(kind in _KINDS for kind in kinds)
-    return (
-        found
-        if is_own and any(kind in ("qemu", "lxc") and "vmid" in one for kind, one in zip(kinds, found, strict=True))
-        else None
-    )
+    resources = [row for row in rows if isinstance(row, dict) and row.get("type") in _PROXMOX_TYPES]
+    if len(resources) != len(rows):
+        return None
+    has_guests = any(row.get("type") in ("qemu", "lxc") and "vmid" in row for row in resources)
+    return resources if has_guests else None
 
 
 def read_proxmox_vms(file: Path, rows: list[_Row]) -> ScanResult:
     """Return the VMs in the list. Containers and templates are counted and left out."""
-    machines = [one for one in rows if one.get("type") == "qemu" and not as_number(one.get("template"))]
-    problems = [
-        _left_out(count, one, several)
-        for count, one, several in (
-            (sum(one.get("type") == "lxc" for one in rows), "container", "containers"),
-            (
-                sum(one.get("type") == "qemu" and bool(as_number(one.get("template"))) for one in rows),
-                "template",
-                "templates",
-            ),
-            (max(0, len(machines) - MAX_MACHINES), "virtual machine", "virtual machines"),
-        )
-        if count
-    ]
-    found = tuple(_machine(file, one) for one in machines[:MAX_MACHINES])
-    return ScanResult(str(file), found, tuple(problems))
+    qemu_rows = [row for row in rows if row.get("type") == "qemu"]
+    vm_rows = [row for row in qemu_rows if not as_number(row.get("template"))]
+    left_out = (
+        (sum(row.get("type") == "lxc" for row in rows), "container", "containers"),
+        (len(qemu_rows) - len(vm_rows), "template", "templates"),
+        (max(0, len(vm_rows) - MAX_MACHINES), "virtual machine", "virtual machines"),
+    )
+    problems = tuple(_left_out(count, singular, plural) for count, singular, plural in left_out if count)
+    vms = tuple(_proxmox_vm(file, row) for row in vm_rows[:MAX_MACHINES])
+    return ScanResult(str(file), vms, problems)
 
 
-def _left_out(count: int, one: str, several: str) -> Problem:
-    text = f"{count:,} {one} was left out." if count == 1 else f"{count:,} {several} were left out."
+def _left_out(count: int, singular: str, plural: str) -> Problem:
+    text = f"{count:,} {singular} was left out." if count == 1 else f"{count:,} {plural} were left out."
     return Problem("left-out", text, severity=Severity.WARNING)
 
 
-def _machine(file: Path, row: _Row) -> FoundVm:
+def _proxmox_vm(file: Path, row: _Row) -> FoundVm:
     notes = ImportNotes()
     number = clean_text(row.get("vmid"), 20)
     name = one_line(clean_text(row.get("name"), LONGEST_NAME)).strip() or f"VM {number}"
-    memory, count = _whole(row.get("maxmem")), _whole(row.get("maxcpu"))
-    size = _whole(row.get("maxdisk"))
+    memory = _integer(row.get("maxmem"))
+    count = _integer(row.get("maxcpu"))
+    size = _integer(row.get("maxdisk"))
     if memory is None:
         notes.assume(f"{name}: the memory isn't specified. 512 MB was assumed.")
     if count is None:
@@ -318,6 +328,6 @@ def _machine(file: Path, row: _Row) -> FoundVm:
     )
 
 
-def _whole(value: Value) -> int | None:
+def _integer(value: Value) -> int | None:
     number = as_number(value)
     return None if number is None else max(-1, min(round(number), 2**62))

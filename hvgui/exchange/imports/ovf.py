@@ -51,7 +51,11 @@ from hvgui.exchange.recognition import is_tar_archive
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.requests.core.problems import Problem, Severity
 
-PROCESSORS, MEMORY, IDE, SCSI, ADAPTER = 3, 4, 5, 6, 10
+PROCESSORS = 3
+MEMORY = 4
+IDE = 5
+SCSI = 6
+ADAPTER = 10
 """Resource types of CIM_ResourceAllocationSettingData."""
 DISKS = (17, 19, 31, 32)
 """Disk drive, storage extent (XenServer), logical disk and storage volume (2.0)."""
@@ -67,10 +71,10 @@ _INTEGER = re.compile(r"\s*([+-]?[0-9]{1,18})(?:\.0*)?\s*")
 
 DEFAULT_BYTES = 127 * GIB
 """Hyper-V Manager's default size for a new disk."""
-_READ = (".vhd", ".vhdx", ".avhd", ".avhdx")
+_READABLE_SUFFIXES = (".vhd", ".vhdx", ".avhd", ".avhdx")
 
 _FACTOR = re.compile(r"([0-9]{1,15})(?:\^([0-9]{1,2}))?")
-_NAMED = {
+_UNIT_BYTES = {
     "": 1,
     "b": 1,
     "byte": 1,
@@ -80,65 +84,72 @@ _NAMED = {
     **dict.fromkeys(("gb", "gib", "gbyte", "gbytes", "gigabyte", "gigabytes", "gibibytes", "gbs"), 2**30),
     **dict.fromkeys(("tb", "tib", "tbyte", "tbytes", "terabyte", "terabytes", "tebibytes", "tbs"), 2**40),
 }
-_MOST = 2**62
+_MAX_SIZE_BYTES = 2**62
 
-_BLOCK = 512
+_TAR_BLOCK_BYTES = 512
 _MAX_MEMBERS = 10_000
-_FILES, _LONG_NAME = (b"0", b"\0", b"7"), b"L"
+_TAR_FILE_TYPES = (b"0", b"\0", b"7")
+_TAR_LONG_NAME_TYPE = b"L"
 
 
 def read_ovf_vms(file: Path, root: Element, *, archive: bool = False) -> list[FoundVm]:
     """Return every virtual system in an envelope. An OVF file from an archive has no files next to it."""
     envelope = Envelope(root)
     disks = OvfDisks(envelope, None if archive else file.parent)
-    drawn = hashlib.sha256(file.name.encode("utf-8", errors="replace")).hexdigest()
+    name_hash = hashlib.sha256(file.name.encode("utf-8", errors="replace")).hexdigest()
     machines = [
-        _System(file, envelope, disks, system).machine(f"{drawn} {number}")
+        _SystemReader(file, envelope, disks, system).machine(f"{name_hash} {number}")
         for number, system in enumerate(envelope.systems())
     ]
-    return _with_left_out(machines, envelope)
+    return _with_unused_disk_warning(machines, envelope)
 
 
-def _with_left_out(machines: list[FoundVm], envelope: Envelope) -> list[FoundVm]:
+def _with_unused_disk_warning(machines: list[FoundVm], envelope: Envelope) -> list[FoundVm]:
     """Report unattached disks in the notes of the first VM. Parent disks don't need a drive."""
-    bases = {attribute_text(one, "parentRef") for one in envelope.disks.values()}
-    lost = [key for key in envelope.disks if key not in envelope.named and key not in bases]
-    if not machines or not lost or any(one.code == "no-drives" for one in machines[0].problems):
+    parent_keys = {attribute_text(disk, "parentRef") for disk in envelope.disks.values()}
+    unused = [key for key in envelope.disks if key not in envelope.named and key not in parent_keys]
+    if not machines or not unused or any(problem.code == "no-drives" for problem in machines[0].problems):
         return machines
-    named = list_names([one_line(key)[:60] for key in lost], commas_only=True)
-    if len(lost) == 1:
-        text, remedy = f"The file has a disk that no VM uses: {named}.", "The disk was left out."
+    named = list_names([one_line(key)[:60] for key in unused], commas_only=True)
+    if len(unused) == 1:
+        text = f"The file has a disk that no VM uses: {named}."
+        remedy = "The disk was left out."
     else:
-        text, remedy = f"The file has {len(lost):,} disks that no VM uses: {named}.", "The disks were left out."
+        text = f"The file has {len(unused):,} disks that no VM uses: {named}."
+        remedy = "The disks were left out."
     problem = Problem("unused-disk", text, remedy, Severity.WARNING)
     return [replace(machines[0], problems=(*machines[0].problems, problem)), *machines[1:]]
 
 
-class _System:
+class _SystemReader:
     """Reads one virtual system of an OVF file."""
 
     def __init__(self, file: Path, envelope: Envelope, disks: OvfDisks, system: Element) -> None:
-        self._file, self._envelope, self._disks, self._system = file, envelope, disks, system
+        self._file = file
+        self._envelope = envelope
+        self._disks = disks
+        self._system = system
         hardware = find_sections(system, "VirtualHardwareSection")
-        self._hardware = next((one for one in hardware if envelope.items(one)), next(iter(hardware), None))
+        self._hardware = next((section for section in hardware if envelope.items(section)), next(iter(hardware), None))
         self._items = envelope.items(self._hardware)
-        self._kinds = [(envelope.integer(element_text(one, "ResourceType")), one) for one in self._items]
+        self._typed_items = [(envelope.integer(element_text(item, "ResourceType")), item) for item in self._items]
         self._notes = ImportNotes()
-        self._found: list[FoundDisk] = []
+        self._found_disks: list[FoundDisk] = []
         self._name = self._vm_name()
 
-    def machine(self, drawn_from: str) -> FoundVm:
+    def machine(self, seed_text: str) -> FoundVm:
         """Return the VM that the file describes, with assumptions for everything else."""
-        notes, name = self._notes, self._name
+        notes = self._notes
+        name = self._name
         adapters, networks = self._adapters()
         generation = 2 if any(map(_is_efi, self._system.iter())) else 1
         annotation = find_section(self._system, "AnnotationSection")
         vm = assumed_vm(
             name,
-            str(uuid.uuid5(uuid.NAMESPACE_OID, f"ovf {drawn_from}")),
+            str(uuid.uuid5(uuid.NAMESPACE_OID, f"ovf {seed_text}")),
             vcpus=self._processors(),
             memory=MemorySettings(self._memory()),
-            disks=self._attached(generation),
+            disks=self._attached_disks(generation),
             adapters=adapters,
             guest=self._guest(generation),
             generation=generation,
@@ -156,33 +167,34 @@ class _System:
             machine=vm,
             source=SourceFormat.OVF,
             file=str(self._file),
-            disks=tuple(self._found),
+            disks=tuple(self._found_disks),
             networks=networks,
             problems=notes.problems,
             assumed=notes.assumed,
         )
 
     def _vm_name(self) -> str:
-        told = (
+        candidates = (
             element_text(self._system, "Name"),
             element_text(self._hardware, "System", "VirtualSystemIdentifier"),
             attribute_text(self._system, "id"),
             self._file.stem,
         )
-        names = (one_line(self._envelope.text(one or ""))[:LONGEST_NAME].strip() for one in told)
+        names = (one_line(self._envelope.text(candidate or ""))[:LONGEST_NAME].strip() for candidate in candidates)
         return next((name for name in names if name), "unnamed")
 
-    def _of(self, *kinds: int) -> list[Element]:
-        return [one for kind, one in self._kinds if kind in kinds]
+    def _items_of_type(self, *kinds: int) -> list[Element]:
+        return [item for kind, item in self._typed_items if kind in kinds]
 
     def _number(self, item: Element, name: str) -> int | None:
         return self._envelope.integer(element_text(item, name))
 
     def _processors(self) -> int:
-        for one in self._of(PROCESSORS):
-            count = self._number(one, "VirtualQuantity")
+        for item in self._items_of_type(PROCESSORS):
+            count = self._number(item, "VirtualQuantity")
             if count is None:  # oVirt's older files
-                sockets, cores = self._number(one, "num_of_sockets"), self._number(one, "cpu_per_socket")
+                sockets = self._number(item, "num_of_sockets")
+                cores = self._number(item, "cpu_per_socket")
                 count = None if sockets is None else sockets * (cores or 1)
             if count is not None:
                 return count
@@ -191,15 +203,17 @@ class _System:
 
     def _memory(self) -> int:
         """Return the memory in bytes. The default unit is MB, as in the first OVF version."""
-        for one in self._of(MEMORY):
-            quantity = self._number(one, "VirtualQuantity")
+        for item in self._items_of_type(MEMORY):
+            quantity = self._number(item, "VirtualQuantity")
             units = self._envelope.text(
-                element_text(one, "VirtualQuantityUnits") or element_text(one, "AllocationUnits") or ""
+                element_text(item, "VirtualQuantityUnits") or element_text(item, "AllocationUnits") or ""
             )
             if quantity is None:
                 continue
             if not units:
-                return min(quantity, 2**62) if quantity > _MAX_MB_OF_MEMORY else quantity * MIB
+                if quantity > _MAX_MB_OF_MEMORY:
+                    return min(quantity, 2**62)
+                return quantity * MIB
             size = size_in_bytes(quantity, units)
             if size is None or 0 < size < MIB:
                 text = f"The memory of {self._name} is {quantity:,} '{one_line(units)[:40]}', which isn't a valid size."
@@ -211,107 +225,118 @@ class _System:
 
     def _adapters(self) -> tuple[tuple[NetworkAdapter, ...], tuple[str, ...]]:
         adapters, networks = [], []
-        ports = [one for kind, one in self._kinds if local_name(one) == "ethernetportitem" or kind in ADAPTERS]
-        for one in ports:
-            names = (element_text(one, tag, longest=LONGEST_NAME) for tag in ("ElementName", "Name", "Caption"))
-            name = next((one_line(told) for told in names if told), "Network Adapter")
-            mac = normalized_mac(element_text(one, "Address") or element_text(one, "MACAddress") or "")
+        ports = [item for kind, item in self._typed_items if local_name(item) == "ethernetportitem" or kind in ADAPTERS]
+        for port in ports:
+            names = (element_text(port, tag, longest=LONGEST_NAME) for tag in ("ElementName", "Name", "Caption"))
+            name = next((one_line(text) for text in names if text), "Network Adapter")
+            mac = normalized_mac(element_text(port, "Address") or element_text(port, "MACAddress") or "")
             adapters.append(NetworkAdapter(name, mac, None))
-            network = self._envelope.text(element_text(one, "Connection", longest=LONGEST_NAME) or "")
+            network = self._envelope.text(element_text(port, "Connection", longest=LONGEST_NAME) or "")
             networks.append(one_line(network)[:LONGEST_NAME])
         return tuple(adapters), tuple(networks)
 
     def _guest(self, generation: int) -> Guest:
         """Identify the guest by VMware's or VirtualBox's exact type, then by the description, then by the number."""
-        told = find_section(self._system, "OperatingSystemSection")
-        exact = "" if told is None else attribute_text(told, "osType") or element_text(told, "OSType") or ""
-        description = element_text(told, "Description", longest=LONGEST_NAME) or ""
-        texts = (exact, description) if "linux" not in exact.lower() else (description, exact)
-        system = guest_system_named(
-            (*texts, element_text(told, "Info", longest=LONGEST_NAME) or ""),
-            "" if told is None else attribute_text(told, "id"),
-        )
+        section = find_section(self._system, "OperatingSystemSection")
+        exact_type = cim_number = ""
+        if section is not None:
+            exact_type = attribute_text(section, "osType") or element_text(section, "OSType") or ""
+            cim_number = attribute_text(section, "id")
+        description = element_text(section, "Description", longest=LONGEST_NAME) or ""
+        info = element_text(section, "Info", longest=LONGEST_NAME) or ""
+        texts = (exact_type, description, info)
+        if "linux" in exact_type.lower():
+            texts = (description, exact_type, info)  # The description may name the distribution.
+        system = guest_system_named(texts, cim_number)
         guest = guest_with_drivers(system, generation)
         if system is None:
             self._notes.assume(f"{self._name}: the guest operating system isn't specified. {guest.system} was assumed.")
         return guest
 
-    def _attached(self, generation: int) -> tuple[VirtualDisk, ...]:
+    def _attached_disks(self, generation: int) -> tuple[VirtualDisk, ...]:
         drives = list(self._drives())
-        self._other_devices()
+        self._warn_of_other_devices()
         controllers = self._controllers()
-        wanted = [self._was_at(drive, controllers) for drive, _ in drives]
+        wanted = [self._original_slot(drive, controllers) for drive, _ in drives]
         places = disk_slots_for(wanted, generation, self._name, self._notes)
         disks: list[VirtualDisk] = []
         taken: set[str] = set()
-        for (_, meant), slot in zip(drives, places, strict=True):
-            disk, found = self._disks.disk(meant, slot, self._name, self._notes)
+        for (_, referenced), slot in zip(drives, places, strict=True):
+            disk, found_disk = self._disks.disk(referenced, slot, self._name, self._notes)
             if disk.path.lower() in taken:  # disks without a file of their own
                 disk = replace(disk, name=f"{len(disks)}-{disk.name}", path=f"{len(disks)}-{disk.path}"[:1_000])
-                found = replace(found, key=disk.path.lower(), name=disk.name)
+                found_disk = replace(found_disk, key=disk.path.lower(), name=disk.name)
             taken.add(disk.path.lower())
             disks.append(disk)
-            self._found.append(found)
+            self._found_disks.append(found_disk)
         return tuple(disks)
 
-    def _other_devices(self) -> None:
+    def _warn_of_other_devices(self) -> None:
         """Add a warning for each disk that is attached to a device that Hyper-V doesn't support."""
-        for kind, one in self._kinds:
-            if kind in (*DISKS, 14, 15, 16) or not element_text(one, "HostResource"):
+        for kind, item in self._typed_items:
+            is_drive = kind in (*DISKS, 14, 15, 16)  # Also floppy, CD and DVD drives.
+            if is_drive or not element_text(item, "HostResource"):
                 continue
-            meant = self._disks.meant(one)
-            if meant.told is not None:
-                name = one_line(element_text(one, "ElementName", longest=LONGEST_NAME) or meant.key)
+            referenced = self._disks.referenced_by(item)
+            if referenced.entry is not None:
+                name = one_line(element_text(item, "ElementName", longest=LONGEST_NAME) or referenced.key)
                 text = f"{name} of {self._name} isn't a disk drive. Hyper-V doesn't support this device."
                 self._notes.doubt("device", text, "The device was left out.")
 
     def _drives(self) -> Iterator[tuple[Element | None, ReferencedDisk]]:
         """Return the drives with their disks, each disk once."""
-        own: set[str] = set()
+        attached_keys: set[str] = set()
         drives: list[tuple[Element | None, ReferencedDisk]] = [
-            (one, self._disks.meant(one)) for one in self._of(*DISKS)
+            (item, self._disks.referenced_by(item)) for item in self._items_of_type(*DISKS)
         ]
         if not drives and len(self._envelope.systems()) == 1 and self._envelope.disks:
             text = f"The file doesn't attach any of its disks to {self._name}."
             self._notes.doubt("no-drives", text, "All disks were attached in the order listed in the file.")
             drives = [(None, self._disks.entry(key)) for key in list(self._envelope.disks)[:64]]
-        for drive, meant in drives:
-            if meant.href.lower().endswith(".iso"):
+        for drive, referenced in drives:
+            if referenced.href.lower().endswith(".iso"):
                 continue
-            if meant.told is not None and not attribute_text(meant.told, "fileRef"):
-                yield drive, meant  # an empty disk is only a size, so each drive that refers to it gets its own
+            if referenced.is_empty:
+                yield drive, referenced  # an empty disk is only a size, so each drive that refers to it gets its own
                 continue
-            if meant.key in own and meant.key:
+            if referenced.key in attached_keys and referenced.key:
                 self._notes.doubt(
                     "twice",
-                    f"The disk {one_line(meant.key)[:100]} is attached to {self._name} twice.",
+                    f"The disk {one_line(referenced.key)[:100]} is attached to {self._name} twice.",
                     "The duplicate was removed.",
                 )
                 continue
-            own.add(meant.key)
-            other = self._disks.owners.setdefault(meant.key, self._name) if meant.key else self._name
+            attached_keys.add(referenced.key)
+            other = self._name
+            if referenced.key:
+                other = self._disks.owners.setdefault(referenced.key, self._name)
             if other != self._name:
-                text = f"{other} and {self._name} share the disk {one_line(meant.key)[:100]}."
+                text = f"{other} and {self._name} share the disk {one_line(referenced.key)[:100]}."
                 self._notes.doubt("shared", text, "Each VM gets its own copy.")
-            yield drive, meant
+            yield drive, referenced
 
     def _controllers(self) -> dict[str, tuple[Controller, int]]:
         """Return the controllers by ID.
 
         SCSI controllers are numbered as they appear; IDE controllers have an address.
         """
-        found = {
-            element_text(one, "InstanceID"): (Controller.SCSI, number) for number, one in enumerate(self._of(SCSI))
+        controllers = {
+            element_text(item, "InstanceID"): (Controller.SCSI, number)
+            for number, item in enumerate(self._items_of_type(SCSI))
         }
-        for number, one in enumerate(self._of(IDE)):
-            address = self._number(one, "Address")
-            found[element_text(one, "InstanceID")] = (Controller.IDE, number if address is None else address)
-        return {key: place for key, place in found.items() if key}
+        for number, item in enumerate(self._items_of_type(IDE)):
+            address = self._number(item, "Address")
+            controllers[element_text(item, "InstanceID")] = (Controller.IDE, number if address is None else address)
+        return {key: place for key, place in controllers.items() if key}
 
-    def _was_at(self, drive: Element | None, controllers: dict[str, tuple[Controller, int]]) -> Slot | None:
+    def _original_slot(self, drive: Element | None, controllers: dict[str, tuple[Controller, int]]) -> Slot | None:
         """Return the original location of a drive, if it was on SCSI or IDE."""
-        place = controllers.get(element_text(drive, "Parent") or "") if drive is not None else None
-        return None if place is None or drive is None else (*place, self._number(drive, "AddressOnParent") or 0)
+        if drive is None:
+            return None
+        place = controllers.get(element_text(drive, "Parent") or "")
+        if place is None:
+            return None
+        return (*place, self._number(drive, "AddressOnParent") or 0)
 
 
 def _is_efi(element: Element) -> bool:
@@ -333,94 +358,110 @@ class Envelope:
         self._root = root
         self.option = self._chosen_option()
         self._values = dict(self._properties(root))
-        references = [one for part in find_sections(root, "References") for one in find_children(part, "File")]
-        self.files = {attribute_text(one, "id"): one for one in references}
-        found = [one for part in find_sections(root, "DiskSection") for one in find_children(part, "Disk")]
-        self.disks = {attribute_text(one, "diskId"): one for one in found}
+        references = [file for section in find_sections(root, "References") for file in find_children(section, "File")]
+        self.files = {attribute_text(file, "id"): file for file in references}
+        disks = [disk for section in find_sections(root, "DiskSection") for disk in find_children(section, "Disk")]
+        self.disks = {attribute_text(disk, "diskId"): disk for disk in disks}
 
     @cached_property
     def named(self) -> frozenset[str]:
         """Return the disks that the file refers to anywhere, in any deployment option."""
         texts = [
-            (one.text or "").strip() for one in self._root.iter() if local_name(one) in ("hostresource", "instanceid")
+            (element.text or "").strip()
+            for element in self._root.iter()
+            if local_name(element) in ("hostresource", "instanceid")
         ]
         return frozenset(part for text in texts for part in (text, text.rsplit("/", 1)[-1]) if part in self.disks)
 
     @cached_property
     def copies(self) -> dict[str, int]:
         """Return the requested number of copies of each virtual system, by ID (OVF 2.0)."""
-        told = [one for one in self._root.iter() if local_name(one) == "scaleoutsection"]
-        counts = {attribute_text(one, "id"): find_child(one, "InstanceCount") for one in told}
+        sections = [element for element in self._root.iter() if local_name(element) == "scaleoutsection"]
+        counts = {attribute_text(section, "id"): find_child(section, "InstanceCount") for section in sections}
         return {
-            key: self.integer(attribute_text(one, "default")) or 1 for key, one in counts.items() if one is not None
+            key: self.integer(attribute_text(count, "default")) or 1
+            for key, count in counts.items()
+            if count is not None
         }
 
     def systems(self) -> list[Element]:
         """Return every virtual system, including those in collections."""
-        found: list[Element] = []
-        waiting = [self._root]
-        while waiting and len(found) < MAX_SYSTEMS:
-            for one in waiting.pop(0):
-                if _is(one, "VirtualSystem"):
-                    found.append(one)
-                elif _is(one, "VirtualSystemCollection"):
-                    waiting.append(one)
-        return found[:MAX_SYSTEMS]
+        systems: list[Element] = []
+        pending = [self._root]
+        while pending and len(systems) < MAX_SYSTEMS:
+            for child in pending.pop(0):
+                if _is_section(child, "VirtualSystem"):
+                    systems.append(child)
+                elif _is_section(child, "VirtualSystemCollection"):
+                    pending.append(child)
+        return systems[:MAX_SYSTEMS]
 
     def items(self, hardware: Element | None) -> list[Element]:
         """Return the hardware items of the selected deployment option.
 
         An item specific to the option replaces the general item with the same ID.
         """
-        every = [one for one in hardware if local_name(one) in _ITEMS][:_MAX_ITEMS] if hardware is not None else []
-        counting = [
-            one for one in every if attribute_text(one, "bound").lower() not in ("min", "max") and self.counts(one)
-        ]
-        own = {element_text(one, "InstanceID") for one in counting if attribute_text(one, "configuration")} - {None, ""}
+        if hardware is None:
+            return []
+        items = [child for child in hardware if local_name(child) in _ITEMS][:_MAX_ITEMS]
+        # An item with a bound only gives the range of another one.
+        items = [item for item in items if attribute_text(item, "bound").lower() not in ("min", "max")]
+        items = [item for item in items if self.applies(item)]
+        specific = [item for item in items if attribute_text(item, "configuration")]
+        replaced_ids = {element_text(item, "InstanceID") for item in specific} - {None, ""}
         return [
-            one
-            for one in counting
-            if attribute_text(one, "configuration") or element_text(one, "InstanceID") not in own
+            item
+            for item in items
+            if attribute_text(item, "configuration") or element_text(item, "InstanceID") not in replaced_ids
         ]
 
-    def counts(self, element: Element) -> bool:
+    def applies(self, element: Element) -> bool:
         """Return whether an element applies to the selected deployment option."""
         wanted = attribute_text(element, "configuration").split()
         return not wanted or not self.option or self.option in wanted
 
-    def text(self, told: str) -> str:
+    def text(self, written: str) -> str:
         """Return a text with the values of the properties in it. Properties without a value stay as they are."""
-        return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), told) if "$" in told else told
+        if "$" in written:
+            return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), written)
+        return written
 
-    def integer(self, told: str | None) -> int | None:
+    def integer(self, written: str | None) -> int | None:
         """Parse a whole number, resolving a reference to a property if there is one."""
-        match = _INTEGER.fullmatch(self.text(told or ""))
+        match = _INTEGER.fullmatch(self.text(written or ""))
         return int(match[1]) if match else None
 
     def _chosen_option(self) -> str:
-        options = [one for part in find_sections(self._root, "DeploymentOptionSection") for one in part]
-        options = [one for one in options if local_name(one) == "configuration"]
-        chosen = next((one for one in options if attribute_text(one, "default").lower() in ("true", "1")), None)
-        chosen = chosen if chosen is not None else next(iter(options), None)
-        return "" if chosen is None else attribute_text(chosen, "id")
+        """Return the ID of the default deployment option, or else of the first. Empty: there are none."""
+        options = []
+        for section in find_sections(self._root, "DeploymentOptionSection"):
+            options += find_children(section, "Configuration")
+        for option in options:
+            if attribute_text(option, "default").lower() in ("true", "1"):
+                return attribute_text(option, "id")
+        return attribute_text(options[0], "id") if options else ""
 
     def _properties(self, root: Element) -> Iterator[tuple[str, str]]:
         """Return property defaults by key, both the plain key and the one qualified by class and instance."""
-        for product in (one for one in root.iter() if _is(one, "ProductSection")):
-            kind, instance = attribute_text(product, "class"), attribute_text(product, "instance")
-            for one in find_children(product, "Property"):
-                key, value = attribute_text(one, "key"), attribute_text(one, "value")
-                for other in find_children(one, "Value"):
-                    if attribute_text(other, "configuration") and self.counts(other):
+        for product in (element for element in root.iter() if _is_section(element, "ProductSection")):
+            kind = attribute_text(product, "class")
+            instance = attribute_text(product, "instance")
+            for definition in find_children(product, "Property"):
+                key = attribute_text(definition, "key")
+                value = attribute_text(definition, "value")
+                for other in find_children(definition, "Value"):
+                    if attribute_text(other, "configuration") and self.applies(other):
                         value = attribute_text(other, "value")
                 yield key, value
-                if kind:
-                    yield f"{kind}.{key}{f'.{instance}' if instance else ''}", value
+                if kind and instance:
+                    yield f"{kind}.{key}.{instance}", value
+                elif kind:
+                    yield f"{kind}.{key}", value
 
 
 def find_sections(parent: Element, name: str) -> list[Element]:
     """Return the sections with the given name, in any OVF version's syntax."""
-    return [one for one in parent if _is(one, name)]
+    return [child for child in parent if _is_section(child, name)]
 
 
 def find_section(parent: Element, name: str) -> Element | None:
@@ -428,7 +469,7 @@ def find_section(parent: Element, name: str) -> Element | None:
     return next(iter(find_sections(parent, name)), None)
 
 
-def _is(element: Element, name: str) -> bool:
+def _is_section(element: Element, name: str) -> bool:
     if local_name(element) in ("section", "content"):
         kind = attribute_text(element, "type").rpartition(":")[2].lower()
         return kind in (f"{name}_type".lower(), name.lower())
@@ -440,7 +481,7 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
 
     key: str
     """The ID of the disk or its file, or empty if the OVF file gives none."""
-    told: Element | None
+    entry: Element | None
     """Its entry in the DiskSection."""
     reference: Element | None
     """Its file's entry."""
@@ -448,9 +489,16 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
     """The drive that refers to it. The size of an empty disk is stored there."""
 
     @property
+    def is_empty(self) -> bool:
+        """Return whether the disk has only a size, and no file."""
+        return self.entry is not None and not attribute_text(self.entry, "fileRef")
+
+    @property
     def href(self) -> str:
         """Return the name of its file as written in the OVF file."""
-        return "" if self.reference is None else attribute_text(self.reference, "href")
+        if self.reference is None:
+            return ""
+        return attribute_text(self.reference, "href")
 
 
 class OvfDisks:
@@ -464,111 +512,131 @@ class OvfDisks:
         self.owners: dict[str, str] = {}
         """The owner of each disk, by key."""
 
-    def meant(self, drive: Element) -> ReferencedDisk:
+    def referenced_by(self, drive: Element) -> ReferencedDisk:
         """Return the disk that a drive refers to: `ovf:/disk/<id>`, `/disk/<id>`, `ovf:/file/<id>` or an image's path.
 
         XenServer uses the disk's ID as the drive's ID.
         """
-        disks, files = self._envelope.disks, self._envelope.files
+        disks = self._envelope.disks
+        files = self._envelope.files
         resource = self._envelope.text(element_text(drive, "HostResource") or "")
         names = [resource, resource.rsplit("/", 1)[-1], element_text(drive, "InstanceID") or ""]
-        key = next((one for one in names if one in disks), "")
+        key = next((name for name in names if name in disks), "")
         if key:
             return self.entry(key)
-        key = next((one for one in names[:2] if one in files), "")
+        key = next((name for name in names[:2] if name in files), "")
         return ReferencedDisk(key or names[1], None, files.get(key), drive)
 
     def entry(self, key: str) -> ReferencedDisk:
         """Return a disk of the DiskSection."""
-        told, files = self._envelope.disks[key], self._envelope.files
-        reference = attribute_text(told, "fileRef")
+        entry = self._envelope.disks[key]
+        files = self._envelope.files
+        reference = attribute_text(entry, "fileRef")
         if reference not in files:
             reference = reference.rsplit("/", 1)[-1]
-        return ReferencedDisk(key, told, files.get(reference))
+        return ReferencedDisk(key, entry, files.get(reference))
 
-    def disk(self, meant: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes) -> tuple[VirtualDisk, FoundDisk]:
+    def disk(
+        self, referenced: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes
+    ) -> tuple[VirtualDisk, FoundDisk]:
         """Return the disk as it will be imported, and add warnings about its file."""
-        label = one_line(short_file_name(meant.href) if meant.href else f"disk {meant.key or slot[2]}")
-        size, why = self._capacity(meant.told) if meant.drive is None else (self._asked(meant.drive), "")
-        stem = Path(label if meant.href else one_line(meant.key)).stem[:100].strip() or f"disk{slot[2]}"
+        if referenced.href:
+            label = one_line(short_file_name(referenced.href))
+            stem = Path(label).stem
+        else:
+            label = one_line(f"disk {referenced.key or slot[2]}")
+            stem = Path(one_line(referenced.key)).stem
+        stem = stem[:100].strip() or f"disk{slot[2]}"
+        if referenced.drive is None:
+            size, why = self._capacity(referenced.entry)
+        else:
+            size = self._size_from_drive(referenced.drive)
+            why = ""
         disk = VirtualDisk(
             name=f"{stem}.vhd",
             size_bytes=DEFAULT_BYTES if size is None else size,
             kind=DiskKind.DYNAMIC,
             file_bytes=0,
-            path=(meant.href or f"{meant.key or slot[2]}.vhd")[: LONGEST_PATH + 1],
+            path=(referenced.href or f"{referenced.key or slot[2]}.vhd")[: LONGEST_PATH + 1],
             controller=slot[0],
             controller_number=slot[1],
             controller_location=slot[2],
         )
-        real = self._real(meant.href, f"{label} of {name}", notes) if meant.href else None
+        real = self._read_file(referenced.href, f"{label} of {name}", notes) if referenced.href else None
         if real is not None:
-            return _as_real(disk, real), _told(disk, real)
+            return _with_real_file(disk, real), _found_disk(disk, real)
         if size is None:
             notes.doubt(
                 "no-size", f"The size of {label} of {name} isn't specified{why}.", "A size of 127 GB was assumed."
             )
-        is_empty = meant.told is not None and not attribute_text(meant.told, "fileRef")
-        kind = DiskKind.DYNAMIC if is_empty else None
-        populated = min(disk.size_bytes, self._populated(meant))
+        kind = DiskKind.DYNAMIC if referenced.is_empty else None
+        populated = min(disk.size_bytes, self._populated_bytes(referenced))
         return replace(disk, file_bytes=populated), FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes)
 
-    def _capacity(self, told: Element | None) -> tuple[int | None, str]:
+    def _capacity(self, entry: Element | None) -> tuple[int | None, str]:
         """Return a disk's size, or the reason why it is unknown. oVirt writes it in GB, as `size`."""
-        if told is None:
+        if entry is None:
             return None, ""
-        text, units = attribute_text(told, "capacity"), attribute_text(told, "capacityAllocationUnits")
+        text = attribute_text(entry, "capacity")
+        units = attribute_text(entry, "capacityAllocationUnits")
         quantity = self._envelope.integer(text)
         if quantity is None and not text:
-            quantity, units = self._envelope.integer(attribute_text(told, "size")), "GB"
+            quantity = self._envelope.integer(attribute_text(entry, "size"))
+            units = "GB"
         size = size_in_bytes(quantity, self._envelope.text(units))
         if size is not None and size > 0:
             return -(-size // 512) * 512, ""
-        return None, f" ('{one_line(text)[:40]} {one_line(units)[:40]}')" if text else ""
+        if not text:
+            return None, ""
+        return None, f" ('{one_line(text)[:40]} {one_line(units)[:40]}')"
 
-    def _asked(self, drive: Element) -> int | None:
+    def _size_from_drive(self, drive: Element) -> int | None:
         """Return the size of an empty disk if its drive gives it in a byte unit. Other quantities count drives."""
         units = element_text(drive, "VirtualQuantityUnits") or element_text(drive, "AllocationUnits") or ""
         size = size_in_bytes(self._envelope.integer(element_text(drive, "VirtualQuantity")), self._envelope.text(units))
-        return -(-size // 512) * 512 if units and size is not None and size > 512 else None
+        if units and size is not None and size > 512:
+            return -(-size // 512) * 512
+        return None
 
-    def _populated(self, meant: ReferencedDisk) -> int:
+    def _populated_bytes(self, referenced: ReferencedDisk) -> int:
         """Return the size of the data that the guest has written, if the file contains it."""
-        for element, name in ((meant.told, "populatedSize"), (meant.reference, "size")):
-            size = None if element is None else self._envelope.integer(attribute_text(element, name))
+        for element, name in ((referenced.entry, "populatedSize"), (referenced.reference, "size")):
+            if element is None:
+                continue
+            size = self._envelope.integer(attribute_text(element, name))
             if size is not None and size >= 0:
                 return size
         return 0
 
-    def _real(self, href: str, what: str, notes: ImportNotes) -> RealDisk | None:
+    def _read_file(self, href: str, subject: str, notes: ImportNotes) -> RealDisk | None:
         """Read a real VHD or VHDX file. Files in other formats are only checked for existence."""
-        told = "The disk is imported with the size specified in the OVF file."
+        remedy = "The disk is imported with the size specified in the OVF file."
         if self._folder is None or self._reader is None:
             return None  # reported once for the whole archive
         try:
             path = self._folder.located(href)
             if path is None:
-                notes.doubt("missing-disk", f"{what} is missing.", told)
-            elif path.suffix.lower() in _READ:
+                notes.doubt("missing-disk", f"{subject} is missing.", remedy)
+            elif path.suffix.lower() in _READABLE_SUFFIXES:
                 return self._reader.look_at(path)
             else:
-                notes.doubt("format", f"{what} isn't a VHD file and wasn't read.", told)
+                notes.doubt("format", f"{subject} isn't a VHD file and wasn't read.", remedy)
         except OutsideFolderError as error:
             notes.block(
                 "outside",
-                f"Can't use {what}: {error}.",
+                f"Can't use {subject}: {error}.",
                 "Copy the actual file to the folder that contains the OVF file.",
             )
         except VhdError as error:
-            notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", "Export the VM again.")
+            notes.block("damaged", f"Can't use {subject}: {one_line(str(error))}.", "Export the VM again.")
         return None
 
 
-def _told(disk: VirtualDisk, real: RealDisk) -> FoundDisk:
+def _found_disk(disk: VirtualDisk, real: RealDisk) -> FoundDisk:
     return FoundDisk(disk.path.lower(), disk.name, str(real.path), real.kind, real.size_bytes, real.file_bytes)
 
 
-def _as_real(disk: VirtualDisk, real: RealDisk) -> VirtualDisk:
+def _with_real_file(disk: VirtualDisk, real: RealDisk) -> VirtualDisk:
     kind = DiskKind.FIXED if real.kind is DiskKind.FIXED else DiskKind.DYNAMIC
     size = min(real.all_bytes, 2 * real.size_bytes)
     return replace(disk, size_bytes=real.size_bytes, kind=kind, file_bytes=size, origin=f"vhd {real.unique_id}")
@@ -577,7 +645,7 @@ def _as_real(disk: VirtualDisk, real: RealDisk) -> VirtualDisk:
 def bytes_per_unit(units: str) -> int | None:
     """Return how many bytes a unit has. None: it's unknown."""
     first, *rest = units.lower().replace(" ", "").replace("x", "*").split("*")
-    factor = _NAMED.get(first)
+    factor = _UNIT_BYTES.get(first)
     for part in rest:
         match = _FACTOR.fullmatch(part)
         if match is None or factor is None:
@@ -585,14 +653,16 @@ def bytes_per_unit(units: str) -> int | None:
         power = int(match[2] or 1)
         if int(match[1]) > 1 and power * int(match[1]).bit_length() > 128:
             return None
-        factor = min(_MOST, factor * int(match[1]) ** power)
+        factor = min(_MAX_SIZE_BYTES, factor * int(match[1]) ** power)
     return factor
 
 
 def size_in_bytes(quantity: int | None, units: str) -> int | None:
     """Return a size in bytes, or None if it is missing or its units are unknown."""
     factor = bytes_per_unit(units)
-    return None if quantity is None or factor is None else max(-1, min(quantity * factor, _MOST))
+    if quantity is None or factor is None:
+        return None
+    return max(-1, min(quantity * factor, _MAX_SIZE_BYTES))
 
 
 def read_ovf_from_ova(path: Path) -> bytes:
@@ -603,39 +673,41 @@ def read_ovf_from_ova(path: Path) -> bytes:
     name = one_line(path.name)[:200]
     try:
         with path.open("rb") as file:
-            found = _first_ovf(file, path.stat().st_size)
+            content = _first_ovf(file, path.stat().st_size)
     except ValueError as error:
         raise ImportRefusedError(f"{name} is a damaged archive: {error}. Copy the file again.") from None
-    if found is None:
+    if content is None:
         raise ImportRefusedError(
             f"{name} is an archive without an OVF file. Extract it, and open the extracted folder."
         )
-    return found
+    return content
 
 
 def _first_ovf(file: BinaryIO, file_bytes: int) -> bytes | None:
-    place, long_name = 0, ""
+    place = 0
+    long_name = ""
     for _ in range(_MAX_MEMBERS):
         file.seek(place)
-        head = file.read(_BLOCK)
+        head = file.read(_TAR_BLOCK_BYTES)
         if place and not head.strip(b"\0"):
             return None
-        if len(head) < _BLOCK or not is_tar_archive(head):
+        if len(head) < _TAR_BLOCK_BYTES or not is_tar_archive(head):
             raise ValueError("it contains an invalid entry")
-        size = _size(head[124:136])
-        if place + _BLOCK + size > file_bytes:
+        size = _tar_size(head[124:136])
+        if place + _TAR_BLOCK_BYTES + size > file_bytes:
             raise ValueError("it is truncated")
-        kind, told = head[156:157], long_name or _text(head[:100])
-        long_name = _text(file.read(min(size, 4_096))) if kind == _LONG_NAME else ""
-        if kind in _FILES and told.lower().endswith(".ovf"):
+        kind = head[156:157]
+        member_name = long_name or _tar_text(head[:100])
+        long_name = _tar_text(file.read(min(size, 4_096))) if kind == _TAR_LONG_NAME_TYPE else ""
+        if kind in _TAR_FILE_TYPES and member_name.lower().endswith(".ovf"):
             if size > MAX_BYTES:
                 raise ValueError(f"its OVF file is too large ({format_bytes(size)})")
             return file.read(size)
-        place += _BLOCK + -(-size // _BLOCK) * _BLOCK
+        place += _TAR_BLOCK_BYTES + -(-size // _TAR_BLOCK_BYTES) * _TAR_BLOCK_BYTES
     return None
 
 
-def _size(field: bytes) -> int:
+def _tar_size(field: bytes) -> int:
     """Parse a size field: octal digits, or a binary number if the highest bit is set."""
     if field[0] & 0x80:
         return int.from_bytes(bytes([field[0] & 0x7F]) + field[1:], "big")
@@ -643,5 +715,5 @@ def _size(field: bytes) -> int:
     return int(digits, 8) if digits else 0
 
 
-def _text(raw: bytes) -> str:
+def _tar_text(raw: bytes) -> str:
     return raw.split(b"\0", 1)[0].decode("utf-8", errors="replace")

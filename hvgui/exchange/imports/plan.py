@@ -31,7 +31,7 @@ from hvgui.requests.vms.create_and_delete import has_generation_2
 from hvgui.requests.vms.import_and_clone import ImportVm
 
 _Id = TypeVar("_Id", NodeId, NetworkId)
-_NOTHING: Mapping[str, NetworkId | None] = {}
+_NO_NETWORKS: Mapping[str, NetworkId | None] = {}
 
 _FOREIGN_FORMATS = (SourceFormat.OVF, SourceFormat.LIBVIRT, SourceFormat.PROXMOX)
 
@@ -56,7 +56,7 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     """
     subfolder: str = ""
     """A folder below the destination. Empty: named after the VM."""
-    networks: Mapping[str, NetworkId | None] = _NOTHING
+    networks: Mapping[str, NetworkId | None] = _NO_NETWORKS
     """The network for each switch, or None for no network. An unlisted switch maps to the network with its name."""
     name: str = ""
     """Empty: the original name, or the next free name based on it."""
@@ -84,32 +84,36 @@ class ImportPlan(msgspec.Struct, frozen=True):
     """Those of `changed` that only repeat a choice, or a warning of the request's check."""
 
 
-def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
+def plan_import(found_vm: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
     """Return the import request for a VM. The request's `check` says whether it is allowed.
 
     Raises ImportRefusedError if the VM can't be imported at all, or if a choice refers to something that doesn't exist.
     """
-    wrong = blockers(found.problems)
-    if wrong:
-        more = f" (and {len(wrong) - 1} more)" if len(wrong) > 1 else ""
-        raise ImportRefusedError(f"Can't import {found.machine.name}: {wrong[0]}{more}")
+    problems = blockers(found_vm.problems)
+    if problems:
+        raise ImportRefusedError(f"Can't import {found_vm.machine.name}: {problems[0]}{_and_more(problems)}")
     if choices.node not in cluster.nodes:
         raise ImportRefusedError(f"Node number {choices.node} wasn't found in this cluster. Select another node.")
-    return _Planning(found, choices, cluster).planned()
+    return _ImportPlanner(found_vm, choices, cluster).plan()
 
 
-def _of_generation_1(vm: VirtualMachine) -> VirtualMachine:
+def _and_more(items: Sequence[object]) -> str:
+    """Return what follows the first item in a sentence that names only that one."""
+    return f" (and {len(items) - 1} more)" if len(items) > 1 else ""
+
+
+def _as_generation_1(vm: VirtualMachine) -> VirtualMachine:
     """Convert the VM to generation 1, with its boot disk on IDE. Generation 2 has no IDE devices."""
 
     def moved(disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
         first = (Controller.SCSI, 0, 0)
         return tuple(replace(disk, controller=Controller.IDE) if disk.slot == first else disk for disk in disks)
 
-    tree = tuple(replace(one, disks=moved(one.disks)) for one in vm.snapshots)
+    tree = tuple(replace(snapshot, disks=moved(snapshot.disks)) for snapshot in vm.snapshots)
     return replace(vm, generation=1, disks=moved(vm.disks), snapshots=tree)
 
 
-class _Home(msgspec.Struct, frozen=True):
+class _Location(msgspec.Struct, frozen=True):
     """The location of a disk file."""
 
     root: str
@@ -122,35 +126,36 @@ class _Home(msgspec.Struct, frozen=True):
         return (self.local_node, path.lower())
 
 
-class _Planning:
+class _ImportPlanner:
     """Plans the import of one VM."""
 
-    def __init__(self, found: FoundVm, choices: ImportChoices, cluster: Cluster) -> None:
-        self._choices, self._cluster = choices, cluster
+    def __init__(self, found_vm: FoundVm, choices: ImportChoices, cluster: Cluster) -> None:
+        self._choices = choices
+        self._cluster = cluster
         self._changed: list[str] = []
         self._export = ExportFacts(
-            guid=found.machine.guid,
-            name=found.machine.name,
-            is_foreign=found.source in _FOREIGN_FORMATS,
-            has_pass_through_disks=any(problem.code == "pass-through" for problem in found.problems),
+            guid=found_vm.machine.guid,
+            name=found_vm.machine.name,
+            is_foreign=found_vm.source in _FOREIGN_FORMATS,
+            has_pass_through_disks=any(problem.code == "pass-through" for problem in found_vm.problems),
         )
         self._repeated: list[str] = []
-        if found.machine.generation == 2 and not has_generation_2(cluster.profile):
+        if found_vm.machine.generation == 2 and not has_generation_2(cluster.profile):
             release = f"Windows Server {cluster.profile.title}"
-            text = f"{found.machine.name} is a generation 2 VM, which {release} doesn't support"
+            text = f"{found_vm.machine.name} is a generation 2 VM, which {release} doesn't support"
             self._changed.append(
                 f"{text}. It is imported as generation 1. On a real server, you would have to reinstall its "
                 "operating system."
             )
-            found = replace(found, machine=_of_generation_1(found.machine))
-        found = replace(found, machine=self._with_version(found.machine))
-        self._found = found
-        self._homes = {one.key: one.home for one in found.disks}
+            found_vm = replace(found_vm, machine=_as_generation_1(found_vm.machine))
+        found_vm = replace(found_vm, machine=self._with_version(found_vm.machine))
+        self._found_vm = found_vm
+        self._former_locations = {disk.key: disk.home for disk in found_vm.disks}
         self._taken = files_of(cluster)
-        self._names: dict[str, str] = {}
+        self._new_paths: dict[str, str] = {}
         """New paths by lowercase old path."""
-        self._placed: dict[str, _Home] = {}
-        self._folders: dict[_Home, str] = {}
+        self._locations: dict[str, _Location] = {}
+        self._folders: dict[_Location, str] = {}
 
     def _with_version(self, vm: VirtualMachine) -> VirtualMachine:
         """Replace a configuration version that is too old with the platform's. A newer one is refused later."""
@@ -167,16 +172,17 @@ class _Planning:
         )
         return replace(vm, version=0.0)
 
-    def planned(self) -> ImportPlan:
+    def plan(self) -> ImportPlan:
         """Return the request and the changes."""
-        before, choices = self._found.machine, self._choices
-        vm = replace(before, name=self._name(), owner=choices.node, guid=choices.guid or before.guid)
+        original = self._found_vm.machine
+        choices = self._choices
+        vm = replace(original, name=self._name(), owner=choices.node, guid=choices.guid or original.guid)
         # Sysprep ends with a shutdown.
         is_generalized = choices.generalised and not choices.restores
         if (choices.without_memory or is_generalized) and vm.state is VmState.SAVED:
             vm = without_saved_memory(vm)
-            self._repeat(f"The saved memory of {before.name} isn't imported. The VM will be off.")
-        vm = replace(vm, guest=self._guest(before), adapters=self._adapters(before.adapters))
+            self._repeat(f"The saved memory of {original.name} isn't imported. The VM will be off.")
+        vm = replace(vm, guest=self._guest(original), adapters=self._adapters(original.adapters))
         vm = self._placed_machine(self._with_owners(vm))
         vm = self._without_unreachable_discs(vm)
         if not choices.restores:
@@ -206,40 +212,49 @@ class _Planning:
     # Identity
 
     def _name(self) -> str:
-        wanted = self._choices.name or self._found.machine.name
+        wanted = self._choices.name or self._found_vm.machine.name
         taken = {vm.name.casefold() for vm in self._cluster.vms.values()}
         if self._choices.name:
             return wanted
         usable = safe_file_name(wanted)
-        name = unique_name(lambda number: f"{usable[:90]}-{number}", lambda one: one.casefold() in taken, first=usable)
+        name = unique_name(
+            lambda number: f"{usable[:90]}-{number}", lambda candidate: candidate.casefold() in taken, first=usable
+        )
         if name != wanted:
             self._changed.append(
                 f"{wanted} is imported as {name} because its name is already in use or isn't a valid folder name."
             )
         return name
 
-    def _guest(self, before: VirtualMachine) -> Guest:
+    def _guest(self, original: VirtualMachine) -> Guest:
         if self._choices.restores:
-            return before.guest
+            return original.guest
         if self._choices.generalised:
-            return replace(before.guest, identity="", computer_name="")
-        return replace(before.guest, identity=identity_of(before), computer_name=computer_name_of(before))
+            return replace(original.guest, identity="", computer_name="")
+        return replace(original.guest, identity=identity_of(original), computer_name=computer_name_of(original))
 
     def _adapters(
         self, adapters: tuple[NetworkAdapter, ...], names: tuple[str, ...] | None = None
     ) -> tuple[NetworkAdapter, ...]:
-        external = (one for one in possible_switches(self._cluster) if one.network is not None)
-        by_name = {one.name.casefold(): one.network for one in external}
+        """Return the adapters connected to this cluster's networks.
+
+        `names` are the networks of a snapshot's adapters. Missing networks are only reported for the VM's own.
+        """
+        external = (switch for switch in possible_switches(self._cluster) if switch.network is not None)
+        by_name = {switch.name.casefold(): switch.network for switch in external}
         by_name |= {network.name.casefold(): network.id for network in self._cluster.networks.values()}
-        switches = (*(self._found.networks if names is None else names), *[""] * len(adapters))
-        made = []
+        switches = (*(self._found_vm.networks if names is None else names), *[""] * len(adapters))
+        connected = []
         for adapter, switch in zip(adapters, switches, strict=False):
-            chosen = self._choices.networks.get(switch, by_name.get(switch.casefold())) if switch else None
+            chosen = None
+            if switch:
+                chosen = self._choices.networks.get(switch, by_name.get(switch.casefold()))
             if chosen is not None and chosen not in self._cluster.networks:
                 raise ImportRefusedError(
                     f"Network number {chosen} wasn't found in this cluster. Select another network."
                 )
-            if names is None and switch and chosen is None and switch not in self._choices.networks:
+            is_missing = switch and chosen is None and switch not in self._choices.networks
+            if names is None and is_missing:
                 text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
                 self._repeat(f"{text}. It is imported without a network.")
                 self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
@@ -250,87 +265,99 @@ class _Planning:
                     "this cluster"
                 )
                 self._changed.append(f"{text}. It is imported disconnected.")
-            made.append(replace(arrived, mac=adapter.mac if self._choices.restores else ""))
-        return tuple(made)
+            connected.append(replace(arrived, mac=adapter.mac if self._choices.restores else ""))
+        return tuple(connected)
 
-    def _snapshot(self, one: Snapshot, names: tuple[str, ...], vm: VirtualMachine) -> Snapshot:
+    def _snapshot(self, snapshot: Snapshot, names: tuple[str, ...], vm: VirtualMachine) -> Snapshot:
         """Return a snapshot with its files relocated.
 
         Its guest wasn't generalized, so in a copy it is the original's.
         """
-        held = one.held
+        held = snapshot.held
         if held is not None:
-            guest, before = held.guest, self._found.machine
+            guest = held.guest
+            original = self._found_vm.machine
             if not self._choices.restores:
-                name = guest.computer_name or computer_name_of(before)
-                guest = replace(guest, identity=guest.identity or identity_of(before), computer_name=name)
+                name = guest.computer_name or computer_name_of(original)
+                guest = replace(guest, identity=guest.identity or identity_of(original), computer_name=name)
             held = replace(held, adapters=self._adapters(held.adapters, names), guest=guest)
-        return replace(one, disks=self._moved(one.disks, vm), held=held)
+        return replace(snapshot, disks=self._moved(snapshot.disks, vm), held=held)
 
     def _with_owners(self, vm: VirtualMachine) -> VirtualMachine:
         nodes = {node.name.casefold(): node.id for node in self._cluster.nodes.values()}
         networks = {network.name.casefold(): network.id for network in self._cluster.networks.values()}
-        found = self._found
-        possible = found.possible_owners
-        owners = None if possible is None else tuple(self._known(nodes, possible, "node"))
-        if owners is not None and self._choices.node not in owners:
-            owners = (*owners, self._choices.node)
+        found_vm = self._found_vm
+        owners = None
+        if found_vm.possible_owners is not None:
+            owners = tuple(self._ids_named(nodes, found_vm.possible_owners, "node"))
+            if self._choices.node not in owners:
+                owners = (*owners, self._choices.node)
         return replace(
             vm,
-            preferred_owners=tuple(self._known(nodes, found.preferred_owners, "node")),
+            preferred_owners=tuple(self._ids_named(nodes, found_vm.preferred_owners, "node")),
             possible_owners=owners,
-            migration_networks=tuple(self._known(networks, found.migration_networks, "network")),
+            migration_networks=tuple(self._ids_named(networks, found_vm.migration_networks, "network")),
         )
 
-    def _known(self, there: Mapping[str, _Id], names: tuple[str, ...], kind: str) -> list[_Id]:
-        missing = [name for name in names if name.casefold() not in there]
+    def _ids_named(self, ids_by_name: Mapping[str, _Id], names: tuple[str, ...], kind: str) -> list[_Id]:
+        missing = [name for name in names if name.casefold() not in ids_by_name]
         if missing:
-            text = f"{self._found.machine.name} refers to the {kind} {missing[0]}, which doesn't exist in this cluster"
-            more = f" (and {len(missing) - 1} more)" if len(missing) > 1 else ""
-            self._changed.append(f"{text}{more}. This setting was left out.")
-        return list(dict.fromkeys(there[name.casefold()] for name in names if name.casefold() in there))
+            text = (
+                f"{self._found_vm.machine.name} refers to the {kind} {missing[0]}, which doesn't exist in this cluster"
+            )
+            self._changed.append(f"{text}{_and_more(missing)}. This setting was left out.")
+        return list(dict.fromkeys(ids_by_name[name.casefold()] for name in names if name.casefold() in ids_by_name))
 
     # Storage
 
     def _placed_machine(self, vm: VirtualMachine) -> VirtualMachine:
-        before = self._found.machine
-        every = [disk for one in before.snapshots for disk in one.disks] + list(before.disks)
-        for disk in every:
+        original = self._found_vm.machine
+        all_disks = [disk for snapshot in original.snapshots for disk in snapshot.disks] + list(original.disks)
+        for disk in all_disks:
             self._place(disk, vm.name)
-        names = (*self._found.held_networks, *[()] * len(before.snapshots))
-        tree = tuple(self._snapshot(one, told, vm) for one, told in zip(before.snapshots, names, strict=False))
-        return replace(vm, disks=self._moved(before.disks, vm), snapshots=tree)
+        names = (*self._found_vm.held_networks, *[()] * len(original.snapshots))
+        tree = tuple(
+            self._snapshot(snapshot, networks, vm)
+            for snapshot, networks in zip(original.snapshots, names, strict=False)
+        )
+        return replace(vm, disks=self._moved(original.disks, vm), snapshots=tree)
 
     def _place(self, disk: VirtualDisk, name: str) -> None:
-        """Choose the path of a disk's file: its old path if the VM is restored and the path is free, and otherwise a
-        path in the chosen folder.
+        """Choose the path of a disk's file.
+
+        A restored VM keeps its old path if that is free. Otherwise the file goes to the chosen folder.
         """
         key = file_key(disk)
-        home = self._home(self._homes.get(key, ""))
-        self._placed[key] = home
-        kept = self._choices.restores and not self._chosen and disk.path.lower().startswith(home.root.lower() + "\\")
-        if kept and home.key(disk.path) not in self._taken:
-            self._take(key, home, disk.path)
+        home = self._location(self._former_locations.get(key, ""))
+        self._locations[key] = home
+        was_there = disk.path.lower().startswith(home.root.lower() + "\\")
+        keeps_path = self._choices.restores and not self._has_destination and was_there
+        if keeps_path and home.key(disk.path) not in self._taken:
+            self._reserve(key, home, disk.path)
             return
         file = PureWindowsPath(disk.path or disk.name).name
         stem, _, ending = file.rpartition(".")
-        ending = ending.lower() if ending.lower() in ("vhd", "avhd", "vhdx", "avhdx") else extension(self._cluster)
+        ending = ending.lower()
+        if ending not in ("vhd", "avhd", "vhdx", "avhdx"):
+            ending = extension(self._cluster)
         if extension(self._cluster) == "vhd":
             ending = ending.removesuffix("x")
         folder = self._folder(home, name)
-        stem, path, number = safe_file_name(stem or file), "", 0
-        while not path or home.key(path) in self._taken:
+        stem = safe_file_name(stem or file)
+        path = f"{folder}\\{stem}.{ending}"
+        number = 1
+        while home.key(path) in self._taken:
             number += 1
-            path = f"{folder}\\{stem}{f'-{number}' if number > 1 else ''}.{ending}"
+            path = f"{folder}\\{stem}-{number}.{ending}"
         if number > 1:
             self._export = replace(self._export, has_equal_file_names=True)
             self._changed.append(
                 f"{one_line(file)[:100]} is renamed to {PureWindowsPath(path).name} because a file with that name "
                 "already exists."
             )
-        self._take(key, home, path)
+        self._reserve(key, home, path)
 
-    def _folder(self, home: _Home, name: str) -> str:
+    def _folder(self, home: _Location, name: str) -> str:
         """Return the VM's own folder in a location."""
         if home not in self._folders:
             wanted = f"{home.root}\\{safe_file_name(self._choices.subfolder or name)}"
@@ -340,17 +367,19 @@ class _Planning:
                 self._changed.append(f"{name} is stored in {self._folders[home]}, because {wanted} has other disks.")
         return self._folders[home]
 
-    def _take(self, key: str, home: _Home, path: str) -> None:
-        self._names[key] = path
+    def _reserve(self, key: str, home: _Location, path: str) -> None:
+        self._new_paths[key] = path
         self._taken.add(home.key(path))
 
     @property
-    def _chosen(self) -> bool:
+    def _has_destination(self) -> bool:
         choices = self._choices
         return choices.local or choices.volume is not None or choices.lun is not None
 
-    def _home(self, name: str) -> _Home:
-        cluster, choices = self._cluster, self._choices
+    def _location(self, name: str) -> _Location:
+        """Return the chosen destination, or else the former location with this name, or else the first volume."""
+        cluster = self._cluster
+        choices = self._choices
         if choices.volume is not None:
             return self._volume(choices.volume)
         if choices.lun is not None:
@@ -365,34 +394,35 @@ class _Planning:
             was_local = any(node.name.casefold() == name.casefold() for node in cluster.nodes.values())
             if not was_local and cluster.volumes:
                 return self._volume(next(iter(cluster.volumes)))
-        return _Home("D:\\Hyper-V", local_node=choices.node)
+        return _Location("D:\\Hyper-V", local_node=choices.node)
 
-    def _volume(self, volume: VolumeId) -> _Home:
+    def _volume(self, volume: VolumeId) -> _Location:
         if volume not in self._cluster.volumes:
             raise ImportRefusedError(f"Volume number {volume} wasn't found in this cluster. Select another volume.")
-        return _Home(self._cluster.volumes[volume].path, volume=volume)
+        return _Location(self._cluster.volumes[volume].path, volume=volume)
 
-    def _lun(self, lun: LunId) -> _Home:
+    def _lun(self, lun: LunId) -> _Location:
         if lun not in self._cluster.luns:
             raise ImportRefusedError(f"LUN number {lun} wasn't found in this cluster. Select another LUN.")
-        return _Home(lun_root(lun), lun=lun)
+        return _Location(lun_root(lun), lun=lun)
 
     def _moved(self, disks: tuple[VirtualDisk, ...], vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
         return tuple(self._moved_disk(disk, vm) for disk in disks)
 
     def _moved_disk(self, disk: VirtualDisk, vm: VirtualMachine) -> VirtualDisk:
         """Return the disk at its new location."""
-        key, before = file_key(disk), self._found.machine
-        home, path = self._placed[key], self._names[key]
-        mark = disk_mark(disk, before.guid)
-        parent, kind = self._names.get(disk.parent.lower(), ""), disk.kind
+        key = file_key(disk)
+        home = self._locations[key]
+        path = self._new_paths[key]
+        mark = disk_mark(disk, self._found_vm.machine.guid)
+        parent = self._new_paths.get(disk.parent.lower(), "")
+        kind = disk.kind
         if kind is DiskKind.DIFFERENCING and not parent:
             kind, parent = self._without_parent(disk)
+        is_named_after_file = disk.path and disk.name == PureWindowsPath(disk.path).name
         moved = replace(
             disk,
-            name=PureWindowsPath(path).name
-            if disk.path and disk.name == PureWindowsPath(disk.path).name
-            else disk.name,
+            name=PureWindowsPath(path).name if is_named_after_file else disk.name,
             kind=kind,
             path=path,
             parent=parent,
@@ -403,7 +433,9 @@ class _Planning:
             shared=False,
             away=False,
         )
-        return moved if disk_mark(moved, vm.guid) == mark else replace(moved, origin=mark)
+        if disk_mark(moved, vm.guid) == mark:
+            return moved
+        return replace(moved, origin=mark)
 
     def _without_parent(self, disk: VirtualDisk) -> tuple[DiskKind, str]:
         """Attach a differencing disk to its parent if that exists, and otherwise make it standalone, like its file."""
@@ -415,11 +447,10 @@ class _Planning:
 
 
 def numbered_names(pattern: str, count: int) -> tuple[str, ...]:
-    """Return names from a pattern: `WEB-##` gives `WEB-01`, `WEB-02` ... Without `#`, several names get `-1`, `-2`
-    appended.
+    """Return names from a pattern: `WEB-##` gives `WEB-01`, `WEB-02` and so on.
 
-    An empty pattern gives empty names, which keep the VM's original name. Raises ImportRefusedError for a count out of
-    range.
+    Without `#`, several names get `-1`, `-2` appended. An empty pattern gives empty names, which keep the VM's original
+    name. Raises ImportRefusedError for a count out of range.
     """
     if not 1 <= count <= MOST:
         raise ImportRefusedError(f"Can't create {count:,} VMs at once. Select 1 to {MOST:,}.")
@@ -428,12 +459,13 @@ def numbered_names(pattern: str, count: int) -> tuple[str, ...]:
     match = _NUMBER.search(pattern)
     if match is None:
         return (pattern,) * count
-    head, tail = pattern[: match.start()], pattern[match.end() :]
+    head = pattern[: match.start()]
+    tail = pattern[match.end() :]
     return tuple(f"{head}{number:0{len(match[0])}d}{tail}" for number in range(1, count + 1))
 
 
 def plan_import_series(
-    found: FoundVm,
+    found_vm: FoundVm,
     choices: ImportChoices,
     beside: Cluster,
     names: Sequence[str],
@@ -449,52 +481,53 @@ def plan_import_series(
     Raises ImportRefusedError with the reason for the first VM that can't be created.
     """
     plans = []
-    spread = _Spread(beside, nodes or (choices.node,))
+    ranking = _NodeRanking(beside, nodes or (choices.node,))
     for name, guid in zip(names, guids, strict=True):
-        plan = _first_that_fits(found, replace(choices, name=name, guid=guid), beside, spread)
+        plan = _first_that_fits(found_vm, replace(choices, name=name, guid=guid), beside, ranking)
         plans.append(plan)
-        spread.took(plan.request.machine)
-        _add(beside, plan.request.machine)
+        ranking.record(plan.request.machine)
+        _add_to_cluster(beside, plan.request.machine)
     return tuple(plans)
 
 
-class _Spread:
+class _NodeRanking:
     """Ranks nodes for a series of VMs by the usual rating. VMs that are off count as running."""
 
     def __init__(self, cluster: Cluster, nodes: Sequence[NodeId]) -> None:
-        self._places = HostRatings(cluster.fork())
+        self._ratings = HostRatings(cluster.fork())
         self._nodes = tuple(dict.fromkeys(nodes))
 
     def order(self, machine: VirtualMachine) -> list[NodeId]:
         """Return the nodes to try for the next VM, best first."""
-        known = [node for node in self._places.order_for(machine) if node in self._nodes]
+        known = [node for node in self._ratings.order_for(machine) if node in self._nodes]
         return known or list(self._nodes)
 
-    def took(self, vm: VirtualMachine) -> None:
+    def record(self, vm: VirtualMachine) -> None:
         """Record that a VM was placed on its owner."""
-        self._places.take(vm, vm.owner)
+        self._ratings.take(vm, vm.owner)
 
 
-def _first_that_fits(found: FoundVm, choices: ImportChoices, cluster: Cluster, spread: _Spread) -> ImportPlan:
-    why: tuple[Problem, ...] = ()
-    name = choices.name or found.machine.name
-    for node in spread.order(found.machine):
-        plan = plan_import(found, replace(choices, node=node), cluster)
-        wrong = blockers(plan.request.check(cluster))
-        if not wrong:
+def _first_that_fits(found_vm: FoundVm, choices: ImportChoices, cluster: Cluster, ranking: _NodeRanking) -> ImportPlan:
+    first_problems: tuple[Problem, ...] = ()
+    name = choices.name or found_vm.machine.name
+    for node in ranking.order(found_vm.machine):
+        plan = plan_import(found_vm, replace(choices, node=node), cluster)
+        problems = blockers(plan.request.check(cluster))
+        if not problems:
             return plan
-        name, why = plan.request.machine.name, why or wrong
-    more = f" (and {len(why) - 1} more)" if len(why) > 1 else ""
-    raise ImportRefusedError(f"Can't import {name}: {why[0] if why else 'there is no node'}{more}")
+        name = plan.request.machine.name
+        first_problems = first_problems or problems
+    reason = first_problems[0] if first_problems else "there is no node"
+    raise ImportRefusedError(f"Can't import {name}: {reason}{_and_more(first_problems)}")
 
 
-def _add(cluster: Cluster, machine: VirtualMachine) -> None:
+def _add_to_cluster(cluster: Cluster, machine: VirtualMachine) -> None:
     """Add the planned VM to the copy of the cluster, so that the next VM gets other names and addresses."""
-    macs = iter(free_macs(cluster, machine.owner, sum(not one.mac for one in machine.adapters)))
-    adapters = tuple(one if one.mac else replace(one, mac=next(macs)) for one in machine.adapters)
+    macs = iter(free_macs(cluster, machine.owner, sum(not adapter.mac for adapter in machine.adapters)))
+    adapters = tuple(adapter if adapter.mac else replace(adapter, mac=next(macs)) for adapter in machine.adapters)
     cluster.put(replace(machine, id=next_id(cluster), adapters=adapters))
-    frozen = [disk for one in machine.snapshots for disk in one.disks]
-    for disk in (*frozen, *machine.disks):
+    snapshot_disks = [disk for snapshot in machine.snapshots for disk in snapshot.disks]
+    for disk in (*snapshot_disks, *machine.disks):
         if disk.volume is not None:
             volume = cluster.volumes[disk.volume]
             used = min(volume.size_bytes, volume.used_bytes + disk.file_bytes)

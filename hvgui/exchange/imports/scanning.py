@@ -55,15 +55,15 @@ from hvgui.requests.core.problems import Problem, Severity
 
 MAX_MACHINES = 1_000
 """The maximum number of VMs in a cluster of the platform."""
-Told = Callable[[int], None]
+ScanProgress = Callable[[int], None]
 _CONFIGURATIONS = (".xml", ".exp")
-_CHOOSE = "Select the folder of an export, a configuration file (.xml), or an OVF or OVA file."
+_WHAT_TO_SELECT = "Select the folder of an export, a configuration file (.xml), or an OVF or OVA file."
 
 
-def scan_for_vms(path: Path, cluster: Cluster | None = None, told: Told = lambda _: None) -> ScanResult:
+def scan_for_vms(path: Path, cluster: Cluster | None = None, on_progress: ScanProgress = lambda _: None) -> ScanResult:
     """Read what is at a path: an export folder, a folder of exports, a single configuration or an OVF file.
 
-    With `cluster`, VMs that already exist in it are reported too. `told` is called before each further file with the
+    With `cluster`, VMs that already exist in it are reported too. `on_progress` is called before each file with the
     number of VMs found so far, and can stop the reading by raising an exception.
 
     Raises ImportRefusedError if nothing can be imported. Problems with individual parts are in the result.
@@ -73,20 +73,20 @@ def scan_for_vms(path: Path, cluster: Cluster | None = None, told: Told = lambda
     if other:
         raise ImportRefusedError(one_line(other))
     try:
-        found = _folder(path, told) if path.is_dir() else _file(path)
+        result = _scan_folder(path, on_progress) if path.is_dir() else _scan_file(path)
     except OSError as error:
         reason = (error.strerror or str(error)).lower()
         raise ImportRefusedError(f"Can't read {one_line(str(path))[:300]}: {reason}.") from None
-    if not found.machines and found.problems:
-        raise ImportRefusedError(str(found.problems[0]))
-    if not found.machines:
-        raise ImportRefusedError(f"{path} doesn't contain a virtual machine. {_CHOOSE}")
-    return found if cluster is None else _beside(found, cluster)
+    if not result.machines and result.problems:
+        raise ImportRefusedError(str(result.problems[0]))
+    if not result.machines:
+        raise ImportRefusedError(f"{path} doesn't contain a virtual machine. {_WHAT_TO_SELECT}")
+    return result if cluster is None else _with_id_warnings(result, cluster)
 
 
-def _file(path: Path) -> ScanResult:
+def _scan_file(path: Path) -> ScanResult:
     if not path_exists(path):
-        raise ImportRefusedError(f"{path} doesn't exist. {_CHOOSE}")
+        raise ImportRefusedError(f"{path} doesn't exist. {_WHAT_TO_SELECT}")
     folder = path.parent.parent if path.parent.name in (MACHINES, SNAPSHOTS) else path.parent
     return _described_by(path, folder, alone=True)
 
@@ -94,18 +94,18 @@ def _file(path: Path) -> ScanResult:
 def _described_by(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     """Return the VMs that a file describes. Raises ImportRefusedError."""
     if path.suffix.lower() == BINARY:
-        return _of_2016(path, folder, alone=alone)
-    head, tail = _ends(path)
-    _refuse_others(path, head, tail)
+        return _scan_vmcx(path, folder, alone=alone)
+    head, tail = _head_and_tail(path)
+    _refuse_other_files(path, head, tail)
     if path.suffix.lower() == ".ova" or is_ova_file(head):
         root = parse_xml(read_ovf_from_ova(path), path)
         return ScanResult(str(path), tuple(read_ovf_vms(path, root, archive=True)))
     if head.lstrip(b"\xef\xbb\xbf\xff\xfe\0 \t\r\n")[:1] in (b"{", b"["):
-        return _json(path, folder, alone=alone)
-    return ScanResult(str(path), tuple(_machines(path, folder, alone=alone)))
+        return _scan_json(path, folder, alone=alone)
+    return ScanResult(str(path), tuple(_vms_in_xml(path, folder, alone=alone)))
 
 
-def _ends(path: Path) -> tuple[bytes, bytes]:
+def _head_and_tail(path: Path) -> tuple[bytes, bytes]:
     """Return the first bytes and the last 512 bytes of a regular file."""
     if not path.is_file():
         return b"", b""
@@ -115,36 +115,38 @@ def _ends(path: Path) -> tuple[bytes, bytes]:
         return head, file.read(512)
 
 
-def _refuse_others(path: Path, head: bytes, tail: bytes) -> None:
+def _refuse_other_files(path: Path, head: bytes, tail: bytes) -> None:
     """Refuse a file that doesn't describe a VM, and say what to do with it."""
-    name, packed, disk = one_line(path.name)[:200], archive_kind(head), disk_kind(head, tail)
+    name = one_line(path.name)[:200]
+    archive = archive_kind(head)
+    disk = disk_kind(head, tail)
     other = other_product(head[:4_096])
     if other:
         text = f"{name} is a virtual machine file from {other}."
         raise ImportRefusedError(f"{text} Use that product to export the VM as an OVF file, and import that file.")
-    if packed:
-        raise ImportRefusedError(f"{name} is {packed}. Extract it, and select the folder.")
+    if archive:
+        raise ImportRefusedError(f"{name} is {archive}. Extract it, and select the folder.")
     if log := log_message(path, head):
         raise ImportRefusedError(log)
     if disk or path.suffix.lower() in (".vhd", ".vhdx"):
-        wrong = ""
+        damage = ""
         if path.suffix.lower() == ".vhdx" or disk in ("a VHDX disk", "a VHD disk"):
             try:
                 describe_disk(path)
             except VhdError as error:
                 reason = str(error).rpartition("can't be used: ")[2]
-                wrong = f", and is damaged: {one_line(reason)[:300]}"
-        text = f"{name} is {disk or 'a disk'}, not a virtual machine{wrong}."
+                damage = f", and is damaged: {one_line(reason)[:300]}"
+        text = f"{name} is {disk or 'a disk'}, not a virtual machine{damage}."
         raise ImportRefusedError(f"{text} Add it to a VM, or select the folder of the export.")
 
 
-def _of_2016(path: Path, folder: Path, *, alone: bool) -> ScanResult:
+def _scan_vmcx(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     """Read a binary configuration, or the JSON file that Hyper-V has made of it."""
     beside = json_path_beside(path)
     if beside.is_file():
-        return _json(beside, folder, alone=alone)
+        return _scan_json(beside, folder, alone=alone)
     try:
-        return ScanResult(str(path), (_foreign(path, read_vmcx(path), folder, alone=alone, damaged=False),))
+        return ScanResult(str(path), (_read_foreign_vm(path, read_vmcx(path), folder, alone=alone, damaged=False),))
     except UnreadableError:
         text = (
             f"{one_line(path.name)} was exported from Windows Server 2016 or later (.vmcx), and hvgui can't read it. "
@@ -156,7 +158,7 @@ def _of_2016(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     raise ImportRefusedError(f"{text} {how}", vmcx_to_json_commands(one_line(path.name)))
 
 
-def _json(path: Path, folder: Path, *, alone: bool) -> ScanResult:
+def _scan_json(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     try:
         value = read_json_file(path, Findings())
     except InventoryError as error:
@@ -168,39 +170,44 @@ def _json(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     if compared is None:
         text = f"{one_line(path.name)} is a JSON file without virtual machines to import."
         raise ImportRefusedError(f"{text} If it is an inventory, create a lab from it with hvgui inventory.")
-    made = [as_vm_configuration(one, path) for one in compared[:MAX_MACHINES]]
-    return ScanResult(str(path), tuple(_foreign(path, one, folder, alone=alone, damaged=False) for one in made))
+    configurations = [as_vm_configuration(vm, path) for vm in compared[:MAX_MACHINES]]
+    return ScanResult(
+        str(path), tuple(_read_foreign_vm(path, root, folder, alone=alone, damaged=False) for root in configurations)
+    )
 
 
-def _machines(path: Path, folder: Path, *, alone: bool) -> list[FoundVm]:
+def _vms_in_xml(path: Path, folder: Path, *, alone: bool) -> list[FoundVm]:
     """Return the VMs that an XML file describes. Raises ImportRefusedError."""
-    root = _read(path)
+    root = _read_configuration(path)
     if is_envelope(root):
         return read_ovf_vms(path, root)
     domain = domain_in(root)
     if domain is not None:
         return [read_libvirt_vm(path, domain)]
     if local_name(root) != "configuration":
-        what = f"{one_line(path.name)} is neither a Hyper-V configuration file nor an OVF file"
-        raise ImportRefusedError(f"{what}. It begins with <{one_line(local_name(root))[:40]}>. {_CHOOSE}")
+        refusal = f"{one_line(path.name)} is neither a Hyper-V configuration file nor an OVF file"
+        raise ImportRefusedError(f"{refusal}. It begins with <{one_line(local_name(root))[:40]}>. {_WHAT_TO_SELECT}")
     text = embedded_record(root)
-    own = read_exported_vm(path, root, folder, text, brings_disks=not alone or _is_in_export(path)) if text else None
-    return [own if own is not None else _foreign(path, root, folder, alone=alone, damaged=text is not None)]
+    if text:
+        exported = read_exported_vm(path, root, folder, text, brings_disks=not alone or _is_in_export(path))
+        if exported is not None:
+            return [exported]
+    return [_read_foreign_vm(path, root, folder, alone=alone, damaged=text is not None)]
 
 
-def _read(path: Path) -> Element:
+def _read_configuration(path: Path) -> Element:
     """Return a document's root element. An `.exp` file is converted to the structure of later configurations."""
     root = read_xml(path)
-    told = configuration_from_exp(root) if local_name(root) in ("declarations", "cim") else None
-    return root if told is None else told
+    converted = configuration_from_exp(root) if local_name(root) in ("declarations", "cim") else None
+    return root if converted is None else converted
 
 
-def _foreign(path: Path, root: Element, folder: Path, *, alone: bool, damaged: bool) -> FoundVm:
+def _read_foreign_vm(path: Path, root: Element, folder: Path, *, alone: bool, damaged: bool) -> FoundVm:
     """Read a Hyper-V configuration. In an export folder, its disks and snapshots are read too."""
     in_export = _is_in_export(path)
     snapshots = _snapshots(folder) if in_export else ()
     has_files = any(folder_entries(folder / DISKS)) or any(folder_entries(folder / SNAPSHOTS))
-    given = ConfigurationFiles(
+    files = ConfigurationFiles(
         file=path,
         root=root,
         folder=folder,
@@ -208,13 +215,13 @@ def _foreign(path: Path, root: Element, folder: Path, *, alone: bool, damaged: b
         snapshots=snapshots,
         brings_disks=in_export and has_files,
     )
-    found = read_hyper_v_vm(given)
+    vm = read_hyper_v_vm(files)
     if not damaged:
-        return found
+        return vm
     text = f"Can't read the hvgui section of {one_line(path.name)}."
     remedy = "Only the Hyper-V configuration is imported, without the workload and memory contents."
     problem = Problem("own-part", text, remedy, Severity.WARNING)
-    return _with_problems(found, (problem,))
+    return _with_problems(vm, (problem,))
 
 
 def _is_in_export(path: Path) -> bool:
@@ -223,87 +230,94 @@ def _is_in_export(path: Path) -> bool:
 
 def _snapshots(folder: Path) -> tuple[tuple[Path, Element], ...]:
     """Read the snapshot configurations. An unreadable one is noticed later, when its disks are unaccounted for."""
-    found = []
+    snapshots = []
     for path in folder_entries(folder / SNAPSHOTS):
         if path.suffix.lower() not in (*_CONFIGURATIONS, BINARY):
             continue
         try:
             if file_within(folder, path) is not None:
-                root = read_vmcx(path) if path.suffix.lower() == BINARY else _read(path)
+                root = read_vmcx(path) if path.suffix.lower() == BINARY else _read_configuration(path)
                 if local_name(root) == "configuration":
-                    found.append((path, root))
+                    snapshots.append((path, root))
         except (ImportRefusedError, OutsideFolderError):
             continue
-    return tuple(found)
+    return tuple(snapshots)
 
 
-def _folder(path: Path, told: Told) -> ScanResult:
+def _scan_folder(path: Path, on_progress: ScanProgress) -> ScanResult:
     if is_draft(path):
         text = f"{path} is incomplete because the export was interrupted."
         raise ImportRefusedError(f"{text} Export the VM again.")
-    machines, problems = _export(path, _described(path) or _loose(path), told)
-    for inner in () if machines or problems else folder_entries(path):
+    machines, problems = _scan_export(path, _vm_files(path) or _loose_configurations(path), on_progress)
+    # A folder that is no export itself may hold several.
+    entries = [] if machines or problems else folder_entries(path)
+    for entry in entries:
         if len(machines) + len(problems) >= MAX_MACHINES:
             break
-        if inner.is_dir() and not inner.is_symlink() and not inner.name.startswith("."):
-            more, wrong = _export(inner, _described(inner), partial(_told_more, told, len(machines)))
-            machines, problems = [*machines, *more], [*problems, *wrong]
+        if entry.is_dir() and not entry.is_symlink() and not entry.name.startswith("."):
+            report = partial(_report_total, on_progress, len(machines))
+            more_machines, more_problems = _scan_export(entry, _vm_files(entry), report)
+            machines += more_machines
+            problems += more_problems
     return ScanResult(str(path), tuple(machines[:MAX_MACHINES]), tuple(problems[:MAX_MACHINES]))
 
 
-def _told_more(told: Told, before: int, count: int) -> None:
-    told(before + count)
+def _report_total(on_progress: ScanProgress, earlier_count: int, count: int) -> None:
+    on_progress(earlier_count + count)
 
 
-def _export(folder: Path, described: list[Path], told: Told) -> tuple[list[FoundVm], list[Problem]]:
+def _scan_export(folder: Path, files: list[Path], on_progress: ScanProgress) -> tuple[list[FoundVm], list[Problem]]:
     """Return the VMs in the folder of an export."""
     machines: list[FoundVm] = []
     problems: list[Problem] = []
-    for path in described:
-        told(len(machines))
+    for path in files:
+        on_progress(len(machines))
         try:
             if file_within(folder, path) is not None:
-                found = _described_by(path, folder, alone=False)
-                machines, problems = [*machines, *found.machines], [*problems, *found.problems]
+                result = _described_by(path, folder, alone=False)
+                machines += result.machines
+                problems += result.problems
         except OutsideFolderError as error:
             text = f"{one_line(path.name)} can't be used: {error}."
             problems.append(Problem("outside", text, "Replace the link with a copy of the file."))
         except ImportRefusedError as error:
-            if error.powershell and len(described) == 1:
+            if error.powershell and len(files) == 1:
                 raise
             problems.append(Problem("unreadable", str(error)))
     return machines, problems
 
 
-def _described(folder: Path) -> list[Path]:
+def _vm_files(folder: Path) -> list[Path]:
     """Return the files that describe VMs."""
-    within_it = folder_entries(folder / MACHINES)
-    found = [path for path in within_it if path.suffix.lower() in _CONFIGURATIONS]
-    found = found or [path for path in within_it if path.suffix.lower() == BINARY]
-    found = found or [path for path in folder_entries(folder) if path.suffix.lower() in (".ovf", ".ova")]
-    return found[:MAX_MACHINES]
+    entries = folder_entries(folder / MACHINES)
+    files = [path for path in entries if path.suffix.lower() in _CONFIGURATIONS]
+    if not files:
+        files = [path for path in entries if path.suffix.lower() == BINARY]
+    if not files:
+        files = [path for path in folder_entries(folder) if path.suffix.lower() in (".ovf", ".ova")]
+    return files[:MAX_MACHINES]
 
 
-def _loose(folder: Path) -> list[Path]:
+def _loose_configurations(folder: Path) -> list[Path]:
     """Return the configurations directly in the folder. `config.xml` describes an export, not a VM."""
-    found = [one for one in folder_entries(folder) if one.suffix.lower() in (*_CONFIGURATIONS, BINARY)]
-    return [one for one in found if one.name.lower() != "config.xml"][:MAX_MACHINES]
+    files = [path for path in folder_entries(folder) if path.suffix.lower() in (*_CONFIGURATIONS, BINARY)]
+    return [path for path in files if path.name.lower() != "config.xml"][:MAX_MACHINES]
 
 
 def _with_problems(machine: FoundVm, more: tuple[Problem, ...]) -> FoundVm:
     return replace(machine, problems=(*machine.problems, *more))
 
 
-def _beside(found: ScanResult, cluster: Cluster) -> ScanResult:
+def _with_id_warnings(result: ScanResult, cluster: Cluster) -> ScanResult:
     """Add warnings about VMs that already exist in the cluster."""
     guids = {vm.guid.lower(): vm.name for vm in cluster.vms.values()}
-    return replace(found, machines=tuple(_if_taken(one, guids) for one in found.machines))
+    return replace(result, machines=tuple(_with_id_warning(vm, guids) for vm in result.machines))
 
 
-def _if_taken(one: FoundVm, guids: dict[str, str]) -> FoundVm:
-    there = guids.get(one.machine.guid.lower())
-    if there is None:
-        return one
-    text = f"{one.machine.name} has the same unique ID as {there} in this cluster."
+def _with_id_warning(vm: FoundVm, guids: dict[str, str]) -> FoundVm:
+    existing_name = guids.get(vm.machine.guid.lower())
+    if existing_name is None:
+        return vm
+    text = f"{vm.machine.name} has the same unique ID as {existing_name} in this cluster."
     remedy = "Import it as a copy with a new ID, or remove the existing VM first."
-    return _with_problems(one, (Problem("id-taken", text, remedy, Severity.WARNING),))
+    return _with_problems(vm, (Problem("id-taken", text, remedy, Severity.WARNING),))

@@ -48,7 +48,7 @@ def read_xml(path: Path) -> Element:
 def parse_xml(raw: bytes, path: Path) -> Element:
     """Return the root element of an XML document."""
     try:
-        root = _root(raw)
+        root = _parse_root(raw)
     except DefusedXmlException:
         text = "wasn't read because it declares a document type or entities, which can refer to other files"
         raise ImportRefusedError(f"{_name(path)} {text}. Remove the DOCTYPE declaration.") from None
@@ -59,18 +59,18 @@ def parse_xml(raw: bytes, path: Path) -> Element:
     return root
 
 
-def _root(raw: bytes) -> Element:
+def _parse_root(raw: bytes) -> Element:
     """Parse XML whose declared encoding may be wrong: Windows programs often declare UTF-16 and save UTF-8."""
     try:
         return Defused.fromstring(raw, forbid_dtd=True)
     except ParseError as error:
         try:
-            found = as_utf8(raw)
+            decoded = as_utf8(raw)
         except DamagedTextError:
             raise error from None
-        if found.encoding == "utf-8" and "encoding" not in str(error):
+        if decoded.encoding == "utf-8" and "encoding" not in str(error):
             raise
-        return Defused.fromstring(found.text, forbid_dtd=True)
+        return Defused.fromstring(decoded.text, forbid_dtd=True)
 
 
 def read_limited_bytes(path: Path) -> bytes:
@@ -97,13 +97,16 @@ def _name(path: Path) -> str:
 
 def check_xml_limits(root: Element, path: Path) -> None:
     """Refuse a tree that is larger or deeper than that of a VM. Raises ImportRefusedError."""
-    level, count, depth = [root], 0, 0
+    level = [root]
+    count = 0
+    depth = 0
     while level:
-        count, depth = count + len(level), depth + 1
+        count += len(level)
+        depth += 1
         if count > MAX_ELEMENTS or depth > MAX_DEPTH:
-            what = "is nested too deeply" if depth > MAX_DEPTH else f"has more than {MAX_ELEMENTS:,} elements"
-            raise ImportRefusedError(f"{_name(path)} wasn't read because it {what}. Select a VM configuration file.")
-        level = [child for one in level for child in one]
+            reason = "is nested too deeply" if depth > MAX_DEPTH else f"has more than {MAX_ELEMENTS:,} elements"
+            raise ImportRefusedError(f"{_name(path)} wasn't read because it {reason}. Select a VM configuration file.")
+        level = [child for parent in level for child in parent]
 
 
 def local_name(element: Element) -> str:
@@ -113,23 +116,27 @@ def local_name(element: Element) -> str:
 
 def find_child(element: Element, *names: str) -> Element | None:
     """Return the element at a path of names, ignoring namespaces and case, or None."""
-    found: Element | None = element
+    current: Element | None = element
     for name in names:
-        if found is None:
+        if current is None:
             return None
-        found = next((one for one in found if local_name(one) == name.lower()), None)
-    return found
+        current = next((child for child in current if local_name(child) == name.lower()), None)
+    return current
 
 
 def find_children(element: Element | None, name: str) -> list[Element]:
     """Return all child elements with a name."""
-    return [] if element is None else [one for one in element if local_name(one) == name.lower()]
+    if element is None:
+        return []
+    return [child for child in element if local_name(child) == name.lower()]
 
 
 def element_text(element: Element | None, *names: str, longest: int = LONGEST_TEXT) -> str | None:
     """Return the text of an element without surrounding spaces, or None if it has none."""
-    found = find_child(element, *names) if element is not None else None
-    return None if found is None else (found.text or "").strip()[:longest]
+    child = None if element is None else find_child(element, *names)
+    if child is None:
+        return None
+    return (child.text or "").strip()[:longest]
 
 
 def element_integer(element: Element | None, *names: str) -> int | None:
@@ -159,7 +166,8 @@ class OutsideFolderError(Exception):
 def file_within(folder: Path, path: Path) -> Path | None:
     """Return the path if it is a regular file in the folder, otherwise None. Raises OutsideFolderError."""
     try:
-        real, root = path.resolve(), folder.resolve()
+        real = path.resolve()
+        root = folder.resolve()
         if not real.is_relative_to(root):
             raise OutsideFolderError("it is a link to a location outside the folder")
         return path if real.is_file() else None
@@ -183,40 +191,40 @@ class ImportFolder:
         parts = PurePosixPath(text.replace("\\", "/")).parts
         if not parts or "\0" in text:
             return None
-        if _stays(parts):
-            found = file_within(self.root, self.root.joinpath(*parts))
-            if found is not None:
-                return found
+        if _is_plain_relative_path(parts):
+            file_at_path = file_within(self.root, self.root.joinpath(*parts))
+            if file_at_path is not None:
+                return file_at_path
         name = parts[-1]
         if name in ("..", ".", "/") or ":" in name:
             return None
-        places = (self._names(one).get(name.lower()) for one in _FOLDERS)
+        places = (self._files_by_name(subfolder).get(name.lower()) for subfolder in _FOLDERS)
         files = (file_within(self.root, place) for place in places if place is not None)
         return next((file for file in files if file is not None), None)
 
-    def _names(self, inner: str) -> dict[str, Path]:
+    def _files_by_name(self, subfolder: str) -> dict[str, Path]:
         """Return files by lowercase name, because Windows treats `Disk.VHD` and `disk.vhd` as the same."""
-        if inner not in self._listed:
-            self._listed[inner] = {entry.name.lower(): entry for entry in folder_entries(self.root / inner)}
-        return self._listed[inner]
+        if subfolder not in self._listed:
+            self._listed[subfolder] = {entry.name.lower(): entry for entry in folder_entries(self.root / subfolder)}
+        return self._listed[subfolder]
 
 
-def _stays(parts: tuple[str, ...]) -> bool:
+def _is_plain_relative_path(parts: tuple[str, ...]) -> bool:
     return not parts[0].startswith("/") and not any(part == ".." or ":" in part for part in parts)
 
 
 def folder_entries(folder: Path) -> list[Path]:
     """Return the names and paths of a folder's contents, up to a maximum. It is empty if it can't be read."""
-    found = []
+    entries = []
     try:
         with os.scandir(folder) as scanned:
             for entry in scanned:
-                found.append(folder / entry.name)
-                if len(found) >= MAX_ENTRIES:
+                entries.append(folder / entry.name)
+                if len(entries) >= MAX_ENTRIES:
                     break
     except (OSError, ValueError):
         return []
-    return sorted(found)
+    return sorted(entries)
 
 
 def short_file_name(text: str) -> str:
@@ -252,27 +260,27 @@ class DiskReader:
 
     def look_at(self, path: Path) -> RealDisk:
         """Read a disk and its parents. Raises VhdError if it isn't a VHD, is damaged or has a missing parent."""
-        _known_format(path)
+        _refuse_other_formats(path)
         with open_image(path, within=self._folder) as image:
             chain = image.chain
-            self._table_bytes += sum(one.table_bytes for one in chain)
+            self._table_bytes += sum(link.table_bytes for link in chain)
             if self._table_bytes > MAX_TABLE_BYTES:
                 raise VhdError(f"the disk chains of {one_line(path.name)} and the disks before it are too long to read")
-            found = RealDisk(
+            disk = RealDisk(
                 path=path,
                 kind=KINDS[image.kind],
                 size_bytes=image.size_bytes,
                 file_bytes=image.file_bytes,
                 unique_id=str(image.unique_id),
-                parents=tuple(one.path.resolve() for one in chain[1:]),
-                all_bytes=sum(one.file_bytes for one in chain),
+                parents=tuple(link.path.resolve() for link in chain[1:]),
+                all_bytes=sum(link.file_bytes for link in chain),
             )
-            sizes = {one.size_bytes for one in chain}
+            sizes = {link.size_bytes for link in chain}
         if len(sizes) > 1:
             raise VhdError(f"{one_line(path.name)} and its parent disk have different sizes")
-        for one in (path.resolve(), *found.parents):
-            self._refuse_damaged(one)
-        return found
+        for file in (path.resolve(), *disk.parents):
+            self._refuse_damaged(file)
+        return disk
 
     def _refuse_damaged(self, path: Path) -> None:
         if path not in self._damages:
@@ -284,12 +292,12 @@ class DiskReader:
             raise VhdError(f"{one_line(path.name)} is damaged: {named}{more}")
 
 
-def _known_format(path: Path) -> None:
+def _refuse_other_formats(path: Path) -> None:
     try:
         with path.open("rb") as file:
             head = file.read(8)
     except OSError as error:
         raise VhdError(f"{path.name} can't be read: {(error.strerror or str(error)).lower()}") from None
-    for begin, name in ((b"KDMV", "a VMDK"), (b"# Disk D", "a VMDK"), (b"QFI\xfb", "a QCOW2")):
-        if head.startswith(begin):
+    for signature, name in ((b"KDMV", "a VMDK"), (b"# Disk D", "a VMDK"), (b"QFI\xfb", "a QCOW2")):
+        if head.startswith(signature):
             raise OtherFormatError(f"{one_line(path.name)} is {name} file, but only VHD and VHDX files are supported")
