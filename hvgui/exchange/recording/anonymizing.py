@@ -73,7 +73,8 @@ def anonymize_recording(
             if any(path.exists() and path.samefile(source) for path in (target, key_path)):
                 raise RecordingError(f"Can't replace {source.name} with its anonymized copy. Enter another name.")
             recording = Recording(rows)
-            texts = _Texts(_first_names(recording, read_key(key_path) if key_path.exists() else None))
+            key = read_key(key_path) if key_path.exists() else None
+            texts = _TextReplacer(_first_names(recording, key))
             with atomic_write(target) as draft:
                 new_rows = _anonymized_rows(recording, rows, texts)
                 write_recording(draft, _with_progress(new_rows, recording, on_progress))
@@ -89,48 +90,54 @@ def anonymize_recording(
 
 
 def _first_names(recording: Recording, key: NameKey | None) -> ReplacedNames:
-    """A recording without a full reading is worth a fault report too."""
+    """Return the replacements for the names in the last full reading, or none if there is no such reading.
+
+    Even then, the recording is worth sending with a fault report.
+    """
     with contextlib.suppress(RecordingError, InventoryError):
         return names_for(sections_in(recording.path, recording.full_reading_at(recording.last_ms).inventory), key)
     return ReplacedNames((), key)
 
 
 def _with_progress(rows: Iterator[Row], recording: Recording, on_progress: Callable[[float], None]) -> Iterator[Row]:
-    first_ms, last_ms, told = recording.detail_from_ms, recording.last_ms, -1.0
+    first_ms = recording.detail_from_ms
+    last_ms = recording.last_ms
+    reported = -1.0
     for row in rows:
         start, share = _PROGRESS_BEFORE.get(row.table, (0.0, 0.0))
         done = start + share * min(1.0, max(0.0, (row.key - first_ms) / max(1, last_ms - first_ms)))
-        if row.table is RowKind.FULL_READING or done >= told + 0.001:
-            on_progress(told := max(told, done))
+        if row.table is RowKind.FULL_READING or done >= reported + 0.001:
+            reported = max(reported, done)
+            on_progress(reported)
         yield row
     on_progress(1.0)
 
 
-def _anonymized_rows(recording: Recording, rows: RecordedRows, texts: _Texts) -> Iterator[Row]:
+def _anonymized_rows(recording: Recording, rows: RecordedRows, replacer: _TextReplacer) -> Iterator[Row]:
     # Full readings come first, because they say best what kind of thing each name is.
     inventories = InventoryWriter()
     for full in recording.full_readings():
         try:
-            content = anonymized(sections_in(recording.path, full.inventory), texts.names, indent=-1)
+            content = anonymized(sections_in(recording.path, full.inventory), replacer.names, indent=-1)
         except InventoryError:
             rows.is_damaged = True
         else:
             yield from inventories.rows(FullReading(full.time_ms, content))
-    yield Row.of(RowKind.ORIGIN, 0, msgspec.msgpack.encode(texts.replaced(recording.origin)))
+    yield Row.of(RowKind.ORIGIN, 0, msgspec.msgpack.encode(replacer.replaced(recording.origin)))
     yield from (row._replace(packed=b"") for row in rows.rows(RowKind.GAP))
     yield from clock_rows(recording)
     for table, kind in _PAYLOADS.items():
         decoder = msgspec.msgpack.Decoder(kind, strict=False)
         for row in rows.rows(table):
             try:
-                payload = msgspec.msgpack.encode(texts.replaced(decoder.decode(row.payload)))
+                payload = msgspec.msgpack.encode(replacer.replaced(decoder.decode(row.payload)))
             except MALFORMED:
                 rows.is_damaged = True
             else:
                 yield Row.of(table, row.key, payload, row.base)
 
 
-class _Texts:
+class _TextReplacer:
     """Replaces the texts in a value by the names of their fields. A text without a rule is left out."""
 
     def __init__(self, names: ReplacedNames) -> None:
@@ -151,23 +158,24 @@ class _Texts:
             "wmi_class": lambda text: text,
             "error": lambda _text: REMOVED_MESSAGE,
         }
-        self._known: dict[tuple[str, str], str] = {}
+        self._cache: dict[tuple[str, str], str] = {}
 
     def replaced(self, value: Any, field: str = "") -> Any:
         """Return the value with its texts replaced."""
         if value is None or isinstance(value, int | float | bytes | enum.Enum):
             return value
         if isinstance(value, str):
-            if (field, value) not in self._known:
-                self._known[field, value] = self._rules[field](value) if value and field in self._rules else ""
-            return self._known[field, value]
+            if (field, value) not in self._cache:
+                has_rule = value and field in self._rules
+                self._cache[field, value] = self._rules[field](value) if has_rule else ""
+            return self._cache[field, value]
         if isinstance(value, list | tuple):
             return [self.replaced(item, field) for item in value]
         if isinstance(value, LogExcerpt):
             return anonymous_excerpt(value, event_names(self.names))
-        kind = type(value).__name__
-        fields = {
-            name: self.replaced(getattr(value, name), f"{kind}.name" if name == "name" else name)
-            for name in value.__struct_fields__
-        }
+        fields = {}
+        for name in value.__struct_fields__:
+            # What a `name` is depends on its class.
+            rule_key = f"{type(value).__name__}.name" if name == "name" else name
+            fields[name] = self.replaced(getattr(value, name), rule_key)
         return replace(value, **fields)

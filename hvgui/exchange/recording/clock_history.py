@@ -56,8 +56,8 @@ class ClockHistory(msgspec.Struct, frozen=True):
 
     def at(self, time_ms: int) -> ClockSetting:
         """Return the setting that held at a moment."""
-        begun = bisect_right(self.settings, time_ms, key=lambda setting: setting.time_ms)
-        return self.settings[max(0, begun - 1)]
+        started_count = bisect_right(self.settings, time_ms, key=lambda setting: setting.time_ms)
+        return self.settings[max(0, started_count - 1)]
 
     def moment(self, time_ms: int) -> datetime:
         """Return the date and time that a moment had then, in the cluster's time zone."""
@@ -68,7 +68,7 @@ class ClockHistory(msgspec.Struct, frozen=True):
         return time_ms + self.at(time_ms).ahead_ms
 
     def spans(self) -> Iterator[tuple[int, int, ClockSetting]]:
-        """Return each setting, after the moment from which it holds and the one at which it no longer does."""
+        """Return the start, the end and the setting of each span in which the clocks weren't changed."""
         changes_ms = [setting.time_ms for setting in self.settings[1:]]
         return zip([-NO_LIMIT, *changes_ms], [*changes_ms, NO_LIMIT], self.settings, strict=True)
 
@@ -79,7 +79,10 @@ class ClockHistory(msgspec.Struct, frozen=True):
 
 
 def offset_changes(times_ms: Sequence[int], offset_at: Callable[[int], int]) -> Iterator[ClockSetting]:
-    """Yield a setting for each moment whose offset isn't that of the one before. Few moments are looked at."""
+    """Yield a setting for each moment whose offset differs from that of the one before.
+
+    It bisects, so `offset_at` is called for few of the moments.
+    """
     if len(times_ms) < 2:
         return
     first_ms, last_ms = times_ms[0], times_ms[-1]

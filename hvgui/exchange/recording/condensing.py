@@ -18,10 +18,10 @@ from hvgui.exchange.recording.spares import drop_with_spares
 DETAIL_MS = 7 * DAY_MS
 CONDENSED_MS = 366 * DAY_MS
 LONG_GAP_MS = HOUR_MS
-"""A longer gap makes nothing older."""
+"""A gap that is longer than this doesn't count toward the age of the rows before it."""
 MAX_BYTES = GIB
 _USED_SHARE = 0.9
-"""Room is made from here on, so that the next rows fit below the limit."""
+"""Old rows are dropped from this share of the limit on, so that the next rows fit."""
 
 
 def condense(connection: sqlite3.Connection, now_ms: int, before_ms: int, long_gaps: Sequence[tuple[int, int]]) -> None:
@@ -31,7 +31,7 @@ def condense(connection: sqlite3.Connection, now_ms: int, before_ms: int, long_g
 
 
 def _earlier(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]]) -> int:
-    """Return the moment that is so much recorded time before another."""
+    """Return the moment that is `recorded_ms` before `time_ms`, not counting long gaps."""
     earlier_ms = time_ms - recorded_ms
     for from_ms, to_ms in reversed(long_gaps):
         if earlier_ms < to_ms <= time_ms:
@@ -41,12 +41,16 @@ def _earlier(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]
 
 def is_too_large(connection: sqlite3.Connection, max_bytes: int) -> bool:
     """Return whether room has to be made. Pages that were freed are used again, so they don't count."""
-    pages, free = (connection.execute(f"PRAGMA {name}").fetchone()[0] for name in ("page_count", "freelist_count"))
-    return bool((pages - free) * PAGE_BYTES > _USED_SHARE * max_bytes)
+    pages = connection.execute("PRAGMA page_count").fetchone()[0]
+    free_pages = connection.execute("PRAGMA freelist_count").fetchone()[0]
+    return bool((pages - free_pages) * PAGE_BYTES > _USED_SHARE * max_bytes)
 
 
 def make_room(connection: sqlite3.Connection, now_ms: int, max_bytes: int) -> None:
-    """Shorten the detail to a day if need be, then the condensed part, and then that day."""
+    """Drop old rows until the file is small enough.
+
+    First goes the detail before the last day, then the condensed part, and then the last day itself.
+    """
     first_ms = _first_key(connection, RowKind.READING, now_ms)
     for before_ms in range(first_ms + HOUR_MS, now_ms - DAY_MS, HOUR_MS):
         _drop_detail(connection, before_ms, before_ms - HOUR_MS)
@@ -90,7 +94,10 @@ def _drop(connection: sqlite3.Connection, table: RowKind, before_ms: int) -> Non
 
 
 def _base_at(connection: sqlite3.Connection, table: RowKind, time_ms: int) -> int | None:
-    """Return None for a damaged row too: the rows after it may still need its base."""
+    """Return the key of the base that a table's row at a moment builds on, or None if there is no row.
+
+    A damaged row gives None too, because the rows after it may still need its base.
+    """
     query = f"SELECT value FROM {table.name} WHERE key <= ? ORDER BY key DESC LIMIT 1"
     for (value,) in connection.execute(query, (time_ms,)).fetchall():
         if (row := unsealed(value)) is not None:

@@ -1,6 +1,6 @@
-"""Stores a whole light reading at least every half hour, and each other one as its difference from that base.
+"""Encodes light readings: a whole one (the base) at least every half hour, and the others as differences from it.
 
-So a row needs no other than its base, which has a spare. In version 1, each row built on the one before it.
+So a row can be read with only its base, which is stored twice. In version 1, each row built on the one before it.
 
 States, owners, jobs and free space come back exactly. Loads are rounded: those of nodes by up to 0.4 %, and of a VM the
 memory by 0.2 %, the processor by 1.6 % and the disks by 3.2 %. A VM's loads are stored every 20 seconds, and the
@@ -47,11 +47,11 @@ from hvgui.exchange.recording.source import ReadingOrigin
 BASE_EVERY_MS = 1_800_000
 VM_LOADS_EVERY_MS = 20_000
 _MAX_EDITS_PER_BASE = 3
-"""Each row repeats what has changed since the base. Once that adds up to so many bases, a new one takes less room."""
+"""A new base is written once the differences add up to this many times its size, because each row repeats them."""
 _UNKNOWN_CODES = VM_PRECISION.codes(np.full((VM_PRECISION.rows, 1), np.nan, np.float32))
 
 Run = tuple[int, int]
-"""Items that the list before has too: where they begin, and how many there are."""
+"""A run of items that are copied from the old list: its start and its length."""
 T = TypeVar("T", NodeReading, VmReading, VolumeReading, JobReading)
 
 
@@ -82,12 +82,14 @@ _DECODER = msgspec.msgpack.Decoder(ReadingDifference, strict=False)
 
 
 def _edits(old: tuple[T, ...], new: tuple[T, ...]) -> list[Run | T] | None:
+    """Return the new items as runs of old ones and added ones, or None if nothing has changed."""
     if old == new:
         return None
     old_places = {item: place for place, item in enumerate(old)}
     edits: list[Run | T] = []
     for item in new:
-        place, last = old_places.get(item), edits[-1] if edits else None
+        place = old_places.get(item)
+        last = edits[-1] if edits else None
         if place is None:
             edits.append(item)
         elif isinstance(last, tuple) and sum(last) == place:
@@ -102,12 +104,16 @@ def _edited(old: tuple[T, ...], edits: Sequence[Run | T] | None) -> tuple[T, ...
         return old
     new: list[T] = []
     for edit in edits:
-        new += old[edit[0] : sum(edit)] if isinstance(edit, tuple) else (edit,)
+        if isinstance(edit, tuple):
+            start, length = edit
+            new += old[start : start + length]
+        else:
+            new.append(edit)
     return tuple(new)
 
 
 class _Stored:
-    """What the rows since a base add up to. Writing and reading keep it in the same way."""
+    """The state after a base and the rows since. The writer and the reader each keep one, in the same way."""
 
     def __init__(self) -> None:
         self.time_ms = 0
@@ -123,15 +129,17 @@ class _Stored:
         """The loads that the same VMs have in the base."""
 
     def set_vms(self, vms: tuple[VmReading, ...], base: _Stored) -> None:
-        """Take another list of VMs. Each keeps its loads."""
+        """Replace the list of VMs. Each keeps its loads."""
         ids = tuple(vm.id for vm in vms)
         if ids != self.vm_ids:
-            self.vm_codes, self.base_codes = self._codes_of(ids), base._codes_of(ids)
+            self.vm_codes = self._codes_of(ids)
+            self.base_codes = base._codes_of(ids)
             self.vm_ids = ids
-        self.vms, self.owners = vms, tuple(vm.node for vm in vms)
+        self.vms = vms
+        self.owners = tuple(vm.node for vm in vms)
 
     def fix_as_base(self) -> _Stored:
-        """Return a copy that stays as it is, and count loads from it."""
+        """Return a snapshot of this state as the new base. Later loads are stored relative to it."""
         base = copy.copy(self)
         self.base_codes = base.vm_codes = self.vm_codes.copy()
         return base
@@ -146,7 +154,8 @@ class ReadingWriter:
 
     def __init__(self, origin: ReadingOrigin) -> None:
         self._origin = origin
-        self._stored, self._base = _Stored(), _Stored()
+        self._stored = _Stored()
+        self._base = _Stored()
         self._vm_edits: list[Run | VmReading] | None = None
         self._edit_bytes_left = 0
         self._hosts: Hosts | None = None
@@ -155,14 +164,18 @@ class ReadingWriter:
 
     def row(self, reading: LightReading) -> tuple[Row, Sample]:
         """Return the row of the next reading, and its loads as they were measured."""
-        time_ms, base_ms = reading.time_ms, self._base_ms
+        time_ms = reading.time_ms
+        base_ms = self._base_ms
         # If this reading turns out to be malformed, the next one mustn't build on it.
         self._base_ms = None
         if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS or self._edit_bytes_left < 0:
             base_ms = time_ms
-            self._stored, self._base = _Stored(), _Stored()
+            self._stored = _Stored()
+            self._base = _Stored()
             self._hosts = self._vm_edits = None
-        stored, base, is_base = self._stored, self._base, base_ms == time_ms
+        stored = self._stored
+        base = self._base
+        is_base = base_ms == time_ms
         volumes = tuple(replace(volume, free_bytes=None) for volume in reading.volumes)
         free_bytes = [volume.free_bytes for volume in reading.volumes]
         vm_changes = _edits(stored.vms, reading.vms)
@@ -172,7 +185,9 @@ class ReadingWriter:
         if self._hosts is None or vm_changes is not None or stored.nodes != reading.nodes:
             self._hosts = Hosts(reading)
         sample = sample_of(reading, stored.vm_ids, stored.owners, self._hosts)
-        vm_places = None if is_base else self._places_to_store(reading, sample, vm_changes or ())
+        vm_places = None
+        if not is_base:
+            vm_places = self._places_to_store(reading, sample, vm_changes or ())
         difference = ReadingDifference(
             0 if is_base else time_ms - stored.time_ms,
             reading.cluster_answers,
@@ -190,11 +205,15 @@ class ReadingWriter:
             self._origin if is_base else None,
             VERSION,
         )
-        stored.time_ms, stored.nodes, stored.jobs = time_ms, reading.nodes, reading.jobs
-        stored.volumes, stored.free_bytes = volumes, free_bytes
+        stored.time_ms = time_ms
+        stored.nodes = reading.nodes
+        stored.jobs = reading.jobs
+        stored.volumes = volumes
+        stored.free_bytes = free_bytes
         payload = encoded(difference)
         if is_base:
-            self._base, self._vm_edits = stored.fix_as_base(), None
+            self._base = stored.fix_as_base()
+            self._vm_edits = None
             self._edit_bytes_left = _MAX_EDITS_PER_BASE * len(payload)
         else:
             edits = (difference.nodes, difference.vms, difference.volumes, difference.jobs)
@@ -206,6 +225,7 @@ class ReadingWriter:
     def _places_to_store(
         self, reading: LightReading, sample: Sample, vm_edits: Sequence[Run | VmReading]
     ) -> list[int] | None:
+        """Return the indexes of the VMs whose loads this row stores, or None for all."""
         if reading.time_ms // VM_LOADS_EVERY_MS != self._vm_loads_ms // VM_LOADS_EVERY_MS:
             return None
         was_unknown = np.isnan(VM_PRECISION.loads(self._stored.vm_codes))
@@ -239,11 +259,13 @@ class Replay:
         self.base_ms = base.key
         self._with_vms = with_vms
         self.has_missed_rows = False
-        self._stored, self._base = _Stored(), _Stored()
+        self._stored = _Stored()
+        self._base = _Stored()
         self._stored.time_ms = base.key
         self._vm_edits: list[Run | VmReading] | None = None
         self._last = self._applied(base)
-        self._base, self._vm_edits = self._stored.fix_as_base(), None
+        self._base = self._stored.fix_as_base()
+        self._vm_edits = None
         self.origin = self._last.origin
         is_practice = self.origin is not None and self.origin.is_practice
         self.has_host_shares = has_host_shares(self._last.version, is_practice=is_practice)
@@ -258,7 +280,8 @@ class Replay:
         self._last = self._applied(row)
 
     def _applied(self, row: Row) -> ReadingDifference:
-        difference, stored = _DECODER.decode(row.payload), self._stored
+        difference = _DECODER.decode(row.payload)
+        stored = self._stored
         if row.key - difference.before_ms != stored.time_ms:
             if difference.version == 1:
                 raise ValueError("the reading before it is missing")
@@ -266,7 +289,8 @@ class Replay:
             stored.vm_codes[:] = _UNKNOWN_CODES
             self.has_missed_rows = True
         if difference.version == 1:
-            self._base, self._vm_edits = stored.fix_as_base(), None
+            self._base = stored.fix_as_base()
+            self._vm_edits = None
         base = self._base
         stored.time_ms = row.key
         stored.nodes = _edited(base.nodes, difference.nodes)
@@ -284,7 +308,8 @@ class Replay:
     def _apply_to_vms(self, difference: ReadingDifference) -> None:
         stored = self._stored
         if difference.vms != self._vm_edits:
-            self._vm_edits, ids_before = difference.vms, stored.vm_ids
+            self._vm_edits = difference.vms
+            ids_before = stored.vm_ids
             stored.set_vms(_edited(self._base.vms, difference.vms), self._base)
             if self.has_missed_rows:
                 is_new = places(stored.vm_ids, ids_before) < 0
@@ -297,7 +322,8 @@ class Replay:
 
     def reading(self) -> LightReading:
         """Return the reading of the last row."""
-        stored, last = self._stored, self._last
+        stored = self._stored
+        last = self._last
         node_loads = NODE_PRECISION.unpack(last.node_loads, len(stored.nodes))
         volumes = zip(stored.volumes, stored.free_bytes, strict=True)
         vm_loads = VM_PRECISION.loads(stored.vm_codes)
@@ -317,7 +343,8 @@ class Replay:
 
     def sample(self) -> Sample:
         """Return the loads of the last row."""
-        stored, last = self._stored, self._last
+        stored = self._stored
+        last = self._last
         sample = Sample(
             stored.time_ms,
             0,

@@ -81,46 +81,53 @@ def graph_rows(samples: Iterable[Sample], gaps: Sequence[tuple[int, int]], max_r
     rows = list(_with_gaps(measured, gaps))
     if len(rows) <= max_rows:
         return rows
-    first_ms, span_ms = measured[0].time_ms, measured[-1].time_ms - measured[0].time_ms
+    first_ms = measured[0].time_ms
+    span_ms = measured[-1].time_ms - first_ms
     # An empty row stands for at least one step without samples, so it doesn't add to their number.
-    return list(_with_gaps(list(averaged(measured, span_ms // max(1, max_rows) + 1, first_ms)), gaps))
+    step_ms = span_ms // max(1, max_rows) + 1
+    return list(_with_gaps(list(averaged(measured, step_ms, first_ms)), gaps))
 
 
 def _with_gaps(samples: Sequence[Sample], gaps: Sequence[tuple[int, int]]) -> Iterator[Sample]:
-    waiting = list(reversed(gaps))
+    gaps_ahead = list(reversed(gaps))
     for place, sample in enumerate(samples):
         yield sample
         end_ms = sample.time_ms + max(1, sample.span_ms)
-        while waiting and waiting[-1][1] <= end_ms:
-            waiting.pop()
-        if waiting and place + 1 < len(samples) and max(end_ms, waiting[-1][0]) < samples[place + 1].time_ms:
-            yield _unknown(max(end_ms, waiting[-1][0]))
+        while gaps_ahead and gaps_ahead[-1][1] <= end_ms:
+            gaps_ahead.pop()
+        if gaps_ahead and place + 1 < len(samples):
+            gap_start_ms = max(end_ms, gaps_ahead[-1][0])
+            if gap_start_ms < samples[place + 1].time_ms:
+                yield _unknown(gap_start_ms)
 
 
 def _unknown(time_ms: int) -> Sample:
-    nodes, volumes, vms = (np.empty((rows, 0), np.float32) for rows in (NODE_PRECISION.rows, 1, VM_PRECISION.rows))
+    nodes = np.empty((NODE_PRECISION.rows, 0), np.float32)
+    volumes = np.empty((1, 0), np.float32)
+    vms = np.empty((VM_PRECISION.rows, 0), np.float32)
     totals = np.full((TOTAL_PRECISION.rows, 1), np.nan, np.float32)
     return Sample(time_ms, 0, (), nodes, (), volumes, totals, (), vms, ())
 
 
 def with_only(vm_ids: Sequence[str], samples: Iterable[Sample]) -> Iterator[Sample]:
     """Yield the samples without other VMs."""
-    listed: tuple[str, ...] = ()
-    kept: tuple[str, ...] = ()
-    at: list[int] = []
+    all_vms: tuple[str, ...] = ()
+    selected_vms: tuple[str, ...] = ()
+    columns: list[int] = []
     for sample in samples:
-        if sample.vms is not listed:
-            listed, at = sample.vms, [place for place in places(vm_ids, sample.vms).tolist() if place >= 0]
-            kept = tuple(listed[place] for place in at)
-        owners = tuple(sample.owners[place] for place in at)
-        yield replace(sample, vms=kept, vm_loads=sample.vm_loads[:, at], owners=owners)
+        if sample.vms is not all_vms:
+            all_vms = sample.vms
+            columns = [place for place in places(vm_ids, sample.vms).tolist() if place >= 0]
+            selected_vms = tuple(all_vms[place] for place in columns)
+        owners = tuple(sample.owners[place] for place in columns)
+        yield replace(sample, vms=selected_vms, vm_loads=sample.vm_loads[:, columns], owners=owners)
 
 
 def with_vms_on(node: str, samples: Iterable[Sample]) -> Iterator[Sample]:
     """Yield the samples without the VMs that were on other nodes at that time."""
-    for (vms, owners), alike in groupby(samples, attrgetter("vms", "owners")):
-        there = [vm for vm, owner in zip(vms, owners, strict=True) if owner.casefold() == node.casefold()]
-        yield from with_only(there, alike)
+    for (vms, owners), group in groupby(samples, attrgetter("vms", "owners")):
+        vms_on_node = [vm for vm, owner in zip(vms, owners, strict=True) if owner.casefold() == node.casefold()]
+        yield from with_only(vms_on_node, group)
 
 
 def columns_of(
@@ -128,16 +135,18 @@ def columns_of(
 ) -> list[dict[str, LoadColumn]]:
     """Return for each kind of load the column of each name. `names`: None for all that occur."""
     if names is None:
-        names = (name for listed in dict.fromkeys(listed for listed, _ in rows) for name in listed)
+        distinct_lists = dict.fromkeys(listed for listed, _ in rows)
+        names = (name for listed in distinct_lists for name in listed)
     wanted = tuple(dict.fromkeys(names))
     # Whatever isn't wanted goes to an extra place at the end.
     table = np.full((kinds, len(wanted) + 1, len(rows)), np.nan, np.float32)
-    last: tuple[str, ...] = ()
-    at = places(last, wanted)
+    last_names: tuple[str, ...] = ()
+    columns = places(last_names, wanted)
     for row, (listed, loads) in enumerate(rows):
-        if listed is not last and listed != last:
-            last, at = listed, places(listed, wanted)
-        table[:, at, row] = loads
+        if listed is not last_names and listed != last_names:
+            last_names = listed
+            columns = places(listed, wanted)
+        table[:, columns, row] = loads
     return [dict(zip(wanted, kind[:-1], strict=True)) for kind in table]
 
 

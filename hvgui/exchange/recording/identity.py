@@ -9,7 +9,7 @@ from hvgui.exchange.recording.readings import FullReading
 
 
 class ClusterIdentity(msgspec.Struct, frozen=True):
-    """Everything is case-folded. Empty: it wasn't read."""
+    """What identifies a cluster besides its name. Everything is case-folded, and empty if it wasn't read."""
 
     id: str
     domain: str
@@ -33,6 +33,7 @@ class ClusterIdentity(msgspec.Struct, frozen=True):
             return f"in {self.domain}"
         if self.id and other.id:
             return f"with the ID {self.id}"
-        if self.nodes and other.nodes and self.nodes.isdisjoint(other.nodes) and self.vms.isdisjoint(other.vms):
+        has_other_nodes = self.nodes and other.nodes and self.nodes.isdisjoint(other.nodes)
+        if has_other_nodes and self.vms.isdisjoint(other.vms):
             return "with other nodes and VMs"
         return ""

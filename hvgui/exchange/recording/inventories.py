@@ -26,7 +26,7 @@ _PAST_SECTIONS = ("history", "migrationEvents", "maintenanceEvents", "eventLogs"
 """Recent errors and backups aren't among them, because old ones would pass for the present."""
 _MAX_OFFSET_MINUTES = 14 * 60
 _CUT = b"\xff"
-"""UTF-8 never has it."""
+"""Separates the pieces. UTF-8 never contains this byte."""
 _MARKS = (b"{", b'",', b"7,")
 """The last one cuts a list of numbers after about every tenth."""
 
@@ -53,7 +53,8 @@ class InventoryWriter:
         if _has_past(sections):
             yield Row(RowKind.WITH_PAST, full.time_ms, full.time_ms, b"")
         # Light readings only have the free space, and a year of full ones would take too long to read for this.
-        if (sizes := self._volume_sizes | _volume_sizes(sections)) != self._volume_sizes:
+        sizes = self._volume_sizes | _volume_sizes(sections)
+        if sizes != self._volume_sizes:
             self._volume_sizes = sizes
             yield Row.of(RowKind.VOLUME_SIZES, full.time_ms, msgspec.msgpack.encode(sizes))
 
@@ -72,7 +73,8 @@ def full_reading_in(row: Row, base: Row) -> FullReading:
     """Return the full reading in a row. Raises ValueError, zlib.error and msgspec.DecodeError."""
     if row.key == row.base:
         return FullReading(row.key, row.payload)
-    difference, old = msgspec.msgpack.decode(row.payload, type=_Difference), _pieces(base.payload)
+    difference = msgspec.msgpack.decode(row.payload, type=_Difference)
+    old = _pieces(base.payload)
     pieces: list[bytes] = []
     place = 0
     for new, skipped, taken in zip(difference.new, difference.skipped, difference.taken, strict=True):
@@ -82,9 +84,11 @@ def full_reading_in(row: Row, base: Row) -> FullReading:
 
 
 def with_past_of(earlier: Iterable[FullReading], full: FullReading) -> FullReading:
-    """Return a full reading that has skipped Windows' history and event logs with those of the first earlier one."""
+    """Fill in Windows' history and event logs from the first of the `earlier` readings, if `full` has skipped them."""
     sections = _sections(full)
-    donor = None if not sections or _has_past(sections) else next(iter(earlier), None)
+    if not sections or _has_past(sections):
+        return full
+    donor = next(iter(earlier), None)
     if donor is None:
         return full
     past = {name: section for name, section in _sections(donor).items() if name in _PAST_SECTIONS}
@@ -132,8 +136,12 @@ def _volume_sizes(sections: dict[str, msgspec.Raw]) -> dict[str, int]:
         volumes = msgspec.json.decode(sections.get("sharedVolumes", b"null"))
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return {}
-    parts = (part for volume in objects_in(volumes, "", Findings()) for part in volume.objects("SharedVolumeInfo"))
-    return {volume_folder(part).lower(): size for part in parts if (size := part.child("Partition").size("Size"))}
+    sizes = {}
+    for volume in objects_in(volumes, "", Findings()):
+        for info in volume.objects("SharedVolumeInfo"):
+            if size_bytes := info.child("Partition").size("Size"):
+                sizes[volume_folder(info).lower()] = size_bytes
+    return sizes
 
 
 def _pieces(inventory: bytes) -> list[bytes]:
@@ -149,25 +157,26 @@ def _difference(old: list[bytes], new: list[bytes]) -> _Difference:
     # Only a piece that occurs once tells where in the base the new file goes on.
     unique = {piece: place for place, piece in enumerate(old) if counts[piece] == 1}
     difference = _Difference([], [], [])
-    waiting: list[bytes] = []
+    new_pieces: list[bytes] = []
     end = 0
     for piece in new:
-        expected = end + len(waiting)
-        place = expected if expected < len(old) and old[expected] == piece else unique.get(piece)
+        expected = end + len(new_pieces)
+        is_as_expected = expected < len(old) and old[expected] == piece
+        place = expected if is_as_expected else unique.get(piece)
         if place is None:
-            waiting.append(piece)
+            new_pieces.append(piece)
             continue
-        if place == end and not waiting and difference.taken:
+        if place == end and not new_pieces and difference.taken:
             difference.taken[-1] += 1
         else:
-            _add_run(difference, waiting, place - end, 1)
+            _add_run(difference, new_pieces, place - end, 1)
         end = place + 1
-    _add_run(difference, waiting, 0, 0)
+    _add_run(difference, new_pieces, 0, 0)
     return difference
 
 
-def _add_run(difference: _Difference, waiting: list[bytes], skipped: int, taken: int) -> None:
-    difference.new.append(b"".join(waiting))
+def _add_run(difference: _Difference, new_pieces: list[bytes], skipped: int, taken: int) -> None:
+    difference.new.append(b"".join(new_pieces))
     difference.skipped.append(skipped)
     difference.taken.append(taken)
-    waiting.clear()
+    new_pieces.clear()

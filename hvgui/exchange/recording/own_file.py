@@ -12,7 +12,7 @@ from hvgui.exchange.recording.source import ReadingOrigin
 
 
 def own_file(usual: Path, origin: ReadingOrigin, identity: ClusterIdentity) -> Path:
-    """Return the one of `NAME.hvrec`, `NAME (2).hvrec` and so on that has this cluster, or else the first free one."""
+    """Return the path of this cluster's recording among `NAME.hvrec`, `NAME (2).hvrec` and so on, or a free one."""
     stem = glob.escape(usual.stem)
     existing = [*usual.parent.glob(f"{stem}{usual.suffix}"), *sorted(usual.parent.glob(f"{stem} (*){usual.suffix}"))]
     unreadable = []
@@ -25,7 +25,8 @@ def own_file(usual: Path, origin: ReadingOrigin, identity: ClusterIdentity) -> P
             unreadable.append(path)
     if unreadable:
         return unreadable[0]  # It may be this cluster's, so the user has to learn what is wrong with it.
-    path, number = usual, 1
+    path = usual
+    number = 1
     while path in existing:
         number += 1
         path = usual.with_stem(f"{usual.stem} ({number})")
@@ -33,7 +34,7 @@ def own_file(usual: Path, origin: ReadingOrigin, identity: ClusterIdentity) -> P
 
 
 def other_cluster_in(recording: Recording, origin: ReadingOrigin, identity: ClusterIdentity | None) -> str:
-    """Return words for the cluster of a recording, or nothing if it's this one."""
+    """Return a description of the recording's cluster if it is another one, and otherwise an empty text."""
     if not _has_same_name(recording.origin, origin):
         return described(recording.origin)
     if identity is None or origin.is_practice:
@@ -55,6 +56,6 @@ def described(origin: ReadingOrigin) -> str:
 
 
 def _has_same_name(recorded: ReadingOrigin, origin: ReadingOrigin) -> bool:
-    """A name may come with or without its domain."""
+    """Compare the clusters' names, each of which may come with or without its domain."""
     shorter, longer = sorted((recorded.cluster.casefold(), origin.cluster.casefold()), key=len)
     return recorded.is_practice == origin.is_practice and shorter in (longer, longer.partition(".")[0])

@@ -1,4 +1,6 @@
-"""Makes of a recording what Windows keeps only with Storage Spaces Direct: a week by the hour, and a year by the day.
+"""Builds a performance history from a recording: a week by the hour, and a year by the day.
+
+Windows itself keeps such a history only with Storage Spaces Direct.
 
 The series have the names and units of Windows' performance history, so that an import reads both in the same way.
 """
@@ -47,18 +49,18 @@ def recorded_series(recording: Recording, until_ms: int) -> tuple[Series, ...]:
     hour_ms = until_ms - until_ms % HOUR_MS
     end_ms = hour_ms + _whole_hours_ms(clocks.at(until_ms).ahead_ms)
     week_ms = end_ms - WEEK_HOURS * HOUR_MS
-    week = _hours(recording, clocks, range(week_ms, end_ms), hour_ms, with_vms=True)
-    earlier = _hours(recording, clocks, range(end_ms - CONDENSED_MS, week_ms), hour_ms, with_vms=False)
+    week = _hourly_averages(recording, clocks, range(week_ms, end_ms), hour_ms, with_vms=True)
+    earlier = _hourly_averages(recording, clocks, range(end_ms - CONDENSED_MS, week_ms), hour_ms, with_vms=False)
     series: list[Series] = []
     if week:
-        series += _week(week, week_ms)
+        series += _hourly_series(week, week_ms)
     if week or earlier:
         sizes = {clocks.computer_ms(time_ms): known for time_ms, known in recording.volume_sizes()}
-        series += _year([*earlier, *week], sorted(sizes.items()))
+        series += _daily_series([*earlier, *week], sorted(sizes.items()))
     return tuple(series)
 
 
-def _hours(
+def _hourly_averages(
     recording: Recording, clocks: ClockHistory, span_ms: range, until_ms: int, *, with_vms: bool
 ) -> list[Sample]:
     """Return the averages in a span of the computer's clock. Of an hour that it has shown twice, the later counts."""
@@ -82,7 +84,7 @@ def _series(name: str, subject: str, start_ms: int, step_ms: int, values: Values
         yield Series(name.lower(), subject.lower(), start, step_ms / 1000, values)
 
 
-class _Hours:
+class _HourGrid:
     """Puts the values of samples at their hours."""
 
     def __init__(self, samples: Sequence[Sample], start_ms: int, count: int) -> None:
@@ -100,8 +102,8 @@ class _Hours:
         return np.where(counts >= min_hours, np.nansum(days, axis=1) / np.maximum(counts, 1), np.nan)
 
 
-def _week(samples: Sequence[Sample], start_ms: int) -> Iterator[Series]:
-    hours = _Hours(samples, start_ms, WEEK_HOURS)
+def _hourly_series(samples: Sequence[Sample], start_ms: int) -> Iterator[Series]:
+    hours = _HourGrid(samples, start_ms, WEEK_HOURS)
     nodes = columns_of([(sample.nodes, sample.node_loads) for sample in samples], NODE_PRECISION.rows)
     for node, share in nodes[NODE_CPU].items():
         yield from _series("ClusterNode.Cpu.Usage", node, start_ms, HOUR_MS, 100.0 * hours.of(share))
@@ -121,20 +123,20 @@ def _week(samples: Sequence[Sample], start_ms: int) -> Iterator[Series]:
             yield from _series(name, vm, start_ms, HOUR_MS, values)
 
 
-def _year(samples: Sequence[Sample], sizes: Sequence[tuple[int, dict[str, int]]]) -> Iterator[Series]:
+def _daily_series(samples: Sequence[Sample], sizes: Sequence[tuple[int, dict[str, int]]]) -> Iterator[Series]:
     start_ms = samples[0].time_ms - samples[0].time_ms % DAY_MS
-    hours = _Hours(samples, start_ms, _DAY_HOURS * ((samples[-1].time_ms - start_ms) // DAY_MS + 1))
+    hours = _HourGrid(samples, start_ms, _DAY_HOURS * ((samples[-1].time_ms - start_ms) // DAY_MS + 1))
     nodes = columns_of([(sample.nodes, sample.node_loads) for sample in samples], NODE_PRECISION.rows)
     # Capacity adds the nodes up. A node without a value only counts as empty if all VMs are known to be elsewhere.
     for name, kind, factor, min_hours in (
         ("ClusterNode.Cpu.Usage", NODE_CPU, 100.0, MIN_HOURS),
         ("ClusterNode.Memory.Usage.Guest", NODE_GUEST_MEMORY, 1.0, _MIN_MEMORY_HOURS),
     ):
-        is_whole = ~np.isnan([sample.totals[VM_ASSIGNED, 0] for sample in samples])
+        is_complete = ~np.isnan([sample.totals[VM_ASSIGNED, 0] for sample in samples])
         for guests, load in zip(nodes[NODE_GUEST_MEMORY].values(), nodes[kind].values(), strict=True):
-            is_whole &= ~(np.isnan(load) & (guests > 0))
+            is_complete &= ~(np.isnan(load) & (guests > 0))
         for node, load in nodes[kind].items():
-            days = hours.by_day(np.where(is_whole, factor * np.nan_to_num(load), np.nan), min_hours)
+            days = hours.by_day(np.where(is_complete, factor * np.nan_to_num(load), np.nan), min_hours)
             yield from _series(name, node, start_ms, DAY_MS, days)
     (free,) = columns_of([(sample.volumes, sample.free_bytes) for sample in samples], 1)
     # An hour has the sizes that were read in its first half or earlier, or else the first ones.

@@ -183,8 +183,11 @@ class MeasuredLoads(msgspec.Struct, frozen=True, eq=False):
     @classmethod
     def unknown(cls, node_count: int, vm_count: int) -> MeasuredLoads:
         """Return columns of NaN, to be filled with what is known."""
-        counts = (node_count if name.startswith("node_") else vm_count for name in cls.__struct_fields__)
-        return cls(*(np.full(count, np.nan, np.float32) for count in counts))
+        columns = []
+        for name in cls.__struct_fields__:
+            count = node_count if name.startswith("node_") else vm_count
+            columns.append(np.full(count, np.nan, np.float32))
+        return cls(*columns)
 
 
 class LightReading(msgspec.Struct, frozen=True, eq=False):

@@ -60,11 +60,14 @@ class RecordingWriter:
     ) -> None:
         self.path = path
         self.why_not_recording = ""
-        """Sentences while nothing is written. The recorder keeps trying."""
+        """Why nothing is being written at present, or empty. The recorder keeps trying."""
         self.notice = ""
-        """Sentences if the file had to be converted or repaired."""
-        self._connection, self._lock, self._max_bytes = connection, lock, max_bytes
-        self._readings, self._inventories = ReadingWriter(origin), InventoryWriter()
+        """A message for the user if the file had to be converted or repaired."""
+        self._connection = connection
+        self._lock = lock
+        self._max_bytes = max_bytes
+        self._readings = ReadingWriter(origin)
+        self._inventories = InventoryWriter()
         self._average_writers = {table: AverageWriter(table) for table in STEP_MS}
         self._averages: dict[RowKind, Average] = {}
         self._waiting = [Row.of(RowKind.ORIGIN, 0, encoded(origin))]
@@ -85,7 +88,7 @@ class RecordingWriter:
     ) -> Self:
         """Create a recording, or continue one of the same cluster. Raises RecordingError."""
         with contextlib.ExitStack() as on_failure:
-            lock = _locked(path)
+            lock = _acquire_lock(path)
             on_failure.callback(lock.release)
             try:
                 notice = _prepare(path, origin, identity)
@@ -95,7 +98,7 @@ class RecordingWriter:
                 recorder.notice = notice
                 recorder._begin()
             except (sqlite3.Error, UnicodeError, OSError) as error:
-                raise RecordingError(f"Can't record to {path} because {_reason(error)}.") from None
+                raise RecordingError(f"Can't record to {path} because {_failure_reason(error)}.") from None
             on_failure.pop_all()
         return recorder
 
@@ -139,7 +142,7 @@ class RecordingWriter:
         connection = self._connection
         is_new = not connection.execute("PRAGMA page_count").fetchone()[0]
         if not is_new:
-            self._continue()
+            self._resume_existing()
         # On macOS, a plain fsync leaves the last writes in the drive's cache.
         for setting in ("synchronous = FULL", "fullfsync = ON", "secure_delete = OFF"):
             connection.execute(f"PRAGMA {setting}")
@@ -149,18 +152,20 @@ class RecordingWriter:
                 create_tables(connection)
             insert(connection, self._waiting.pop())
 
-    def _continue(self) -> None:
+    def _resume_existing(self) -> None:
         with contextlib.closing(RecordedRows(self.path)) as rows:
             recording = Recording(rows)
             gaps = recording.gaps(-NO_LIMIT, NO_LIMIT)
             self._long_gaps = [(from_ms, to_ms) for from_ms, to_ms in gaps if to_ms - from_ms > LONG_GAP_MS]
             if (full := rows.last(RowKind.FULL_READING)) is not None:
-                self._last_full_ms, self._inventories = full.key, InventoryWriter(rows.at(full.table, full.base))
+                self._last_full_ms = full.key
+                self._inventories = InventoryWriter(rows.at(full.table, full.base))
             if (last := rows.last(RowKind.READING) or rows.last(RowKind.DAILY_READING)) is not None:
                 self._last_ms = last.key
                 self._states = StateComparer(last.key)
                 # The last averages were still being added up.
-                minutes, hour = (self._average_at(table, last.key) for table in (RowKind.FIVE_MINUTES, RowKind.HOUR))
+                minutes = self._average_at(RowKind.FIVE_MINUTES, last.key)
+                hour = self._average_at(RowKind.HOUR, last.key)
                 for sample in recording.samples(RowKind.READING, minutes.time_ms, last.key):
                     minutes.add(sample)
                 for sample in recording.averages(RowKind.FIVE_MINUTES, hour.time_ms, last.key):
@@ -173,17 +178,21 @@ class RecordingWriter:
             yield Row.of(RowKind.CLOCK, recorded.time_ms, encoded(recorded))
         elif isinstance(recorded, LogReading):
             yield Row.of(RowKind.LOG_READING, recorded.time_ms << SERIAL_BITS, encoded(recorded))
+        elif isinstance(recorded, StepRecord):
+            yield Row.of(RowKind.STEP, recorded.time_ms << SERIAL_BITS, encoded(recorded))
         elif not isinstance(recorded, FullReading):
-            table = RowKind.STEP if isinstance(recorded, StepRecord) else RowKind.HAPPENING
-            yield Row.of(table, recorded.time_ms << SERIAL_BITS, encoded(recorded))
+            yield Row.of(RowKind.HAPPENING, recorded.time_ms << SERIAL_BITS, encoded(recorded))
         elif recorded.time_ms > self._last_full_ms:
             self._last_full_ms = recorded.time_ms
             yield from self._inventories.rows(recorded)
 
     def _rows_of_reading(self, reading: LightReading) -> Iterator[Row]:
-        time_ms, last_ms = reading.time_ms, self._last_ms
-        self._why_refused = _CLOCK_BEHIND if last_ms is not None and time_ms < last_ms else ""
+        time_ms = reading.time_ms
+        last_ms = self._last_ms
+        self._why_refused = ""
         if last_ms is not None and time_ms <= last_ms:
+            if time_ms < last_ms:
+                self._why_refused = _CLOCK_BEHIND
             return
         row, sample = self._readings.row(reading)
         self._last_ms = time_ms
@@ -229,10 +238,12 @@ class RecordingWriter:
                         make_room(self._connection, self._last_ms or self._last_full_ms, self._max_bytes)
                     insert_with_spare(self._connection, self._numbered(row))
         except (sqlite3.Error, UnicodeError) as error:
-            reason = _reason(error)
+            reason = _failure_reason(error)
         else:
-            self._waiting, self._waiting_bytes, reason = [], 0, self._why_refused
-        self.why_not_recording = reason and f"Can't record to {self.path.name} because {reason}."
+            self._waiting = []
+            self._waiting_bytes = 0
+            reason = self._why_refused
+        self.why_not_recording = f"Can't record to {self.path.name} because {reason}." if reason else ""
         now_ms = self._last_ms
         if now_ms is not None and now_ms // HOUR_MS != self._condensed_at_ms // HOUR_MS:
             # This can wait for the next reading.
@@ -242,6 +253,7 @@ class RecordingWriter:
                 self._condensed_at_ms = now_ms
 
     def _numbered(self, row: Row) -> Row:
+        """Return the row with the next free serial number of its moment, if its table has those."""
         if row.table not in NUMBERED:
             return row
         query = f"SELECT coalesce(max(key) + 1, ?1) FROM {row.table.name} WHERE key >= ?1 AND key < ?2"
@@ -259,7 +271,7 @@ class RecordingWriter:
                 self._connection.execute("ROLLBACK")
 
 
-def _locked(path: Path) -> FileLock:
+def _acquire_lock(path: Path) -> FileLock:
     real = real_path(path)
     lock_path = real.with_name(f"{real.name}-lock") if real.name else real
     if os.path.isdir(real):  # noqa: PTH112  it never raises
@@ -276,7 +288,7 @@ def _locked(path: Path) -> FileLock:
 
 
 def _prepare(path: Path, origin: ReadingOrigin, identity: ClusterIdentity | None) -> str:
-    """Make an existing file fit to be continued, and return sentences on what that took."""
+    """Convert or repair an existing file so that it can be continued. Return a message on what was done."""
     if _is_empty(path):
         return ""
     with contextlib.closing(RecordedRows(path)) as rows:
@@ -298,7 +310,10 @@ def _prepare(path: Path, origin: ReadingOrigin, identity: ClusterIdentity | None
 
 
 def _is_empty(path: Path) -> bool:
-    """The size doesn't tell, because SQLite may yet undo the first commit of a recorder that was killed."""
+    """Return whether the database has no pages.
+
+    The file's size doesn't tell, because SQLite may yet undo the first commit of a recorder that was killed.
+    """
     try:
         with contextlib.closing(connect(path, may_create=True, busy_seconds=_BUSY_SECONDS)) as connection:
             return not connection.execute("PRAGMA page_count").fetchone()[0]
@@ -312,7 +327,7 @@ def _is_damage(error: Exception) -> bool:
     return not isinstance(error, sqlite3.OperationalError | OSError)
 
 
-def _reason(error: Exception) -> str:
+def _failure_reason(error: Exception) -> str:
     """Return a clause to follow "because", and what to do."""
     code = getattr(error, "sqlite_errorcode", 0) & 0xFF
     if _is_damage(error):

@@ -48,7 +48,7 @@ _STATE_CHANGES = msgspec.msgpack.Decoder(StateChanges, strict=False)
 _HAPPENINGS = msgspec.msgpack.Decoder(Happening, strict=False)
 
 
-def _merged(spans: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
+def _merge_spans(spans: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
     merged: list[tuple[int, int]] = []
     for start, end in sorted(spans):
         if merged and start < merged[-1][1]:
@@ -67,7 +67,7 @@ class Recording:
     def __init__(self, rows: RecordedRows) -> None:
         self.path = rows.path
         self._rows = rows
-        self.origin = self._origin()
+        self.origin = self._read_origin()
 
     @classmethod
     def open(cls, path: Path) -> Self:
@@ -98,7 +98,7 @@ class Recording:
 
     @property
     def about_old_loads(self) -> str:
-        """Return a sentence if the detail begins with loads that are left out for their meaning, or else nothing."""
+        """Return a message for the user if the recording begins with CPU loads of VMs that can't be used."""
         first = next(self._replays(RowKind.READING, -NO_LIMIT, NO_LIMIT, with_vms=False), None)
         if first is None or not first.has_host_shares:
             return ""
@@ -120,7 +120,7 @@ class Recording:
 
     @cached_property
     def _offsets_of_full_readings(self) -> ClockHistory:
-        """Version 1 has only noted the offset of its last run."""
+        """Work out the clock history from the full readings, because version 1 only stored its last offset."""
 
         @cache
         def offset_at(time_ms: int) -> int:
@@ -148,9 +148,11 @@ class Recording:
     @property
     def first_ms(self) -> int:
         """Return the moment of the first light reading, or else of the first full one. 0: there is neither."""
-        keys = [row.key for table in (RowKind.DAILY_READING, RowKind.READING) if (row := self._rows.first(table))]
-        full = None if keys else self._rows.first(RowKind.FULL_READING)
-        return min(keys, default=0 if full is None else full.key)
+        first_rows = [self._rows.first(RowKind.DAILY_READING), self._rows.first(RowKind.READING)]
+        if any(first_rows):
+            return min(row.key for row in first_rows if row is not None)
+        full = self._rows.first(RowKind.FULL_READING)
+        return 0 if full is None else full.key
 
     @property
     def last_ms(self) -> int:
@@ -174,11 +176,11 @@ class Recording:
         if not self._rows.is_salvaged:
             return gaps
         lost = (gap for gap in self._unreadable_spans if gap[0] < to_ms and from_ms < gap[1])
-        return _merged((*gaps, *lost))
+        return _merge_spans((*gaps, *lost))
 
     @cached_property
     def _unreadable_spans(self) -> list[tuple[int, int]]:
-        """What is recorded after the damage was found has its own rows for gaps."""
+        """Return the gaps that damage has left. Later gaps have their own rows, so these needn't be searched again."""
         times = (replay.time_ms for replay in self._replays(RowKind.READING, -NO_LIMIT, NO_LIMIT, with_vms=False))
         return [(before, after) for before, after in pairwise(times) if after - before > MIN_GAP_MS]
 
@@ -233,7 +235,8 @@ class Recording:
 
     def happenings(self, from_ms: int, to_ms: int, newest: int | None = None) -> list[Happening]:
         """Return what has happened in a span, the oldest first. `newest`: only the last so many."""
-        low, high = from_ms << SERIAL_BITS, (to_ms + 1 << SERIAL_BITS) - 1
+        low = from_ms << SERIAL_BITS
+        high = ((to_ms + 1) << SERIAL_BITS) - 1
         happenings: list[Happening] = []
         for row in islice(self._rows.rows(RowKind.HAPPENING, low, high, backward=True), newest):
             with self._skipping_damage():
@@ -249,11 +252,11 @@ class Recording:
         return joined_excerpts(excerpts)
 
     def recent_log_excerpts(self) -> tuple[LogExcerpt, ...]:
-        """Return those of the time that is kept in detail, and at least of the last week."""
+        """Return the log excerpts of the time that is kept in detail, and at least of the last week."""
         return self.log_excerpts(self._recent_from_ms)
 
     def older_log_excerpts(self) -> tuple[LogExcerpt, ...]:
-        """Return the others."""
+        """Return the log excerpts from before those of `recent_log_excerpts`."""
         return self.log_excerpts(before_ms=self._recent_from_ms)
 
     @property
@@ -296,8 +299,9 @@ class Recording:
         """
         if table is not RowKind.HOUR and (first := self._rows.first(table)) is not None and from_ms < first.key:
             yield from self.averages(RowKind.HOUR, from_ms, min(to_ms, first.key - HOUR_MS), with_vms=with_vms)
-        finer = (RowKind.HOUR, RowKind.FIVE_MINUTES)
-        for averages in finer[finer.index(table) :] if table in finer else ():
+        coarse_to_fine = (RowKind.HOUR, RowKind.FIVE_MINUTES)
+        average_tables = coarse_to_fine[coarse_to_fine.index(table) :] if table in coarse_to_fine else ()
+        for averages in average_tables:
             for sample in self.averages(averages, from_ms, to_ms, with_vms=with_vms):
                 from_ms = sample.time_ms + sample.span_ms
                 yield sample
@@ -313,7 +317,8 @@ class Recording:
             with self._skipping_damage():
                 if with_vms and row.base != base_ms:
                     base = self._rows.at(table, row.base)
-                    base_ms, vms = row.base, None if base is None else vms_in(base)
+                    base_ms = row.base
+                    vms = None if base is None else vms_in(base)
                 yield average_in(row, vms, is_practice=self.origin.is_practice)
 
     def _table_for(self, from_ms: int, to_ms: int, max_rows: int) -> RowKind:
@@ -339,7 +344,8 @@ class Recording:
                 else:
                     raise ValueError("its base is missing")
             except MALFORMED:
-                replay, self._rows.is_damaged = None, True
+                replay = None
+                self._rows.is_damaged = True
             if replay is not None and row.key >= from_ms:
                 yield replay
 
@@ -351,7 +357,7 @@ class Recording:
         self._rows.is_damaged = True
         return None
 
-    def _origin(self) -> ReadingOrigin:
+    def _read_origin(self) -> ReadingOrigin:
         if (row := self._rows.first(RowKind.ORIGIN)) is not None:
             with contextlib.suppress(*MALFORMED):
                 return msgspec.msgpack.decode(row.payload, type=ReadingOrigin)

@@ -39,7 +39,8 @@ def clock_rows(recording: Recording) -> Iterator[Row]:
 
 def rewrite(rows: RecordedRows) -> str:
     """Close a recording, replace its file, and return sentences that say so. Raises OSError and sqlite3.Error."""
-    path, recording = real_path(rows.path), Recording(rows)
+    path = real_path(rows.path)
+    recording = Recording(rows)
     about_loads = recording.about_old_loads
     with contextlib.ExitStack() as on_failure:
         with atomic_write(path) as draft:
@@ -73,7 +74,8 @@ def _readable_rows(recording: Recording, rows: RecordedRows) -> Iterator[Row]:
 
 
 def _backed_up(path: Path, ending: str) -> Path:
-    backup, number = path.with_name(f"{path.name}.{ending}"), 1
+    backup = path.with_name(f"{path.name}.{ending}")
+    number = 1
     while backup.exists():
         number += 1
         backup = path.with_name(f"{path.name}.{ending}-{number}")

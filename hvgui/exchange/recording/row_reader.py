@@ -54,9 +54,11 @@ class RecordedRows:
         self, table: RowKind, low: int = -NO_LIMIT, high: int = NO_LIMIT, *, backward: bool = False
     ) -> Iterator[Row]:
         """Yield the intact rows whose keys are from `low` to `high`."""
-        order, count = "DESC" if backward else "ASC", 1
+        order = "DESC" if backward else "ASC"
+        count = 1
         query = f"SELECT key, value FROM {table.name} WHERE key BETWEEN ? AND ? ORDER BY key {order} LIMIT ?"
-        low, high = max(low, -NO_LIMIT), min(high, NO_LIMIT)
+        low = max(low, -NO_LIMIT)
+        high = min(high, NO_LIMIT)
         self._catch_up()
         while low <= high and table in self.tables:
             batch = self._fetch(query, (low, high, count))
@@ -72,7 +74,11 @@ class RecordedRows:
             yield from filter(None, rows)
             if len(batch) < count:
                 return
-            low, high = (low, keys[-1] - 1) if backward else (keys[-1] + 1, high)
+            if backward:
+                high = keys[-1] - 1
+            else:
+                low = keys[-1] + 1
+            # Batches start small, because many callers only want the first row.
             count = min(4 * count, _MAX_ROWS_AT_ONCE)
 
     def first(self, table: RowKind, low: int = -NO_LIMIT) -> Row | None:
@@ -103,6 +109,7 @@ class RecordedRows:
         self._connection = self._damaged_file = None
 
     def _catch_up(self) -> None:
+        """Copy into the salvaged rows what a recorder has added to the damaged file since the last look."""
         if self._damaged_file is None or self._connection is None:
             return
         with contextlib.suppress(sqlite3.Error, UnicodeError):
@@ -114,9 +121,9 @@ class RecordedRows:
     def _open(self) -> None:
         path = self.path
         try:
-            what = why_not_a_file(path)
-            if what:
-                raise RecordingError(f"{path} {what}. Select a file that hvgui has recorded.")
+            problem = why_not_a_file(path)
+            if problem:
+                raise RecordingError(f"{path} {problem}. Select a file that hvgui has recorded.")
             if not path.stat().st_size:
                 raise RecordingError(f"{path.name} is empty. Nothing was recorded in it, or it wasn't copied fully.")
         except (OSError, ValueError) as error:
@@ -145,10 +152,9 @@ class RecordedRows:
         raise RecordingError(f"Can't read {self.path.name} because it has been closed. Open it again.")
 
     def _salvage_after(self, error: Exception) -> None:
-        may_pass = isinstance(error, sqlite3.Error) and (
-            is_busy(error) or getattr(error, "sqlite_errorcode", 0) & 0xFF == sqlite3.SQLITE_IOERR
-        )
-        if self.is_salvaged or may_pass:
+        is_io_error = getattr(error, "sqlite_errorcode", 0) & 0xFF == sqlite3.SQLITE_IOERR
+        is_temporary = isinstance(error, sqlite3.Error) and (is_busy(error) or is_io_error)
+        if self.is_salvaged or is_temporary:
             raise self._unreadable(error) from None
         self._salvage()
 
@@ -161,7 +167,9 @@ class RecordedRows:
             self._damaged_file = self._connection
         else:
             self.close()
-        self._connection, self.is_salvaged, self.is_damaged = connection, True, True
+        self._connection = connection
+        self.is_salvaged = True
+        self.is_damaged = True
 
     def _unreadable(self, error: Exception) -> RecordingError:
         reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)

@@ -83,8 +83,10 @@ class Row(NamedTuple):
     def of(cls, table: RowKind, key: int, payload: bytes, base: int | None = None) -> Row:
         """Return a row with the payload compressed."""
         # Short blocks give each column of loads its own code table, and a small state is quicker to set up.
-        packer = zlib.compressobj(6, wbits=-zlib.MAX_WBITS, memLevel=4 if len(payload) < MIB else 8)
-        return cls(table, key, key if base is None else base, packer.compress(payload) + packer.flush())
+        memory_level = 4 if len(payload) < MIB else 8
+        compressor = zlib.compressobj(6, wbits=-zlib.MAX_WBITS, memLevel=memory_level)
+        packed = compressor.compress(payload) + compressor.flush()
+        return cls(table, key, key if base is None else base, packed)
 
     @property
     def payload(self) -> bytes:
@@ -92,7 +94,7 @@ class Row(NamedTuple):
         return zlib.decompressobj(-zlib.MAX_WBITS).decompress(self.packed, _MAX_PAYLOAD_BYTES)
 
     def sealed(self) -> bytes:
-        """Return the value that is stored."""
+        """Return the value that is stored: the checksum, the head and the compressed payload."""
         content = _HEAD.pack(self.table, self.key, self.base) + self.packed
         return _CHECKSUM.pack(zlib.crc32(content)) + content
 
@@ -125,11 +127,11 @@ def connect(path: Path, *, may_create: bool, busy_seconds: float) -> sqlite3.Con
     Raises sqlite3.Error, and RecordingError for another kind of file or a newer version.
     """
     # A look that changes nothing comes first, because SQLite would tidy up the log of somebody else's database.
-    as_it_is = sqlite_uri(real_path(path), mode="ro", immutable="1")
-    with suppress(sqlite3.Error, UnicodeError), closing(sqlite3.connect(as_it_is, uri=True)) as look:
-        harden(look)
-        if look.execute("PRAGMA page_count").fetchone()[0]:
-            check_layout(look, path)
+    read_only_uri = sqlite_uri(real_path(path), mode="ro", immutable="1")
+    with suppress(sqlite3.Error, UnicodeError), closing(sqlite3.connect(read_only_uri, uri=True)) as probe:
+        harden(probe)
+        if probe.execute("PRAGMA page_count").fetchone()[0]:
+            check_layout(probe, path)
     address = sqlite_uri(real_path(path), mode="rwc" if may_create else "rw")
     connection = sqlite3.connect(address, uri=True, timeout=busy_seconds, isolation_level=None, check_same_thread=False)
     try:
@@ -164,9 +166,8 @@ def check_layout(connection: sqlite3.Connection, path: Path) -> frozenset[RowKin
 
     Raises RecordingError for another kind of file or a newer version, and sqlite3.DatabaseError for a damaged one.
     """
-    application, version = (
-        connection.execute(f"PRAGMA {name}").fetchone()[0] for name in ("application_id", "user_version")
-    )
+    application = connection.execute("PRAGMA application_id").fetchone()[0]
+    version = connection.execute("PRAGMA user_version").fetchone()[0]
     definitions = {sql for (sql,) in connection.execute("SELECT sql FROM sqlite_schema")}
     tables = frozenset(table for table in RowKind if _definition(table) in definitions)
     is_ours = len(tables) == len(definitions) and tables >= _OF_VERSION_1

@@ -78,7 +78,8 @@ def begins_with_rows(path: Path) -> bool:
 
 
 def _page(file: BinaryIO, number: int) -> bytes:
-    """A damaged link can lead far beyond the end, where the system refuses to go."""
+    """Read a page, counted from 1."""
+    # A damaged link can lead far beyond the end, where the system refuses to seek.
     file.seek(min((number - 1) * PAGE_BYTES, os.fstat(file.fileno()).st_size))
     return file.read(PAGE_BYTES)
 
@@ -103,7 +104,9 @@ def _record(page: bytes, start: int, file: BinaryIO) -> bytes:
         return page[start : start + size]
     local = MIN_LOCAL_BYTES + (size - MIN_LOCAL_BYTES) % (PAGE_BYTES - _LINK_BYTES)
     end = start + (local if local <= _MAX_LOCAL_BYTES else MIN_LOCAL_BYTES)
-    record, link, seen = bytearray(page[start:end]), int.from_bytes(page[end : end + _LINK_BYTES]), {0}
+    record = bytearray(page[start:end])
+    link = int.from_bytes(page[end : end + _LINK_BYTES])
+    seen = {0}
     while len(record) < size and link not in seen:
         seen.add(link)
         overflow = _page(file, link)
@@ -115,8 +118,8 @@ def _record(page: bytes, start: int, file: BinaryIO) -> bytes:
 def _varint(page: bytes, start: int) -> tuple[int, int]:
     """Return a number and where it ends."""
     number = 0
-    for at in range(start, start + 8):
-        number = number << 7 | page[at] & 0x7F
-        if page[at] < 0x80:
-            return number, at + 1
+    for position in range(start, start + 8):
+        number = number << 7 | page[position] & 0x7F
+        if page[position] < 0x80:
+            return number, position + 1
     return number << 8 | page[start + 8], start + 9

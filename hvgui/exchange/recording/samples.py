@@ -19,6 +19,7 @@ STEP_MS = {RowKind.FIVE_MINUTES: 300_000, RowKind.HOUR: HOUR_MS}
 
 NODE_CPU, NODE_FREE, NODE_SENT, NODE_RECEIVED, NODE_GUEST_MEMORY = range(5)
 VM_CPU, VM_ASSIGNED, VM_DEMAND, VM_DISK, VM_IOPS = range(5)
+# The binary digits that are kept of each kind of load, in the order above.
 NODE_PRECISION = Precision(8, 12, 7, 7, 12)
 VM_PRECISION = Precision(5, 15, 8, 4, 4)
 TOTAL_PRECISION = Precision(10, 15, 15, 10, 10)
@@ -59,7 +60,8 @@ def sample_of(reading: LightReading, vms: tuple[str, ...], owners: tuple[str, ..
     # A sum without the VMs of a silent node would look like a drop in the load.
     has_total = (is_known.any(axis=1) | (not hosts.is_active.any())) & hosts.is_complete
     totals = np.where(has_total, known.sum(axis=1), np.float32(np.nan))[:, None]
-    nodes, volumes = tuple(node.name for node in reading.nodes), tuple(volume.name for volume in reading.volumes)
+    nodes = tuple(node.name for node in reading.nodes)
+    volumes = tuple(volume.name for volume in reading.volumes)
     free_bytes = np.array([[volume.free_bytes for volume in reading.volumes]], np.float32)
     return Sample(reading.time_ms, 0, nodes, node_loads, volumes, free_bytes, totals, vms, vm_loads, owners)
 
@@ -89,10 +91,13 @@ class _Sums:
 
     def add(self, names: tuple[str, ...], loads: Matrix) -> None:
         if names is not self._names and names != self._names:
-            at = [self.columns.setdefault(name, len(self.columns)) for name in names]
-            more = np.zeros((len(self._sums), len(self.columns) - self._sums.shape[1]))
-            self._sums, self._counts = np.hstack((self._sums, more)), np.hstack((self._counts, more))
-            self._names, self._places = names, slice(len(at)) if at == list(range(len(at))) else at
+            columns = [self.columns.setdefault(name, len(self.columns)) for name in names]
+            new_columns = np.zeros((len(self._sums), len(self.columns) - self._sums.shape[1]))
+            self._sums = np.hstack((self._sums, new_columns))
+            self._counts = np.hstack((self._counts, new_columns))
+            self._names = names
+            is_in_order = columns == list(range(len(columns)))
+            self._places = slice(len(columns)) if is_in_order else columns
         is_known = np.isfinite(loads)
         self._sums[:, self._places] += np.where(is_known, loads, 0)
         self._counts[:, self._places] += is_known
@@ -106,9 +111,12 @@ class Average:
     """The average of the samples in a span. What is unknown in a sample doesn't count."""
 
     def __init__(self, time_ms: int, span_ms: int) -> None:
-        self.time_ms, self.span_ms = time_ms, span_ms
-        self._nodes, self._volumes = _Sums(NODE_PRECISION.rows), _Sums(1)
-        self._totals, self._vms = _Sums(TOTAL_PRECISION.rows), _Sums(VM_PRECISION.rows)
+        self.time_ms = time_ms
+        self.span_ms = span_ms
+        self._nodes = _Sums(NODE_PRECISION.rows)
+        self._volumes = _Sums(1)
+        self._totals = _Sums(TOTAL_PRECISION.rows)
+        self._vms = _Sums(VM_PRECISION.rows)
         self._owners: dict[str, str] = {}
         self._last_owners: tuple[str, ...] = ()
 
@@ -124,7 +132,9 @@ class Average:
 
     def sample(self) -> Sample:
         """Return the averages so far."""
-        nodes, volumes, vms = tuple(self._nodes.columns), tuple(self._volumes.columns), tuple(sorted(self._vms.columns))
+        nodes = tuple(self._nodes.columns)
+        volumes = tuple(self._volumes.columns)
+        vms = tuple(sorted(self._vms.columns))
         return Sample(
             self.time_ms,
             self.span_ms,
@@ -182,8 +192,10 @@ class AverageWriter:
     def row(self, sample: Sample) -> Row:
         """Return the row of the next average."""
         is_old = self._base_ms is None or sample.time_ms - self._base_ms >= _ROWS_PER_BASE * sample.span_ms
-        if is_base := is_old or sample.vms != self._vms:
-            self._base_ms, self._vms = sample.time_ms, sample.vms
+        is_base = is_old or sample.vms != self._vms
+        if is_base:
+            self._base_ms = sample.time_ms
+            self._vms = sample.vms
         stored = StoredAverage(
             sample.nodes,
             NODE_PRECISION.pack(sample.node_loads),
@@ -204,7 +216,7 @@ def vms_in(base: Row) -> tuple[str, ...]:
 
 
 def average_in(row: Row, vms: tuple[str, ...] | None, *, is_practice: bool) -> Sample:
-    """Return the average in a row, with the VMs of its base or without any. Raises the same."""
+    """Return the average in a row, with the VMs of its base or without any. Raises what `vms_in` raises."""
     stored = _DECODER.decode(row.payload)
     if vms is not None and len(vms) != len(stored.owners):
         raise ValueError("its base has other VMs")
@@ -235,6 +247,7 @@ def has_host_shares(version: int, *, is_practice: bool) -> bool:
 
 def without_vm_cpu(sample: Sample) -> Sample:
     """Return a sample in which the processor loads of VMs are unknown."""
-    vm_loads, totals = sample.vm_loads.copy(), sample.totals.copy()
+    vm_loads = sample.vm_loads.copy()
+    totals = sample.totals.copy()
     vm_loads[VM_CPU] = totals[VM_CPU] = np.nan
     return replace(sample, vm_loads=vm_loads, totals=totals)

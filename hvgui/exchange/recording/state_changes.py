@@ -104,16 +104,19 @@ class StateComparer:
         before_ms = self._last_ms or reading.time_ms
         pause_ms = reading.time_ms - before_ms
         follows_gap = _is_gap(pause_ms, self._pause_ms)
-        self._last_ms, self._pause_ms = reading.time_ms, pause_ms
+        self._last_ms = reading.time_ms
+        self._pause_ms = pause_ms
         return self.changes_since(before_ms, reading, follows_gap=follows_gap)
 
     def changes_since(self, before_ms: int, reading: LightReading, *, follows_gap: bool) -> StateChanges | None:
-        """Do the same for a caller that skips readings, and so has to say when the one before was taken."""
-        previous, previous_ms = self._previous, None
+        """Like `changes`, for a caller that skips readings. `before_ms` is the time of the reading before."""
+        previous = self._previous
+        previous_ms = None
         if previous is not None and previous.time_ms // DAY_MS == reading.time_ms // DAY_MS:
             previous_ms = previous.time_ms
         else:
-            self._read_vms, self._sightings = (), {}
+            self._read_vms = ()
+            self._sightings = {}
         vms, gone_vms = self._changed_vms(reading)
         changes = StateChanges(
             reading.time_ms,

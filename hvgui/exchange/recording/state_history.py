@@ -73,7 +73,7 @@ def state_history(recording: Recording, until_ms: int) -> Iterator[StateChanges]
         if changes.previous_ms is None:
             # Nothing builds on the last rows of a day, so only the file tells whether they may be missing.
             if not is_intact or recording.notice:
-                yield from _worked_out(recording, reached_ms + 1, changes.time_ms - 1)
+                yield from _reconstructed(recording, reached_ms + 1, changes.time_ms - 1)
             is_intact = True
         elif changes.previous_ms != reached_ms:
             is_intact = False
@@ -81,10 +81,10 @@ def state_history(recording: Recording, until_ms: int) -> Iterator[StateChanges]
             reached_ms = changes.time_ms
             yield changes
     if not is_intact or recording.notice:
-        yield from _worked_out(recording, reached_ms + 1, until_ms)
+        yield from _reconstructed(recording, reached_ms + 1, until_ms)
 
 
-def _worked_out(recording: Recording, from_ms: int, to_ms: int) -> Iterator[StateChanges]:
+def _reconstructed(recording: Recording, from_ms: int, to_ms: int) -> Iterator[StateChanges]:
     if from_ms > to_ms:
         return
     detail_ms = max(from_ms, recording.detail_from_ms)
@@ -157,22 +157,22 @@ def _from_happenings(
             if isinstance(entry, LightReading):
                 reading = entry
             elif reading is not None:
-                reading = _after(reading, entry)
+                reading = _apply_happening(reading, entry)
         if reading is not None:
             yield replace(reading, time_ms=time_ms), time_ms - _USUAL_PAUSE_MS
 
 
-def _after(reading: LightReading, happening: Happening) -> LightReading:
+def _apply_happening(reading: LightReading, happening: Happening) -> LightReading:
     if isinstance(happening, DrainOutcome):
         return _with_node(reading, happening.node, {"drain": _DRAIN_ENDS.get(happening.state, DrainState.NONE)})
     if isinstance(happening, SeenChange):
-        return _after_change(reading, happening)
+        return _apply_change(reading, happening)
     if happening.state is not TaskState.SUCCEEDED or not happening.vm:
         return reading
     return _with_vm(reading, happening, happening.target or happening.node, _STATES_AFTER_JOBS.get(happening.kind))
 
 
-def _after_change(reading: LightReading, seen: SeenChange) -> LightReading:
+def _apply_change(reading: LightReading, seen: SeenChange) -> LightReading:
     change = seen.change
     if change in _NODE_FIELDS:
         reading = _with_node(reading, seen.node, _NODE_FIELDS[change])

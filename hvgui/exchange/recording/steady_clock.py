@@ -41,15 +41,17 @@ class SteadyClock:
         uptime_ms: Callable[[], int] = _uptime_ms,
         tolerance_ms: int = 1_000,
     ) -> None:
-        self._computer_ms, self._uptime_ms, self._tolerance_ms = computer_ms, uptime_ms, tolerance_ms
+        self._computer_ms = computer_ms
+        self._uptime_ms = uptime_ms
+        self._tolerance_ms = tolerance_ms
         self._lock = threading.Lock()
         self._ahead_ms = self._reported_ahead_ms = 0
-        self._boot_ms = self._look()[1]
+        _, self._boot_ms = self._read_clocks()
 
     def __call__(self) -> int:
         """Return the present moment."""
         with self._lock:
-            computer_ms, boot_ms = self._look()
+            computer_ms, boot_ms = self._read_clocks()
             jump_ms = boot_ms - self._boot_ms
             self._boot_ms = boot_ms
             if abs(jump_ms) > self._tolerance_ms:
@@ -65,8 +67,8 @@ class SteadyClock:
             return None
         return ClockSet(jump_ms)
 
-    def _look(self) -> tuple[int, int]:
-        """Return the present and the computer's start, both by its clock. The second only changes when that is set."""
+    def _read_clocks(self) -> tuple[int, int]:
+        """Return the present and the boot time, both by the computer's clock. Setting it moves the boot time."""
         while True:
             uptime_ms = self._uptime_ms()
             computer_ms = self._computer_ms()
@@ -76,7 +78,7 @@ class SteadyClock:
 
 
 def jump_of(clock: Callable[[], int]) -> ClockSet | None:
-    """Return the jump that a source has to report. Any other than a steady clock shows its jumps itself."""
+    """Return the jump that a source has to report. Only a `SteadyClock` hides jumps, so other clocks have none."""
     if isinstance(clock, SteadyClock):
         return clock.take_jump()
     return None

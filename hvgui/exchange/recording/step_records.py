@@ -129,7 +129,9 @@ class StepCause(enum.Enum):
         """Return the state that it stands for."""
         if not self.is_final or self in (StepCause.STOPPED_WAITING, StepCause.READ_TOO_LATE):
             return RealStepState.UNKNOWN
-        return RealStepState.DONE if self is StepCause.CONFIRMED else RealStepState.FAILED
+        if self is StepCause.CONFIRMED:
+            return RealStepState.DONE
+        return RealStepState.FAILED
 
 
 class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
