@@ -112,15 +112,18 @@ class MarkDrawing:
     """The marks of a chart so far."""
 
     def __init__(self, measure: Measure, line: float) -> None:
-        self._measure, self._line = measure, line
+        self._measure = measure
+        self._line = line
         self._marks: list[ChartMark] = []
 
     def _verticals(self, places: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
         """Return vertical lines with gaps where they would cross a caption."""
-        runs, half = [], self._line / 2 + 1.5
+        runs = []
+        half = self._line / 2 + 1.5
         captions = sorted((mark for mark in self._marks if isinstance(mark, ChartCaption)), key=lambda mark: mark.y)
         for place in places:
-            x, y = int(place) + 0.5, top
+            x = int(place) + 0.5  # The middle of a pixel, for a sharp line.
+            y = top
             for caption in captions:
                 if caption.left - 2 <= x <= caption.left + caption.width + 2 and top < caption.y < bottom:
                     if caption.y - half > y + 4:
@@ -143,9 +146,9 @@ class MarkDrawing:
 
     def _elided(self, name: str, room: float) -> str:
         """Shorten a name in the middle, since the names of nodes usually differ at their end."""
-        shown = name
-        kept = min(len(name), int(room / 2))
-        while kept > 1 and self._measure(shown, True) > room:
-            kept -= 1
-            shown = f"{name[: kept // 2]}…{name[kept // 2 - kept :]}"
-        return shown
+        elided = name
+        length = min(len(name), int(room / 2))
+        while length > 1 and self._measure(elided, True) > room:
+            length -= 1
+            elided = f"{name[: length // 2]}…{name[length // 2 - length :]}"
+        return elided

@@ -48,7 +48,7 @@ def health_html(
         answer=_answer(report, is_as_read=is_as_read),
         rating=report.rating,
         only_in_lab=report.only_in_lab,
-        created=_day(created or datetime.now().astimezone().date()),
+        created=_format_day(created or datetime.now().astimezone().date()),
         origin=_origin(report, is_as_read=is_as_read),
         accepted=[finding for finding in report.findings if finding.is_accepted],
         sources=list(_sources(cluster)),
@@ -64,10 +64,12 @@ def _answer(report: HealthReport, *, is_as_read: bool) -> str:
     """Return the verdict so that a lab's can't be taken for that of the real cluster."""
     if report.only_in_lab:
         return report.verdict
-    return f"In the lab, {report.verdict}" if report.collected and not is_as_read else report.verdict
+    if report.collected and not is_as_read:
+        return f"In the lab, {report.verdict}"
+    return report.verdict
 
 
-def _day(day: date) -> str:
+def _format_day(day: date) -> str:
     return f"{day.day} {_MONTHS.split()[day.month - 1]} {day.year}"
 
 
@@ -78,7 +80,7 @@ def _origin(report: HealthReport, *, is_as_read: bool) -> str:
         read = datetime.fromisoformat(report.collected)
     except ValueError:
         return f"It describes a simulated cluster at lab time {clock}."
-    when = f"{_day(read)} at {read:%H:%M}"
+    when = f"{_format_day(read)} at {read:%H:%M}"
     if is_as_read:
         return f"The cluster was read on {when}."
     return f"It describes a lab of the cluster as read on {when}, with any changes tried there until lab time {clock}."
@@ -86,11 +88,12 @@ def _origin(report: HealthReport, *, is_as_read: bool) -> str:
 
 def _sources(cluster: Cluster) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
     """Generate each input with its sources, and whether each of those is a guess."""
-    for what, groups in source_table(cluster.record()).items():
-        yield (
-            what.title,
-            [(group.text if len(groups) > 1 else group.source.value, group.source.is_guess) for group in groups],
-        )
+    for model_input, groups in source_table(cluster.record()).items():
+        sources = []
+        for group in groups:
+            text = group.text if len(groups) > 1 else group.source.value
+            sources.append((text, group.source.is_guess))
+        yield model_input.title, sources
 
 
 def free_bytes_of(volume: Volume) -> int:
@@ -99,7 +102,8 @@ def free_bytes_of(volume: Volume) -> int:
 
 
 def _facts(cluster: Cluster) -> Sequence[tuple[str, str]]:
-    now, vms = quorum_status(cluster), cluster.vms.values()
+    quorum = quorum_status(cluster)
+    vms = cluster.vms.values()
     members = [node for node in cluster.nodes.values() if node.is_member]
     running = sum(vm.is_running for vm in vms)
     return (
@@ -107,14 +111,20 @@ def _facts(cluster: Cluster) -> Sequence[tuple[str, str]]:
         ("Domain", cluster.domain),
         ("Nodes", f"{sum(node.is_up for node in members)} of {len(members)} up"),
         ("Virtual machines", f"{running:,} of {len(vms):,} running"),
-        ("Quorum", f"{label(now.model)}: {now.tally}"),
+        ("Quorum", f"{label(quorum.model)}: {quorum.tally}"),
     )
 
 
 def _nodes(cluster: Cluster) -> Iterator[Cells]:
     for node in cluster.nodes.values():
-        sizes = (cluster.assigned_bytes_on(node.id), cluster.free_bytes_on(node.id) if node.is_up else 0)
-        yield (node.name, capitalized(label(node.state)), str(len(cluster.vms_on(node.id))), *map(format_bytes, sizes))
+        free_bytes = cluster.free_bytes_on(node.id) if node.is_up else 0
+        yield (
+            node.name,
+            capitalized(label(node.state)),
+            str(len(cluster.vms_on(node.id))),
+            format_bytes(cluster.assigned_bytes_on(node.id)),
+            format_bytes(free_bytes),
+        )
 
 
 def _volumes(cluster: Cluster) -> Iterator[Cells]:
@@ -134,45 +144,56 @@ class PoolSection(NamedTuple):
 
 
 def _pool(cluster: Cluster) -> PoolSection:
-    pool, found, losses = cluster.pool, capacity(cluster.pool), losses_of(cluster)
-    if has_room_for_repair(pool, one_more=True):
-        room = (
-            "Yes, also if another drive fails" if any(one.state is not DriveState.OK for one in pool.drives) else "Yes"
-        )
-    else:
-        is_lost = any(one.state is not DriveState.OK and not one.is_cache for one in pool.drives)
-        room = "Yes, but not if another drive fails" if is_lost and has_room_for_repair(pool) else "No"
+    pool = cluster.pool
+    sizes = capacity(cluster.pool)
+    losses = losses_of(cluster)
     facts = (
         ("Pool", cluster.sans[pool.san].name),
-        ("Raw capacity", format_bytes(found.raw_bytes)),
-        ("Volumes with their copies", format_bytes(found.footprint_bytes)),
-        ("Reserve", f"{format_bytes(found.reserve_left_bytes)} of {format_bytes(found.reserve_bytes)} free"),
-        ("Free beyond the reserve", format_bytes(found.free_bytes)),
-        ("Room for a repair", room),
+        ("Raw capacity", format_bytes(sizes.raw_bytes)),
+        ("Volumes with their copies", format_bytes(sizes.footprint_bytes)),
+        ("Reserve", f"{format_bytes(sizes.reserve_left_bytes)} of {format_bytes(sizes.reserve_bytes)} free"),
+        ("Free beyond the reserve", format_bytes(sizes.free_bytes)),
+        ("Room for a repair", _room_for_repair(cluster)),
     )
-    states, outlooks = health(cluster), [outlook(cluster, loss) for loss in losses]
+    states = health(cluster)
+    outlooks = [outlook(cluster, loss) for loss in losses]
     volumes = []
-    for one in pool.volumes:
-        state = states[one.lun]
+    for volume in pool.volumes:
+        state = states[volume.lun]
         at_risk = "Offline" if state is Health.OFFLINE else "Can go offline"
-        cells = ("Stays online" if each[one.lun] is None else at_risk for each in outlooks)
-        volumes.append((pool_volume_name(cluster, one.lun), one.resiliency.title, capitalized(label(state)), *cells))
+        cells = ("Stays online" if without_loss[volume.lun] is None else at_risk for without_loss in outlooks)
+        volumes.append(
+            (pool_volume_name(cluster, volume.lun), volume.resiliency.title, capitalized(label(state)), *cells)
+        )
     return PoolSection(facts, [f"Without {loss.value}" for loss in losses], volumes, list(_drives(cluster)))
+
+
+def _room_for_repair(cluster: Cluster) -> str:
+    pool = cluster.pool
+    lost_drives = [drive for drive in pool.drives if drive.state is not DriveState.OK]
+    if has_room_for_repair(pool, one_more=True):
+        return "Yes, also if another drive fails" if lost_drives else "Yes"
+    has_lost_capacity = any(not drive.is_cache for drive in lost_drives)
+    if has_lost_capacity and has_room_for_repair(pool):
+        return "Yes, but not if another drive fails"
+    return "No"
 
 
 def _drives(cluster: Cluster) -> Iterator[Cells]:
     def kinds(drives: Iterable[Drive]) -> str:
-        counts = Counter(f"{format_bytes(one.size_bytes)} {one.media.value}" for one in drives)
+        counts = Counter(f"{format_bytes(drive.size_bytes)} {drive.media.value}" for drive in drives)
         return ", ".join(f"{count} × {kind}" for kind, count in counts.items()) or "None"
 
     away = present_outage(cluster).nodes
     for node in cluster.pool.nodes:
         drives = cluster.pool.drives_of(node)
-        lost = [f"Drive {one.number}: {label(one.state)}" for one in drives if one.state is not DriveState.OK]
-        lost += [f"Drive {one.number}: {one.warning}" for one in cluster.pool.weak_drives if one.node == node]
+        lost = [f"Drive {drive.number}: {label(drive.state)}" for drive in drives if drive.state is not DriveState.OK]
+        lost += [f"Drive {drive.number}: {drive.warning}" for drive in cluster.pool.weak_drives if drive.node == node]
+        if node in away:
+            lost.insert(0, "Unavailable with the node")
         yield (
             node_name(cluster, node),
-            kinds(one for one in drives if not one.is_cache),
-            kinds(one for one in drives if one.is_cache),
-            ". ".join(["Unavailable with the node"] * (node in away) + lost) or "All working",
+            kinds(drive for drive in drives if not drive.is_cache),
+            kinds(drive for drive in drives if drive.is_cache),
+            ". ".join(lost) or "All working",
         )

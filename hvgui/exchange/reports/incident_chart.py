@@ -249,21 +249,21 @@ class _IncidentDrawing(MarkDrawing):
     # Rows
 
     def _add_row(self, row: IncidentRow) -> tuple[ChartSpot, ...]:
-        whole = ChartBox(0, self._y, self._room.width, self._bar_height + 6)
-        middle = whole.y + whole.height / 2
-        self._y += whole.height
+        row_box = ChartBox(0, self._y, self._room.width, self._bar_height + 6)
+        middle = row_box.y + row_box.height / 2
+        self._y += row_box.height
         self._add_title(row, middle)
         spots = []
         # A short interruption is widened to stay visible, so it has to lie on top.
         for bar in sorted(self._bars_of(row), key=lambda bar: bar.span is not None):
             left = round(self._scale.x(bar.began_ns))
             width = max(_MIN_BAR_WIDTH, round(self._scale.x(bar.ended_ns)) - left - 1)
-            box = ChartBox(left, whole.y + 3, width, self._bar_height)
+            box = ChartBox(left, row_box.y + 3, width, self._bar_height)
             self._add_bar(bar, box, self._caption(bar, width))
             if bar.span is not None:
                 spots.append(ChartSpot(box, f"{row.title}\n{self._span_text(bar.span, is_forecast=bar.is_forecast)}"))
         self._add_ending(row, middle)
-        return ChartSpot(whole, row.tip), *spots
+        return ChartSpot(row_box, row.tip), *spots
 
     def _title_left(self, row: IncidentRow) -> float:
         has_arrow = row.fold is not None and self._room.can_unfold
@@ -341,7 +341,8 @@ class _IncidentDrawing(MarkDrawing):
         else:
             self._marks.append(box._replace(fill=look.fill, radius=2.0))
         if caption:
-            self._write(box.x + _PADDING, box.y + box.height / 2, caption, "muted" if bar.is_forecast else "text")
+            color = "muted" if bar.is_forecast else "text"
+            self._write(box.x + _PADDING, box.y + box.height / 2, caption, color)
 
     def _back_ns(self, row: IncidentRow) -> int | None:
         """Return from when a row is up for good, or is expected to be."""

@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import format_clock
 
 
 class IncidentClock(NamedTuple):
-    """A lab without dates has its own clock, which is read with seconds."""
+    """Formats moments. A lab without dates has only its own clock, whose times are shown with seconds."""
 
     calendar: Calendar
     local_ns: Callable[[int], int] = int

@@ -115,7 +115,8 @@ def _facts(happened: WhatHappened, clock: IncidentClock, *, is_practice: bool) -
 
 
 def _time_zone(happened: WhatHappened, clock: IncidentClock) -> str:
-    first, last = clock.zone(happened.began_ns), clock.zone(happened.ended_ns)
+    first = clock.zone(happened.began_ns)
+    last = clock.zone(happened.ended_ns)
     if last is None:
         return "None. Times are on the lab's clock."
     if first == last:
@@ -141,7 +142,8 @@ def _section(
 ) -> _IncidentSection:
     account = entry.latest
     chart = None
-    if rows := incident_rows(account, {"parts": len(account.parts), "roles": len(account.roles)}, NO_RECOVERY_FORECAST):
+    unfolded = {"parts": len(account.parts), "roles": len(account.roles)}
+    if rows := incident_rows(account, unfolded, NO_RECOVERY_FORECAST):
         chart = incident_chart(account, rows, drawn_until_ns(happened, account), clock, _ROOM)
     return _IncidentSection(
         title=_title(entry, is_mixed=is_mixed),

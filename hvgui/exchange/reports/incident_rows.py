@@ -110,15 +110,15 @@ def _priority(vm: VmOutage) -> Priority:
 
 
 def _first_rows(rows: list[IncidentRow], key: str, unfolded: Mapping[str, int]) -> list[IncidentRow]:
-    shown = unfolded.get(key, _MAX_ROWS)
-    if len(rows) <= shown:
+    limit = unfolded.get(key, _MAX_ROWS)
+    if len(rows) <= limit:
         return rows
-    return [*rows[:shown], _more_row(key, shown, len(rows) - shown)]
+    return [*rows[:limit], _more_row(key, limit, len(rows) - limit)]
 
 
-def _more_row(key: str, shown: int, hidden: int) -> IncidentRow:
-    title = f"{hidden:,} not shown"
-    return IncidentRow(f"more {key}", title, title, fold=RowFold(key, shown + UNFOLDED_AT_ONCE))
+def _more_row(key: str, shown_count: int, hidden_count: int) -> IncidentRow:
+    title = f"{hidden_count:,} not shown"
+    return IncidentRow(f"more {key}", title, title, fold=RowFold(key, shown_count + UNFOLDED_AT_ONCE))
 
 
 def _gap_rows(account: IncidentAccount) -> list[IncidentRow]:
@@ -181,11 +181,11 @@ class _VmRows:
             return
         yield from map(self._vm_row, vms[:_NAMED_VMS])
         groups = list(self._groups(vms[_NAMED_VMS:]))
-        shown = self._unfolded.get("groups", _MAX_ROWS)
-        for key, members in groups[:shown]:
+        limit = self._unfolded.get("groups", _MAX_ROWS)
+        for key, members in groups[:limit]:
             yield from self._group_rows(key, members)
-        if len(groups) > shown:
-            yield _more_row("groups", shown, sum(len(members) for _, members in groups[shown:]))
+        if len(groups) > limit:
+            yield _more_row("groups", limit, sum(len(members) for _, members in groups[limit:]))
 
     def _groups(self, vms: Sequence[VmOutage]) -> Iterator[tuple[str, list[VmOutage]]]:
         """Yield the VMs that have one priority and one fate, and that stopped together for a similar time."""
@@ -213,7 +213,7 @@ class _VmRows:
         if len(members) == 1:
             yield self._vm_row(members[0])
             return
-        shown = self._unfolded.get(key, 0)
+        shown_count = self._unfolded.get(key, 0)
         # The bar of a group must not look better than that of any member.
         slowest = max(members, key=self._lateness)
         names = list_names([vm.name for vm in members], _MAX_UNGATHERED)
@@ -222,13 +222,13 @@ class _VmRows:
             title=f"{len(members):,} {_PRIORITY_WORDS.get(_priority(slowest), 'more')}",
             tip=f"{names}\nThe bar is that of the slowest, {slowest.name}.",
             ending=self._group_ending(members, slowest),
-            fold=RowFold(key, 0 if shown else UNFOLDED_AT_ONCE),
+            fold=RowFold(key, 0 if shown_count else UNFOLDED_AT_ONCE),
             vm=None,
         )
-        for vm in members[:shown]:
+        for vm in members[:shown_count]:
             yield self._vm_row(vm)._replace(is_member=True)
-        if 0 < shown < len(members):
-            yield _more_row(key, shown, len(members) - shown)._replace(is_member=True)
+        if 0 < shown_count < len(members):
+            yield _more_row(key, shown_count, len(members) - shown_count)._replace(is_member=True)
 
     def _group_ending(self, members: list[VmOutage], slowest: VmOutage) -> str:
         if expected := self._expected_downtime(slowest):

@@ -12,9 +12,11 @@ from hvgui.cluster.values.units import nanoseconds, one_line
 from hvgui.exchange.reports.chart_marks import ChartBox, ChartPath, ChartSpot, Measure, NightScale
 from hvgui.exchange.reports.maintenance_chart import ChartDrawing, NightChart, step_edges
 
-_GAP, _INSET = 8.0, 4.0
+_GAP = 8.0
+_INSET = 4.0
 _TICK_MINUTES = (1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440)
-_REAL, _OURS = "Real", "hvgui"
+_REAL = "Real"
+_FORECAST = "hvgui"
 
 
 def last_night_chart(comparison: NightComparison, width: float, measure: Measure, line_height: float) -> NightChart:
@@ -22,7 +24,7 @@ def last_night_chart(comparison: NightComparison, width: float, measure: Measure
     return _ComparisonChart(comparison, width, measure, line_height).chart()
 
 
-def _total(steps: Sequence[PastStep], *, is_partial: bool = False) -> str:
+def _total_text(steps: Sequence[PastStep], *, is_partial: bool = False) -> str:
     text = format_minutes(max(step.end_seconds for step in steps) - steps[0].start_seconds)
     return f"{text}, in part" if is_partial else text
 
@@ -30,12 +32,14 @@ def _total(steps: Sequence[PastStep], *, is_partial: bool = False) -> str:
 class _ComparisonChart(ChartDrawing):
     def __init__(self, comparison: NightComparison, width: float, measure: Measure, line: float) -> None:
         super().__init__(measure, line)
-        self._comparison, self._width, self._y = comparison, width, 0.0
+        self._comparison = comparison
+        self._width = width
+        self._y = 0.0
         nodes = comparison.nodes
         self._names_width = min(max(measure(one_line(node.name), True) for node in nodes), 0.22 * width)
-        left = round(_INSET + self._names_width + measure(_OURS, False) + 2.5 * _GAP)
-        labels = [_total(node.real, is_partial=bool(node.unknown)) for node in nodes]
-        labels += (_total(node.forecast) for node in nodes if node.forecast)
+        left = round(_INSET + self._names_width + measure(_FORECAST, False) + 2.5 * _GAP)
+        labels = [_total_text(node.real, is_partial=bool(node.unknown)) for node in nodes]
+        labels += (_total_text(node.forecast) for node in nodes if node.forecast)
         end_seconds = max(step.end_seconds for node in nodes for step in (*node.real, *node.forecast))
         right = width - max(measure(label, False) for label in labels) - _GAP - _INSET
         self._scale = NightScale(0, nanoseconds(end_seconds), left, max(right, left + _GAP))
@@ -55,26 +59,32 @@ class _ComparisonChart(ChartDrawing):
         least_ns = (self._measure("00 h 00 min", False) + _GAP) * scale.end_ns / (scale.right - scale.left)
         fitting = (minutes * MINUTE_NS for minutes in _TICK_MINUTES if minutes * MINUTE_NS >= least_ns)
         moments = range(0, scale.end_ns + 1, next(fitting, scale.end_ns + 1))
+        start_text = self._comparison.began[11:16]  # The hour and minute of an ISO time.
         for time_ns in moments:
-            text = format_minutes(60 * (time_ns // MINUTE_NS)) if time_ns else self._comparison.began[11:16]
+            text = format_minutes(60 * (time_ns // MINUTE_NS)) if time_ns else start_text
             self._write(scale.x(time_ns), self._line / 2 + 2, text, anchor="middle")
         self._y = self._line + 6
         return [scale.x(time_ns) for time_ns in moments]
 
     def _add_node(self, node: ComparedNode) -> tuple[ChartSpot, ...]:
         is_roomy = len(self._comparison.nodes) <= 6
-        pitch, margin = round(self._line * (1.45 if is_roomy else 1.1)), 7 if is_roomy else 3
-        sides = [(_REAL, node.real), *([(_OURS, node.forecast)] if node.forecast else [])]
-        top, height = self._y, len(sides) * pitch + 2 * margin
+        pitch = round(self._line * (1.45 if is_roomy else 1.1))
+        margin = 7 if is_roomy else 3
+        sides = [(_REAL, node.real)]
+        if node.forecast:
+            sides.append((_FORECAST, node.forecast))
+        top = self._y
+        height = len(sides) * pitch + 2 * margin
         self._marks.append(ChartPath([[(_INSET, top + 0.5), (self._width - _INSET, top + 0.5)]], "border", width=0.7))
         name = self._elided(one_line(node.name), self._names_width)
         self._write(_INSET, top + height / 2, name, "text", is_bold=True)
         parts, totals = [], []
         for number, (side, steps) in enumerate(sides):
-            y, color = top + margin + number * pitch, "text" if side == _REAL else "muted"
+            y = top + margin + number * pitch
+            color = "text" if side == _REAL else "muted"
             self._write(self._scale.left - _GAP, y + pitch / 2, side, color, anchor="end")
             boxes = self._add_bar(steps, y + 1.5, pitch - 3)
-            totals.append(_total(steps, is_partial=side == _REAL and bool(node.unknown)))
+            totals.append(_total_text(steps, is_partial=side == _REAL and bool(node.unknown)))
             self._write(boxes[-1].x + boxes[-1].width + _GAP / 2, y + pitch / 2, totals[-1], color)
             parts += [
                 ChartSpot(box, f"{node.name}: {_step_text(node, step.step)}", node.name)
@@ -97,12 +107,14 @@ class _ComparisonChart(ChartDrawing):
 
     def _add_legend(self) -> None:
         used = {step.step for node in self._comparison.nodes for step in (*node.real, *node.forecast)}
-        size, x = round(0.85 * self._line), self._scale.left
+        size = round(0.85 * self._line)
+        x = self._scale.left
         self._y += _GAP
         for step in (step for step in NightStep if step in used):
             width = 1.4 * size + 5 + self._measure(step.title, False)
             if x > self._scale.left and x + width > self._width:
-                x, self._y = self._scale.left, self._y + self._line + 4
+                x = self._scale.left
+                self._y = self._y + self._line + 4
             box = ChartBox(round(x), round(self._y + (self._line - size) / 2), round(1.4 * size), size)
             self._add_step(step, box)
             self._write(box.x + box.width + 5, self._y + self._line / 2, step.title)
@@ -112,5 +124,9 @@ class _ComparisonChart(ChartDrawing):
 
 def _step_text(node: ComparedNode, step: NightStep) -> str:
     real, forecast = node.seconds_of(step)
-    text = f"{step.title} {'is not in the logs' if real is None else f'took {format_minutes(real)}'}"
-    return text if forecast is None else f"{text}; hvgui {format_minutes(forecast)}"
+    text = f"{step.title} is not in the logs"
+    if real is not None:
+        text = f"{step.title} took {format_minutes(real)}"
+    if forecast is None:
+        return text
+    return f"{text}; hvgui {format_minutes(forecast)}"

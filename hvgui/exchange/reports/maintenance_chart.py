@@ -97,17 +97,21 @@ def night_chart_in_steps(
 
 def step_edges(steps: Sequence[StepSpan], scale: NightScale) -> list[Point]:
     """Return the left and right edge of each step. Short steps take space from their neighbors to stay visible."""
-    first, last = scale.x(steps[0].start_ns), scale.x(max(one.end_ns for one in steps))
-    least = max(1.0, min(_MIN_STEP_WIDTH, (last - first) / len(steps)))
-    forward, x = [], first
-    for one in steps:
-        left = max(x, scale.x(one.start_ns))
-        x = max(left + least, scale.x(one.end_ns))
+    first = scale.x(steps[0].start_ns)
+    last = scale.x(max(span.end_ns for span in steps))
+    min_width = max(1.0, min(_MIN_STEP_WIDTH, (last - first) / len(steps)))
+    # First push steps to the right to give each its minimum width, then pull them back to end where the last one does.
+    forward = []
+    x = first
+    for span in steps:
+        left = max(x, scale.x(span.start_ns))
+        x = max(left + min_width, scale.x(span.end_ns))
         forward.append((left, x))
-    edges, x = [], max(last, first + least * len(steps))
+    edges = []
+    x = max(last, first + min_width * len(steps))
     for left, wanted in reversed(forward):
         right = min(x, wanted)
-        x = min(left, right - least)
+        x = min(left, right - min_width)
         edges.append((x, right))
     return edges[::-1]
 
@@ -115,15 +119,17 @@ def step_edges(steps: Sequence[StepSpan], scale: NightScale) -> list[Point]:
 def visible_stretches(can_lose: Sequence[CanLose], scale: NightScale) -> list[CanLose]:
     """Join equal neighbors. A stretch that is too short to see is absorbed by a worse one, never by a better one."""
     joined: list[CanLose] = []
-    for one in can_lose:
-        if one.start_ns >= scale.end_ns or one.end_ns <= scale.start_ns:
+    for stretch in can_lose:
+        if stretch.start_ns >= scale.end_ns or stretch.end_ns <= scale.start_ns:
             continue
-        if joined and joined[-1].end_ns >= one.start_ns:
-            last, is_short = joined[-1], scale.x(one.end_ns) - scale.x(one.start_ns) < _MIN_STEP_WIDTH
-            if (last.label, last.rating) == (one.label, one.rating) or (is_short and _danger(last) > _danger(one)):
-                joined[-1] = replace(last, end_ns=one.end_ns)
+        if joined and joined[-1].end_ns >= stretch.start_ns:
+            last = joined[-1]
+            is_short = scale.x(stretch.end_ns) - scale.x(stretch.start_ns) < _MIN_STEP_WIDTH
+            is_same = (last.label, last.rating) == (stretch.label, stretch.rating)
+            if is_same or (is_short and _danger(last) > _danger(stretch)):
+                joined[-1] = replace(last, end_ns=stretch.end_ns)
                 continue
-        joined.append(one)
+        joined.append(stretch)
     return joined
 
 
@@ -132,7 +138,18 @@ def _danger(stretch: CanLose) -> tuple[int, int]:
 
 
 def _end_of(row: NodeNight) -> int:
-    return max(one.end_ns for one in row.steps)
+    return max(span.end_ns for span in row.steps)
+
+
+def _row_height_in_lines(row_count: int) -> float:
+    """Return the height of a node's row in lines of text. The more nodes there are, the closer they move together."""
+    if row_count <= 6:
+        return 2.4
+    if row_count <= 12:
+        return 1.85
+    if row_count <= 24:
+        return 1.4
+    return 0.95
 
 
 class ChartDrawing(MarkDrawing):
@@ -148,8 +165,10 @@ class ChartDrawing(MarkDrawing):
         if step is NightStep.REPAIR and box.width > _MIN_STEP_WIDTH:
             self._marks.append(ChartPath(list(hatching(box, 7.0)), "base", width=0.9))
         elif step is NightStep.RESTART and box.width > _MIN_STEP_WIDTH:
-            count, size = max(1, int(box.width / 6)), min(2.5, box.height / 3)
-            y, places = box.y + box.height / 2, (box.x + box.width * (number + 0.5) / count for number in range(count))
+            count = max(1, int(box.width / 6))
+            size = min(2.5, box.height / 3)
+            y = box.y + box.height / 2
+            places = (box.x + box.width * (number + 0.5) / count for number in range(count))
             self._marks.append(ChartPath([[(x - size / 2, y), (x + size / 2, y)] for x in places], "base", width=size))
 
 
@@ -160,15 +179,17 @@ class _ChartBuilder(ChartDrawing):
         self, forecast: MaintenanceForecast, width: float, measure: Measure, line: float, actual: Sequence[NodeNight]
     ) -> None:
         super().__init__(measure, line)
-        self._forecast, self._night, self._clock = forecast, forecast.night, forecast.clock
+        self._forecast = forecast
+        self._night = forecast.night
+        self._clock = forecast.clock
         self._width = width - _INSET
         names = {row.name.casefold() for row in forecast.night.nodes}
         self._actual = {row.name.casefold(): row for row in actual if row.steps and row.name.casefold() in names}
         self._spots: list[tuple[ChartSpot, ...]] = []
-        self._explained: dict[str, CanLose] = {}
+        self._band_legend: dict[str, CanLose] = {}
         """The legend of the band."""
         self._y = 0.0
-        self._done = sum(bool(row.steps) for row in forecast.night.nodes)
+        self._simulated_count = sum(bool(row.steps) for row in forecast.night.nodes)
         self._is_unfinished = Stage.FIRST_RUN not in forecast.stages
         """If so, only the nodes that have been simulated are drawn, and nothing that would judge the night."""
         self._enlarged: NightScale | None = None
@@ -212,11 +233,13 @@ class _ChartBuilder(ChartDrawing):
 
     def _time_scale(self) -> NightScale:
         """Fit the axis between the names and the labels of the rows, and make room for enlarged steps if needed."""
-        forecast, rows, start_ns = self._forecast, self._night.nodes, self._forecast.start_ns
+        forecast = self._forecast
+        rows = self._night.nodes
+        start_ns = self._forecast.start_ns
         begun = [row for row in (*rows, *self._actual.values()) if row.steps]
         last_ns = max(self._night.end_ns, *(forecast.outer_range_ns or (0,)), *map(_end_of, begun))
         if self._is_unfinished:  # Leave room for the other nodes, so that the bars stay nearly where they are.
-            last_ns = start_ns + (last_ns - start_ns) * len(rows) // max(1, self._done)
+            last_ns = start_ns + (last_ns - start_ns) * len(rows) // max(1, self._simulated_count)
         end_ns = max(last_ns, forecast.end_ns)
         if 0 < (last_ns - start_ns) * _MAX_WINDOW_RATIO < end_ns - start_ns:
             end_ns = min(end_ns, start_ns + max(2 * MINUTE_NS, (last_ns - start_ns) * 5 // 4))
@@ -224,7 +247,9 @@ class _ChartBuilder(ChartDrawing):
         left = round(max(self._measure("Fullest node", False), min(widest, self._width * 0.24)) + _INSET + 1.5 * _GAP)
         scale = NightScale(start_ns, end_ns, left, self._width - self._measure("00:00", False) / 2 - 2)
         labels = [(row, self._measure(self._label(row)[0], False) + self._label_gap(row)) for row in rows if row.steps]
-        usual_ns = median(_end_of(row) - row.steps[0].start_ns for row in begun) if begun else end_ns
+        usual_ns: float = end_ns
+        if begun:
+            usual_ns = median(_end_of(row) - row.steps[0].start_ns for row in begun)
         panel = self._measure("Steps, enlarged", False) + 3 * _GAP
         panel_left = self._width - panel - max((room for _, room in labels), default=0.0)
         has_several = len(rows if self._is_unfinished else labels) > 1
@@ -242,18 +267,24 @@ class _ChartBuilder(ChartDrawing):
         """Return the position and the label of round clock times, as close together as the labels allow."""
         scale = self._scale
         has_days = scale.end_ns - scale.start_ns >= DAY_NS
-        text = self._forecast.calendar.weekday_and_time if has_days else format_time_of_day
+        format_tick = self._forecast.calendar.weekday_and_time if has_days else format_time_of_day
         needed = self._measure("Wed 00:00" if has_days else "00:00", False) + 3 * _GAP
         least_ns = needed * (scale.end_ns - scale.start_ns) / max(1.0, scale.right - scale.left)
         fitting = (minutes * MINUTE_NS for minutes in _TICK_MINUTES if minutes * MINUTE_NS >= least_ns)
         step_ns = next(fitting, (int(least_ns // DAY_NS) + 1) * DAY_NS)
         moments = range(-(-scale.start_ns // step_ns) * step_ns, scale.end_ns + 1, step_ns)
-        later = [(scale.x(one), text(one)) for one in moments if scale.x(one) - scale.left >= needed - 2 * _GAP]
-        return [(scale.left, text(scale.start_ns)), *later]
+        later = [
+            (scale.x(time_ns), format_tick(time_ns))
+            for time_ns in moments
+            if scale.x(time_ns) - scale.left >= needed - 2 * _GAP
+        ]
+        return [(scale.left, format_tick(scale.start_ns)), *later]
 
     def _add_headings(self) -> tuple[float, float]:
         """Name the end of the window in the line of the axis, and return the edges of that caption."""
-        scale, end_ns, y = self._scale, self._forecast.end_ns, self._line / 2 + 2
+        scale = self._scale
+        end_ns = self._forecast.end_ns
+        y = self._line / 2 + 2
         text = f"Window ends {self._clock(end_ns)}" + (" →" if end_ns > scale.end_ns else "")
         half = self._measure(text, False) / 2
         limit = self._width if self._enlarged is None else self._enlarged.left - 2.5 * _GAP
@@ -265,7 +296,9 @@ class _ChartBuilder(ChartDrawing):
         return x - half, x + half
 
     def _add_axis(self, ticks: Sequence[tuple[float, str]], taken: tuple[float, float] | None = None) -> None:
-        right = self._width if taken is None or self._enlarged is None else self._enlarged.left - _GAP
+        right = self._width
+        if taken is not None and self._enlarged is not None:
+            right = self._enlarged.left - _GAP
         for x, text in ticks:
             half = self._measure(text, False) / 2
             inside = min(x, right - half)
@@ -279,18 +312,17 @@ class _ChartBuilder(ChartDrawing):
     def _overrun(self, top: float, bottom: float) -> Iterator[ChartBox]:
         """Shade the time after the window: in red up to the end of this run, in amber up to the latest of all."""
         x = self._scale.x(self._forecast.end_ns)
-        for end_ns, fill in (
-            ((self._forecast.outer_range_ns or (0, 0))[1], "amber_band"),
-            (self._night.end_ns, "red_band"),
-        ):
+        _, latest_ns = self._forecast.outer_range_ns or (0, 0)
+        for end_ns, fill in ((latest_ns, "amber_band"), (self._night.end_ns, "red_band")):
             if end_ns > self._forecast.end_ns:
                 yield ChartBox(x, top, self._scale.x(end_ns) - x, bottom - top, fill)
 
     # A row for each node
 
     def _add_node(self, row: NodeNight) -> None:
-        count, real = len(self._night.nodes), self._actual.get(row.name.casefold())
-        pitch = round(self._line * (2.4 if count <= 6 else 1.85 if count <= 12 else 1.4 if count <= 24 else 0.95))
+        count = len(self._night.nodes)
+        real = self._actual.get(row.name.casefold())
+        pitch = round(self._line * _row_height_in_lines(count))
         height = round(pitch * 0.74)
         thin = max(3, round(height / 3.5)) if self._actual else 0
         if thin and count > 24:
@@ -308,16 +340,17 @@ class _ChartBuilder(ChartDrawing):
         if row.steps:
             boxes = self._add_bars(row, top, height)
             spots += [
-                ChartSpot(box, self._step_text(row, one, real), row.name)
-                for one, box in zip(row.steps, boxes, strict=True)
+                ChartSpot(box, self._step_text(row, span, real), row.name)
+                for span, box in zip(row.steps, boxes, strict=True)
             ]
-            x = max(boxes[-1].x + boxes[-1].width, self._scale.x(self._bars_end_ns(row)))
-            self._write(
-                (x if self._enlarged is None else self._enlarged.right) + self._label_gap(row), middle, text, color
-            )
+            if self._enlarged is None:
+                x = max(boxes[-1].x + boxes[-1].width, self._scale.x(self._bars_end_ns(row)))
+            else:
+                x = self._enlarged.right
+            self._write(x + self._label_gap(row), middle, text, color)
             if row.result is NodeResult.FAILED:
                 self._add_cross(self._scale.x(_end_of(row)) + _GAP, middle)
-        elif not self._is_unfinished or row is next(one for one in self._night.nodes if not one.steps):
+        elif not self._is_unfinished or row is next(other for other in self._night.nodes if not other.steps):
             x = self._scale.x(self._night.end_ns)
             self._write_beside(x, x, middle, (text,), color)
         self._spots.append(tuple(spots))
@@ -335,8 +368,9 @@ class _ChartBuilder(ChartDrawing):
             waits = [(a.x + a.width, b.x) for a, b in pairwise(boxes) if b.x - a.x - a.width > 1]
             if waits:
                 self._marks.append(ChartPath([[(x, top + height / 2) for x in wait] for wait in waits], "muted"))
-            for one, box in zip(row.steps, boxes, strict=True):
-                self._add_step(one.step, box._replace(width=box.width - 1) if box.width >= _MIN_STEP_WIDTH else box)
+            for span, box in zip(row.steps, boxes, strict=True):
+                gap = 1 if box.width >= _MIN_STEP_WIDTH else 0
+                self._add_step(span.step, box._replace(width=box.width - gap))
         return boxes
 
     def _add_cross(self, x: float, y: float) -> None:
@@ -347,34 +381,48 @@ class _ChartBuilder(ChartDrawing):
         return max(_end_of(row), _end_of(self._actual.get(row.name.casefold(), row)))
 
     def _label_gap(self, row: NodeNight) -> float:
-        return 2.25 * _GAP if row.result is NodeResult.FAILED and self._enlarged is None else _GAP
+        if row.result is NodeResult.FAILED and self._enlarged is None:
+            return 2.25 * _GAP
+        return _GAP
 
     def _label(self, row: NodeNight) -> tuple[str, str]:
         """Return the text after a node's steps, and its color."""
         if row.result is NodeResult.FAILED:
             return "Stops here", "bad"
-        if not row.steps and self._is_unfinished:
+        if row.steps:
+            return self._duration_label(row)
+        if self._is_unfinished:
             return "Not simulated yet", "muted"
-        if not row.steps:
-            return "Not reached" if row.result is NodeResult.NOT_REACHED else "No steps", "muted"
+        if row.result is NodeResult.NOT_REACHED:
+            return "Not reached", "muted"
+        return "No steps", "muted"
+
+    def _duration_label(self, row: NodeNight) -> tuple[str, str]:
+        duration = format_minutes(row.seconds)
         real = self._actual.get(row.name.casefold())
         if real is not None and real.result is NodeResult.FAILED:
-            return f"{format_minutes(row.seconds)}, actually failed", "bad"
+            return f"{duration}, actually failed", "bad"
         if real is not None and real.result is NodeResult.DONE and self._width > 36 * self._line:
-            return f"{format_minutes(row.seconds)}, actual {format_minutes(real.seconds)}", "muted"
-        return format_minutes(row.seconds) + ("" if row.result is NodeResult.DONE else ", not finished"), "muted"
+            return f"{duration}, actual {format_minutes(real.seconds)}", "muted"
+        if row.result is not NodeResult.DONE:
+            return f"{duration}, not finished", "muted"
+        return duration, "muted"
 
     def _times(self, start_ns: int, end_ns: int) -> str:
-        first, last = self._clock(start_ns), self._clock(end_ns)
-        return f"{first if first == last else f'{first} to {last}'} ({format_seconds(in_seconds(end_ns - start_ns))})"
+        first = self._clock(start_ns)
+        last = self._clock(end_ns)
+        span = first if first == last else f"{first} to {last}"
+        return f"{span} ({format_seconds(in_seconds(end_ns - start_ns))})"
 
     def _node_text(self, row: NodeNight, real: NodeNight | None) -> str:
-        lines = [
-            f"{row.name}: {self._times(row.steps[0].start_ns, _end_of(row)) if row.steps else self._label(row)[0]}"
-        ]
+        if row.steps:
+            summary = self._times(row.steps[0].start_ns, _end_of(row))
+        else:
+            summary, _ = self._label(row)
+        lines = [f"{row.name}: {summary}"]
         lines += [
             f"{step.title}: {format_seconds(row.seconds_of(step))}"
-            for step in dict.fromkeys(one.step for one in row.steps)
+            for step in dict.fromkeys(span.step for span in row.steps)
         ]
         if row.vms_interrupted:
             lines.append(f"VMs interrupted: {row.vms_interrupted:,}")
@@ -390,7 +438,11 @@ class _ChartBuilder(ChartDrawing):
         if span.step is NightStep.DRAIN:
             lines.append(f"VMs moved: {row.vms_moved:,}")
         if real is not None:
-            lines += [f"Actual: {self._times(one.start_ns, one.end_ns)}" for one in real.steps if one.step is span.step]
+            lines += [
+                f"Actual: {self._times(actual.start_ns, actual.end_ns)}"
+                for actual in real.steps
+                if actual.step is span.step
+            ]
         if row.result is NodeResult.FAILED and span is row.steps[-1]:
             lines.append(self._night.stopped)
         return "\n".join(lines)
@@ -406,11 +458,15 @@ class _ChartBuilder(ChartDrawing):
 
     def _add_end(self) -> None:
         """Draw the end of this run on the range of all runs."""
-        forecast, night, x = self._forecast, self._night, self._scale.x(self._night.end_ns)
+        forecast = self._forecast
+        night = self._night
+        x = self._scale.x(self._night.end_ns)
         y = self._begin_row("End", round(1.7 * self._line), forecast.verdict)
-        first, last = (x, x) if forecast.outer_range_ns is None else map(self._scale.x, forecast.outer_range_ns)
+        first = last = x
+        if forecast.outer_range_ns is not None:
+            first, last = map(self._scale.x, forecast.outer_range_ns)
         if last > first:
-            ends = [[(at, y - 5), (at, y + 5)] for at in (first, last)]
+            ends = [[(edge, y - 5), (edge, y + 5)] for edge in (first, last)]
             self._marks.append(ChartPath([[(first, y), (last, y)], *ends], "text", width=1.5))
         color = "bad" if night.stopped or night.end_ns > forecast.end_ns else "text"
         if night.stopped:
@@ -421,69 +477,88 @@ class _ChartBuilder(ChartDrawing):
 
     def _end_texts(self) -> tuple[str, ...]:
         """Return the caption of the end, and shorter ones."""
-        forecast, night, end = self._forecast, self._night, self._clock(self._night.end_ns)
+        forecast = self._forecast
+        night = self._night
+        end = self._clock(self._night.end_ns)
         if night.stopped:
-            return (f"Stops at {end}", end) if night.end_ns > night.start_ns else ("Can't start",)
+            if night.end_ns > night.start_ns:
+                return (f"Stops at {end}", end)
+            return ("Can't start",)
         head = end
         if night.end_ns > forecast.end_ns:
             minutes = night.end_ns // MINUTE_NS - forecast.end_ns // MINUTE_NS
             head += f", {format_minutes(60 * minutes)} late" if minutes else ", just too late"
-        stops = sum(bool(one.stopped) for one in forecast.other_runs)
+        return self._texts_with_range(head, end)
+
+    def _texts_with_range(self, head: str, end: str) -> tuple[str, ...]:
+        """Return the captions of a night that doesn't stop, the longest first, with what the other runs add."""
+        forecast = self._forecast
+        night = self._night
+        stops = sum(bool(run.stopped) for run in forecast.other_runs)
         if forecast.outer_range_ns is None and not stops:
-            return (head, end) if Stage.RANGE in forecast.stages else (f"{head} (range not known yet)", head, end)
+            if Stage.RANGE in forecast.stages:
+                return (head, end)
+            return (f"{head} (range not known yet)", head, end)
         first, last = map(self._clock, forecast.outer_range_ns or (night.end_ns, night.end_ns))
         spread = "the same" if first == last else f"{first} to {last}"
         if stops:
             stopping = f"{stops} of {forecast.runs} runs {'stops' if stops == 1 else 'stop'}"
-            return *([f"{head} ({spread}; {stopping})"] if first != last else []), f"{head} ({stopping})", stopping, end
+            texts = (f"{head} ({stopping})", stopping, end)
+            if first == last:
+                return texts
+            return (f"{head} ({spread}; {stopping})", *texts)
         if forecast.depends_on_speed:
             return f"{head} ({spread}, depending on the speed)", f"{head} ({spread})", head, end
         return f"{head} ({spread} in {forecast.runs} runs)", f"{head} ({spread})", head, end
 
     def _add_can_lose(self) -> None:
-        scale, forecast = self._scale, self._forecast
-        top, height = self._y + 4, round(1.55 * self._line)
+        scale = self._scale
+        forecast = self._forecast
+        top = self._y + 4
+        height = round(1.55 * self._line)
 
-        def box_of(one: CanLose) -> ChartBox:
-            left = scale.x(one.start_ns)
-            return ChartBox(left, top, max(2.0, scale.x(one.end_ns) - left), height)
+        def box_of(stretch: CanLose) -> ChartBox:
+            left = scale.x(stretch.start_ns)
+            return ChartBox(left, top, max(2.0, scale.x(stretch.end_ns) - left), height)
 
-        parts = [
-            ChartSpot(box_of(one), f"Can lose: {one.label}\n{self._times(one.start_ns, one.end_ns)}\n{one.why}".strip())
-            for one in forecast.can_lose
-            if one.start_ns < scale.end_ns
-        ]
+        parts = []
+        for stretch in forecast.can_lose:
+            if stretch.start_ns < scale.end_ns:
+                tip = f"Can lose: {stretch.label}\n{self._times(stretch.start_ns, stretch.end_ns)}\n{stretch.why}"
+                parts.append(ChartSpot(box_of(stretch), tip.strip()))
         y = self._begin_row("Can lose", height + 8, self._can_lose_text(), parts)
         missing = "unknown" if Stage.RISKS in forecast.stages else "not known yet"
         nothing_known = CanLose(scale.start_ns, scale.end_ns, None, missing, Rating.UNKNOWN)
         stretches = visible_stretches(forecast.can_lose or (nothing_known,), scale)
         # Parts of about the same width shouldn't alternate between words and digits, so only wide ones get words.
         words_from = 2 * self._measure("0 nodes", True)
-        for one in sorted(stretches, key=_danger):
-            box = box_of(one)
-            short = "?" if one.nodes is None else str(one.nodes)
-            texts = (one.label, short) if box.width >= words_from else (short,)
-            is_known = one.nodes is not None
+        for stretch in sorted(stretches, key=_danger):
+            box = box_of(stretch)
+            short = "?" if stretch.nodes is None else str(stretch.nodes)
+            texts = (stretch.label, short) if box.width >= words_from else (short,)
+            is_known = stretch.nodes is not None
             text = next((text for text in texts if self._measure(text, is_known) + _GAP <= box.width), "")
-            self._add_stretch(one, box, self._measure(text, is_known) if text else 0.0)
+            self._add_stretch(stretch, box, self._measure(text, is_known) if text else 0.0)
             if text:
-                self._write(box.x + box.width / 2, y, text, one.rating.value, is_bold=is_known, anchor="middle")
-            if is_known or text != one.label:
-                self._explained[_BAND_LEGEND[None if one.nodes is None else bool(one.nodes)]] = one
+                self._write(box.x + box.width / 2, y, text, stretch.rating.value, is_bold=is_known, anchor="middle")
+            if is_known or text != stretch.label:
+                can_lose_a_node = bool(stretch.nodes) if is_known else None
+                self._band_legend[_BAND_LEGEND[can_lose_a_node]] = stretch
 
     def _add_stretch(self, stretch: CanLose, box: ChartBox, caption_width: float = 0.0) -> None:
         """Draw a part of the band: dashed if it's unknown, and hatched beside its caption if nothing may fail."""
-        color, fill = stretch.rating.value, _BAND_FILLS.get(stretch.rating, "base")
+        color = stretch.rating.value
+        fill = _BAND_FILLS.get(stretch.rating, "base")
         inside = ChartBox(box.x + 0.5, box.y + 0.5, box.width - 1, box.height - 1)
         self._marks.append(
             inside._replace(fill=fill, edge=color, radius=min(3.0, box.width / 4), is_dashed=stretch.nodes is None)
         )
         if stretch.nodes == 0:
-            side = (inside.width - caption_width - _GAP) / 2
-            sides = [inside._replace(x=x, width=side) for x in (inside.x, inside.x + inside.width - side)]
-            runs = [
-                run for part in (sides if caption_width else [inside]) if part.width > 2 for run in hatching(part, 7.0)
-            ]
+            parts = [inside]
+            if caption_width:
+                side = (inside.width - caption_width - _GAP) / 2
+                parts = [inside._replace(x=x, width=side) for x in (inside.x, inside.x + inside.width - side)]
+            runs = [run for part in parts if part.width > 2 for run in hatching(part, 7.0)]
             self._marks.append(ChartPath(runs, color, width=0.6))
 
     def _can_lose_text(self) -> str:
@@ -495,10 +570,11 @@ class _ChartBuilder(ChartDrawing):
         return f"Can lose at worst: {worst.label}, from {self._clock(worst.start_ns)}. {worst.why}".strip()
 
     def _add_fullest(self) -> None:
-        scale, night = self._scale, self._night
+        scale = self._scale
+        night = self._night
         if not night.fullest:
             return
-        peak = max(night.fullest, key=lambda one: one.share)
+        peak = max(night.fullest, key=lambda level: level.share)
         color = "bad" if peak.share > 1 else "muted"
         text = f"Maximum {peak.share:.0%} of memory"
         room = scale.right - self._measure(text, False)
@@ -506,54 +582,61 @@ class _ChartBuilder(ChartDrawing):
             max(0.0, min(max(scale.left + 4, scale.x(peak.time_ns)), room)), self._y + self._line / 2 + 2, text, color
         )
         self._y += self._line + 4
-        top, height = self._y, round(2.7 * self._line)
+        top = self._y
+        height = round(2.7 * self._line)
         right = scale.x(max(night.end_ns, self._forecast.end_ns))
         spots = []
-        places = [*(scale.x(one.time_ns) for one in night.fullest), right]
-        for words, group in groupby(self._levels(places, 12.0), key=lambda level: self._fullest_text(level[2])):
+        places = [*(scale.x(level.time_ns) for level in night.fullest), right]
+        for description, group in groupby(self._levels(places, 12.0), key=lambda level: self._fullest_text(level[2])):
             levels = list(group)
             box = ChartBox(levels[0][0], top, levels[-1][1] - levels[0][0], height)
-            spots.append(ChartSpot(box, f"{self._clock(max(levels[0][2].time_ns, scale.start_ns))}: {words}"))
+            spots.append(ChartSpot(box, f"{self._clock(max(levels[0][2].time_ns, scale.start_ns))}: {description}"))
         self._begin_row(
             "Fullest node", height, f"At worst ({self._clock(peak.time_ns)}), {self._fullest_text(peak)}", spots
         )
-        full, bottom = max(1.0, peak.share), top + height
-        line = [(x, bottom - height * one.share / full) for *edges, one in self._levels(places, 1.5) for x in edges]
+        full = max(1.0, peak.share)
+        bottom = top + height
+        line = []
+        for left, end, level in self._levels(places, 1.5):
+            y = bottom - height * level.share / full
+            line += [(left, y), (end, y)]
         self._marks.append(ChartPath([[(line[0][0], bottom), *line, (right, bottom)]], fill="memory"))
         limit = round(bottom - height / full) + 0.5
         self._marks.append(ChartPath([[(scale.left, limit), (right, limit)]], "border"))
         self._marks.append(ChartPath([line], "accent", width=1.5))
         self._write(scale.left - 4, limit, "100%", anchor="end")
 
-    def _levels(self, places: Sequence[float], least: float) -> list[tuple[float, float, FullestNode]]:
-        """Return the edges of each level of memory. Of those closer than `least` pixels, the highest counts.
+    def _levels(self, places: Sequence[float], min_width: float) -> list[tuple[float, float, FullestNode]]:
+        """Return the edges of each level of memory. Of those closer than `min_width` pixels, the highest counts.
 
         `places`: where each level begins, and where the last one ends.
         """
         starts: list[tuple[float, FullestNode]] = []
         right = places[-1]
-        for one, (begin, end) in zip(self._night.fullest, pairwise(places), strict=True):
+        for level, (begin, end) in zip(self._night.fullest, pairwise(places), strict=True):
             x = begin
-            if starts and x - starts[-1][0] < least:
+            if starts and x - starts[-1][0] < min_width:
                 left, before = starts[-1]
-                starts[-1] = (left, one if one.share > before.share else before)
-                x = left + least
-                if starts[-1][1] is one or end <= x:
+                starts[-1] = (left, level if level.share > before.share else before)
+                x = left + min_width
+                if starts[-1][1] is level or end <= x:
                     continue
-            starts.append((x, one))
-        return [(x, end, one) for (x, one), end in zip(starts, [*(x for x, _ in starts[1:]), right], strict=True)]
+            starts.append((x, level))
+        ends = [*(x for x, _ in starts[1:]), right]
+        return [(x, end, level) for (x, level), end in zip(starts, ends, strict=True)]
 
     def _fullest_text(self, level: FullestNode) -> str:
         name = next((row.name for row in self._night.nodes if row.node == level.node), "a node outside the plan")
         return f"{name} uses {level.share:.0%} of its memory for VMs."
 
     def _add_legend(self) -> None:
-        used = {one.step for row in (*self._night.nodes, *self._actual.values()) for one in row.steps}
+        used = {span.step for row in (*self._night.nodes, *self._actual.values()) for span in row.steps}
         entries: list[tuple[NightStep | CanLose | None, str]] = [
             (step, step.title) for step in NightStep if step in used
         ]
-        entries += [(None, "Actual")] if self._actual else []
-        entries += [(one, text) for text, one in self._explained.items()]
+        if self._actual:
+            entries.append((None, "Actual"))
+        entries += [(stretch, text) for text, stretch in self._band_legend.items()]
         size = round(0.85 * self._line)
         widths = [1.4 * size + 5 + self._measure(text, False) for _, text in entries]
         fits = sum(widths) + 2 * _GAP * (len(widths) - 1) <= self._width - self._scale.left
@@ -561,7 +644,8 @@ class _ChartBuilder(ChartDrawing):
         self._y += 1.25 * _GAP
         for (key, text), width in zip(entries, widths, strict=True):
             if x > left and x + width > self._width:
-                x, self._y = left, self._y + self._line + 4
+                x = left
+                self._y = self._y + self._line + 4
             box = ChartBox(round(x), round(self._y + (self._line - size) / 2), round(1.4 * size), size)
             if isinstance(key, NightStep):
                 self._add_step(key, box)
@@ -572,22 +656,24 @@ class _ChartBuilder(ChartDrawing):
                 self._marks.append(box._replace(y=box.y + size - 4, height=4, fill=NightStep.DRAIN.value, radius=1.0))
             self._write(box.x + box.width + 5, self._y + self._line / 2, text)
             x += width + 2 * _GAP
-        self._y += self._line + 2 if entries else 0
+        if entries:
+            self._y += self._line + 2
 
     def _summary(self) -> str:
         rows = [row[0].text.partition("\n")[0] for row in self._spots]
         count = len(self._night.nodes)
-        if self._is_unfinished and self._done == count:
+        if self._is_unfinished and self._simulated_count == count:
             return "Unfinished: the night is still being checked."
         if self._is_unfinished:
-            return f"Unfinished: {self._done:,} of {count:,} nodes have been simulated."
+            return f"Unfinished: {self._simulated_count:,} of {count:,} nodes have been simulated."
         return " ".join((*rows[count:], *(f"{text}." for text in rows[:count])))
 
     # Captions
 
     def _write_beside(self, left: float, right: float, y: float, texts: Sequence[str], color: str) -> None:
         """Write the first of the texts that fits to the right or to the left of something."""
-        after, before = self._width - right - _GAP, left - _GAP - self._scale.left
+        after = self._width - right - _GAP
+        before = left - _GAP - self._scale.left
         text = next((text for text in texts if self._measure(text, False) <= max(after, before)), texts[-1])
         if self._measure(text, False) <= after:
             self._write(right + _GAP, y, text, color)

@@ -92,8 +92,12 @@ def maintenance_report(
     """
     protected = _protected(forecast, cluster)
     actual = () if night is None else real_rows(forecast, night)
-    rows, with_risks = forecast.night.nodes, {one.node for one in forecast.risks}
-    steps = [step for step in NightStep if any(one.step is step for row in rows for one in row.steps)]
+    rows = forecast.night.nodes
+    with_risks = {risk.node for risk in forecast.risks}
+    steps = [step for step in NightStep if any(span.step is step for row in rows for span in row.steps)]
+    last_chart = None
+    if last_night and last_night.nodes:
+        last_chart = last_night_chart(last_night, SVG_WIDTH, text_width, SVG_LINE_PIXELS)
     return "".join(
         render(
             "maintenance.html",
@@ -104,9 +108,7 @@ def maintenance_report(
             choices=list(_choices(forecast, cluster)),
             chart=night_chart(forecast, SVG_WIDTH, text_width, SVG_LINE_PIXELS, actual),
             last_night=last_night if cluster.collected else None,
-            last_chart=last_night_chart(last_night, SVG_WIDTH, text_width, SVG_LINE_PIXELS)
-            if last_night and last_night.nodes
-            else None,
+            last_chart=last_chart,
             real=night,
             real_columns=NIGHT_COLUMNS,
             has_actual=any(row.steps for row in actual),
@@ -120,7 +122,7 @@ def maintenance_report(
             without_risks=list_names([row.name for row in rows if row.node not in with_risks], _MAX_NAMES),
             interrupted=list(_interrupted(forecast, cluster)),
             protected=", ".join(protected) if len(protected) > _MAX_NAMES else "",
-            elsewhere=_elsewhere(forecast, cluster),
+            elsewhere=_moved_for_good(forecast, cluster),
             settings=list(_settings(forecast, cluster)),
             limits=list(_limits(forecast)),
         )
@@ -133,17 +135,21 @@ def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNigh
         return ()
     rows = []
     for row in forecast.night.nodes:
-        phases = [one for one in night.phases if one.node.casefold() == row.name.casefold()]
+        phases = [phase for phase in night.phases if phase.node.casefold() == row.name.casefold()]
         steps = []
-        for one in phases:
-            if one.start_seconds is not None and one.seconds:
-                start_ns = forecast.start_ns + nanoseconds(one.start_seconds)
-                steps.append(StepSpan(NightStep(one.phase), start_ns, start_ns + nanoseconds(one.seconds)))
-        results = {one.result for one in phases}
-        # A node with steps of unknown length has no total to compare.
-        result = NodeResult.DONE if results == {"done"} else NodeResult.IN_PROGRESS
-        steps.sort(key=lambda one: one.start_ns)
-        rows.append(NodeNight(row.node, row.name, NodeResult.FAILED if "failed" in results else result, tuple(steps)))
+        for phase in phases:
+            if phase.start_seconds is not None and phase.seconds:
+                start_ns = forecast.start_ns + nanoseconds(phase.start_seconds)
+                steps.append(StepSpan(NightStep(phase.phase), start_ns, start_ns + nanoseconds(phase.seconds)))
+        results = {phase.result for phase in phases}
+        if "failed" in results:
+            result = NodeResult.FAILED
+        elif results == {"done"}:
+            result = NodeResult.DONE
+        else:
+            result = NodeResult.IN_PROGRESS  # A node with steps of unknown length has no total to compare.
+        steps.sort(key=lambda span: span.start_ns)
+        rows.append(NodeNight(row.node, row.name, result, tuple(steps)))
     return tuple(rows)
 
 
@@ -154,12 +160,11 @@ def _is_about(night: RealNight, forecast: MaintenanceForecast) -> bool:
 
 def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> Iterator[tuple[str, str]]:
     night = forecast.night
-    members, running = (
-        sum(node.is_member for node in cluster.nodes.values()),
-        sum(vm.is_running for vm in cluster.vms.values()),
-    )
+    members = sum(node.is_member for node in cluster.nodes.values())
+    running = sum(vm.is_running for vm in cluster.vms.values())
     yield "Cluster", f"{cluster.name}, Windows Server {platform_title(cluster)}"
-    yield "Size", f"{members:,} {'node' if members == 1 else 'nodes'}, {running:,} of {len(cluster.vms):,} VMs running"
+    noun = "node" if members == 1 else "nodes"
+    yield "Size", f"{members:,} {noun}, {running:,} of {len(cluster.vms):,} VMs running"
     if lab_name:
         yield "Lab", lab_name
     length = format_minutes(in_seconds(forecast.end_ns - forecast.start_ns))
@@ -181,8 +186,14 @@ def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[
     for name, seconds in (("Install", choices.install_seconds), ("Restart", choices.restart_seconds)):
         if seconds is not None:
             yield name, f"{format_seconds(seconds)} per node"
-    when = ", after storage repair" if choices.waits_for_repair else ", during storage repair"
-    yield "Move VMs back", f"Yes{when if cluster.pool.exists else ''}" if choices.moves_back else "No"
+    if not choices.moves_back:
+        yield "Move VMs back", "No"
+    elif not cluster.pool.exists:
+        yield "Move VMs back", "Yes"
+    elif choices.waits_for_repair:
+        yield "Move VMs back", "Yes, after storage repair"
+    else:
+        yield "Move VMs back", "Yes, during storage repair"
     protected = _protected(forecast, cluster)
     yield "Must not be interrupted", list_names(protected, _MAX_NAMES, commas_only=True) or "None selected"
     yield "VMs that can't move", _UNMOVABLE[choices.unmovable]
@@ -200,45 +211,53 @@ def _protected(forecast: MaintenanceForecast, cluster: Cluster) -> list[str]:
 
 def _schedule_row(forecast: MaintenanceForecast, row: NodeNight, steps: Sequence[NightStep]) -> ScheduleRow:
     cells = [
-        [(forecast.clock(one.start_ns), format_minutes(one.seconds)) for one in row.steps if one.step is step]
+        [(forecast.clock(span.start_ns), format_minutes(span.seconds)) for span in row.steps if span.step is step]
         for step in steps
     ]
-    end = forecast.clock(max(one.end_ns for one in row.steps)) if row.steps else ""
-    return ScheduleRow(
-        row, cells, end, format_minutes(row.seconds) if row.result is NodeResult.DONE else row.result.title
-    )
+    end = forecast.clock(max(span.end_ns for span in row.steps)) if row.steps else ""
+    duration = format_minutes(row.seconds) if row.result is NodeResult.DONE else row.result.title
+    return ScheduleRow(row, cells, end, duration)
 
 
 def _interrupted(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
     """Generate a row for each VM that is interrupted, the longest downtime first, and then those of other runs."""
 
     def seconds(downtimes: Sequence[Downtime]) -> float:
-        return sum(float("inf") if one.end_ns is None else in_seconds(one.end_ns - one.start_ns) for one in downtimes)
+        return sum(map(length_seconds, downtimes))
 
-    def times(one: Downtime) -> str:
-        start, end = forecast.clock(one.start_ns), None if one.end_ns is None else forecast.clock(one.end_ns)
-        return f"from {start} on" if end is None else f"at {start}" if start == end else f"from {start} to {end}"
+    def length_seconds(downtime: Downtime) -> float:
+        if downtime.end_ns is None:
+            return float("inf")
+        return in_seconds(downtime.end_ns - downtime.start_ns)
+
+    def times(downtime: Downtime) -> str:
+        start = forecast.clock(downtime.start_ns)
+        if downtime.end_ns is None:
+            return f"from {start} on"
+        end = forecast.clock(downtime.end_ns)
+        if start == end:
+            return f"at {start}"
+        return f"from {start} to {end}"
 
     vms = forecast.night.vms
     for vm in sorted((vm for vm in vms if vm.is_interrupted), key=lambda vm: -seconds(vm.downtimes)):
-        total = seconds(vm.downtimes)
-        what = (
-            f"Unavailable {list_names([times(one) for one in vm.downtimes], 6)}"
-            if vm.downtimes
-            else "Keeps running, but its clients notice"
-        )
-        downtime = "Doesn't end" if total == float("inf") else format_seconds(total) if vm.downtimes else ""
+        effect = "Keeps running, but its clients notice"
+        downtime = ""
+        if vm.downtimes:
+            effect = f"Unavailable {list_names(list(map(times, vm.downtimes)), 6)}"
+            total = seconds(vm.downtimes)
+            downtime = "Doesn't end" if total == float("inf") else format_seconds(total)
         blackout = ""
         if vm.longest_blackout_seconds:
             blackout = blackout_text(vm.longest_blackout_seconds, is_real=is_imported(cluster))
-        yield vm.name, node_name(cluster, vm.first_node), what, downtime, blackout
+        yield vm.name, node_name(cluster, vm.first_node), effect, downtime, blackout
     in_other_runs = [set(run.interrupted) for run in forecast.other_runs]
     for vm in vms:
         if not vm.is_interrupted and (count := sum(vm.vm in run for run in in_other_runs)):
             yield vm.name, node_name(cluster, vm.first_node), f"Only in {count} of the {forecast.runs} runs", "", ""
 
 
-def _elsewhere(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
+def _moved_for_good(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
     """Return a row for each pair of nodes between which VMs have moved for good."""
     moved = defaultdict(list)
     for vm in forecast.night.vms:
@@ -252,13 +271,16 @@ def _elsewhere(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
 
 def _settings(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
     """Generate the name, the present value and the planned value of each setting that changes."""
-    choices, simultaneous, speed = forecast.choices, live_migration_default(cluster), cluster.pool.repair_speed
+    choices = forecast.choices
+    simultaneous = live_migration_default(cluster)
+    speed = cluster.pool.repair_speed
     if choices.simultaneous_migrations not in (None, simultaneous):
         yield "Simultaneous live migrations per node", f"{simultaneous:,}", f"{choices.simultaneous_migrations:,}"
     if choices.transport is not None and choices.transport is not transport_of(cluster):
         yield "Performance option of live migration", _TRANSPORTS[transport_of(cluster)], _TRANSPORTS[choices.transport]
     if choices.smb_limit_share is not None and choices.smb_limit_share != smb_limit_share(cluster):
-        limits = (f"{share:.0%}" if share else "None" for share in (smb_limit_share(cluster), choices.smb_limit_share))
+        shares = (smb_limit_share(cluster), choices.smb_limit_share)
+        limits = (f"{share:.0%}" if share else "None" for share in shares)
         yield "Bandwidth limit of live migrations over SMB", *limits
     if choices.repair_speed is not None and choices.repair_speed is not speed:
         yield "Storage repair speed", speed.value.capitalize(), choices.repair_speed.value.capitalize()

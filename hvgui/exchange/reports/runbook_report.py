@@ -24,13 +24,15 @@ _MAX_VMS = 12
 
 def runbook_files(runbook: Runbook, script: Path) -> dict[Path, bytes]:
     """Return the contents of the script and of its report, which has the same name with `.html`."""
-    texts = (MARK + runbook_script(runbook, script.name), "".join(runbook_html(runbook)))
-    return {script: texts[0].encode(), script.with_suffix(".html"): texts[1].encode()}
+    script_text = MARK + runbook_script(runbook, script.name)
+    report_text = "".join(runbook_html(runbook))
+    return {script: script_text.encode(), script.with_suffix(".html"): report_text.encode()}
 
 
 def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
     """Write the script (`.ps1`) and its report (`.html`), both or neither, and return their paths. Raises OSError."""
-    script, report = files = runbook_files(runbook, path.with_suffix(".ps1"))
+    files = runbook_files(runbook, path.with_suffix(".ps1"))
+    script, report = files
     write_files_atomically(files)
     return script, report
 
@@ -61,7 +63,9 @@ def runbook_html(runbook: Runbook) -> Iterator[str]:
 
 
 def _state(node: FinalNode) -> str:
-    return f"{node.real_state} ({node.state} in the lab, after a simulated failure)" if node.real_state else node.state
+    if node.real_state:
+        return f"{node.real_state} ({node.state} in the lab, after a simulated failure)"
+    return node.state
 
 
 def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
@@ -82,7 +86,7 @@ def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
 def _effect_on_clients(runbook: Runbook) -> str:
     lost = sum(step.forecast.connections_lost for step in runbook.steps)
     clients = sum(step.forecast.clients for step in runbook.steps)
-    interrupted = dict.fromkeys(each.name for step in runbook.steps for each in step.interruptions)
+    interrupted = dict.fromkeys(interruption.name for step in runbook.steps for interruption in step.interruptions)
     if interrupted:
         text = f"The steps stop, restart or disconnect {list_names(list(interrupted), _MAX_VMS)}"
         if clients:
@@ -96,17 +100,17 @@ def _effect_on_clients(runbook: Runbook) -> str:
 
 
 def _risks(runbook: Runbook) -> list[str]:
-    """Warnings of the rehearsal, steps at which clients lose connections, and nodes that are left without VMs."""
-    found = dict.fromkeys(remark for step in runbook.steps for remark in step.remarks)
+    """Return the rehearsal's warnings, the steps at which clients lose connections, and nodes left without VMs."""
+    risks = dict.fromkeys(remark for step in runbook.steps for remark in step.remarks)
     for step in runbook.steps:
-        found |= dict.fromkeys(interruption_sentences(runbook, step))
+        risks |= dict.fromkeys(interruption_sentences(runbook, step))
         if step.forecast.connections_lost:
-            found[f"{step.title}: clients lose {step.forecast.connections_lost:,} connections."] = None
+            risks[f"{step.title}: clients lose {step.forecast.connections_lost:,} connections."] = None
     busy = [len(node.vms) for node in runbook.final_nodes if node.vms]
     for node in runbook.final_nodes:
         if busy and not node.vms and node.state == "up":
-            found[f"{node.name} has no running VMs at the end. Balance the cluster afterwards."] = None
-    return list(found)
+            risks[f"{node.name} has no running VMs at the end. Balance the cluster afterwards."] = None
+    return list(risks)
 
 
 def _plan_row(runbook: Runbook, step: RunbookStep) -> tuple[str, ...]:

@@ -35,8 +35,11 @@ def validation_html(report: ValidationReport) -> str:
 
 def validation_html_pieces(report: ValidationReport, caveat: str = "") -> Iterator[str]:
     """Generate the file in chunks, so that the caller can do other work in between."""
-    by_category = ((one, [result for result in report.results if result.category is one]) for one in Category)
-    categories = [(category, results) for category, results in by_category if results]
+    categories = []
+    for category in Category:
+        results = [result for result in report.results if result.category is category]
+        if results:
+            categories.append((category, results))
     return render(
         "validation.html",
         caveat=caveat,

@@ -19,7 +19,7 @@ from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
 from hvgui.requests.failover_rules.reason_text import volumes_go_offline
 
-_MAX_DRAINS_TOLD = 4
+_MAX_NAMED_DRAINS = 4
 MAX_FATES = 200
 """Maximum VMs listed per trial. The rest are counted."""
 
@@ -49,14 +49,16 @@ def what_if_html(report: WhatIfReport, cluster: Cluster, caveat: str = "") -> It
 
 
 def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
-    """A trial in words: `NODE1 and NODE2 fail`."""
+    """Return a trial in words: `NODE1 and NODE2 fail`."""
     case = outcome.case
     names = " and ".join(node_name(cluster, node) for node in case.nodes)
     if case.kind.is_place:
         return f"The {case.kind.value.removesuffix(' fails')} {case.place} fails"
     if case.drive is not None:
         failed = failed_names(case, cluster)
-        return f"{failed} fail" if case.kind.is_loss else f"{capitalized(failed)} fails"
+        if case.kind.is_loss:
+            return f"{failed} fail"
+        return f"{capitalized(failed)} fails"
     if case.kind is WhatIfKind.CRASH:
         return f"{names} {'fail' if len(case.nodes) > 1 else 'fails'}"
     if case.kind is WhatIfKind.DRAIN:
@@ -66,8 +68,12 @@ def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
 
 def failed_names(case: WhatIfCase, cluster: Cluster) -> str:
     """Return the nodes and the drive that fail in a trial: `NODE1 and drive 3 of NODE2`."""
-    nodes = [node_name(cluster, node) for node in case.nodes if case.kind.is_loss]
-    return " and ".join([*nodes, drive_name(cluster, case.drive)] if case.drive else nodes)
+    names = []
+    if case.kind.is_loss:
+        names += [node_name(cluster, node) for node in case.nodes]
+    if case.drive:
+        names.append(drive_name(cluster, case.drive))
+    return " and ".join(names)
 
 
 def repair_text(outcome: WhatIfOutcome) -> str:
@@ -89,55 +95,75 @@ def pool_sentences(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
     return [] if outcome.case.drive is None else [repair_text(outcome)]
 
 
-def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
-    """Return a sentence for each drain that doesn't empty its node, one for drains that interrupt clients, and one
-    for VMs that a higher load starves."""
-    drains = [one for one in outcomes if one.case.kind is WhatIfKind.DRAIN and (one.left_behind or one.refused)]
-    if len(drains) > 1 and len(reasons := {one.refused for one in drains}) == 1 and drains[0].refused:
-        names = list_names([cluster.nodes[one.case.nodes[0]].name for one in drains], _MAX_DRAINS_TOLD)
-        yield f"{names} can't be drained. {reasons.pop()}"
-        drains = []
-    for one in drains[:_MAX_DRAINS_TOLD]:
-        name, vms = cluster.nodes[one.case.nodes[0]].name, [fate.vm for fate in one.left_behind]
-        if one.refused:
-            yield f"{name} can't be drained. {one.refused}"
+def _incomplete_drains(cluster: Cluster, drains: Sequence[WhatIfOutcome]) -> Iterator[str]:
+    """Yield sentences on the drains that are refused or don't empty their node."""
+    incomplete = [drain for drain in drains if drain.left_behind or drain.refused]
+    names = [cluster.nodes[drain.case.nodes[0]].name for drain in incomplete]
+    refusals = {drain.refused for drain in incomplete}
+    if len(incomplete) > 1 and len(refusals) == 1 and incomplete[0].refused:
+        yield f"{list_names(names, _MAX_NAMED_DRAINS)} can't be drained. {incomplete[0].refused}"
+        return
+    for name, drain in zip(names[:_MAX_NAMED_DRAINS], incomplete, strict=False):
+        if drain.refused:
+            yield f"{name} can't be drained. {drain.refused}"
         else:
+            vms = [fate.vm for fate in drain.left_behind]
             yield f"A drain won't empty {name}: {vm_names(cluster, vms)} will stay on it."
-    if rest := [cluster.nodes[one.case.nodes[0]].name for one in drains[_MAX_DRAINS_TOLD:]]:
+    if rest := names[_MAX_NAMED_DRAINS:]:
         yield f"A drain won't empty {list_names(rest, word='or')} either."
-    moved = (fate for one in outcomes if one.case.kind is WhatIfKind.DRAIN for fate in one.fates)
-    if interrupted := sorted({fate.vm for fate in moved if fate.clients_notice}):
-        yield f"A drain will interrupt the clients of {vm_names(cluster, interrupted)}."
-    for one in outcomes:
-        if one.case.kind is WhatIfKind.LOAD and one.left_behind:
-            starved = vm_names(cluster, [fate.vm for fate in one.left_behind])
-            yield f"With {case_title(one, cluster)}, {starved} won't get enough processor time."
+
+
+def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
+    """Yield sentences on drains that are incomplete or interrupt clients, and on VMs that a higher load starves."""
+    drains = [outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.DRAIN]
+    yield from _incomplete_drains(cluster, drains)
+    interrupted = {fate.vm for drain in drains for fate in drain.fates if fate.clients_notice}
+    if interrupted:
+        yield f"A drain will interrupt the clients of {vm_names(cluster, sorted(interrupted))}."
+    for outcome in outcomes:
+        if outcome.case.kind is WhatIfKind.LOAD and outcome.left_behind:
+            starved = vm_names(cluster, [fate.vm for fate in outcome.left_behind])
+            yield f"With {case_title(outcome, cluster)}, {starved} won't get enough processor time."
+
+
+def _is_everyday_case(case: WhatIfCase) -> bool:
+    return len(case.nodes) <= 1 and not case.kind.is_place and not case.drive
 
 
 def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
     """Return a sentence for each kind of problem caused by the failure or drain of one node, or by higher load."""
     yield from _shortfalls(cluster, outcomes)
-    usual = [one for one in outcomes if len(one.case.nodes) <= 1 and not one.case.kind.is_place and not one.case.drive]
+    everyday = [outcome for outcome in outcomes if _is_everyday_case(outcome.case)]
+    all_troubles = [(trouble, outcome) for outcome in everyday for trouble in outcome.troubles]
     for aspect in Aspect:
-        found = [(trouble, one) for one in usual for trouble in one.troubles if trouble.aspect is aspect]
-        if found:
-            trouble, worst = max(found, key=lambda pair: pair[0].amount)
-            others = len({one.case for _, one in found}) - 1
-            more = f" {others} other {'case has' if others == 1 else 'cases have'} this problem." if others else ""
-            begins = "With" if worst.case.kind is WhatIfKind.LOAD else "If"
-            yield f"{begins} {case_title(worst, cluster)}, {trouble.forecast}{more}"
+        troubles = [(trouble, outcome) for trouble, outcome in all_troubles if trouble.aspect is aspect]
+        if not troubles:
+            continue
+        trouble, worst = max(troubles, key=lambda pair: pair[0].amount)
+        opening = "With" if worst.case.kind is WhatIfKind.LOAD else "If"
+        sentence = f"{opening} {case_title(worst, cluster)}, {trouble.forecast}"
+        other_count = len({outcome.case for _, outcome in troubles}) - 1
+        if other_count == 1:
+            sentence += " 1 other case has this problem."
+        elif other_count:
+            sentence += f" {other_count} other cases have this problem."
+        yield sentence
 
 
 def trial_rows(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> list[TrialRow]:
     """Return the rows of the table of trials."""
-    return [TrialRow(case_title(one, cluster), _cells(one, cluster), _details(one, cluster)) for one in outcomes]
+    return [
+        TrialRow(case_title(outcome, cluster), _cells(outcome, cluster), _details(outcome, cluster))
+        for outcome in outcomes
+    ]
 
 
 def _room(report: WhatIfReport, cluster: Cluster) -> str:
     room = report.room
     if room is None:
         return ""
-    name, size = vm_name(cluster, room.like), format_bytes(room.memory_bytes)
+    name = vm_name(cluster, room.like)
+    size = format_bytes(room.memory_bytes)
     if not room.is_known:
         return f"an unknown number of virtual machines like {name} ({size})"
     return f"{room.in_all} more virtual machines like {name} ({size}), {room.covered} of them with N-1 capacity"
@@ -158,23 +184,27 @@ def _pairs(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[WhatI
 def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
     if outcome.refused:
         return ("refused", "", "", "", "", "")
-    down = str(len(outcome.stays_down)) if outcome.has_quorum else f"{len(outcome.stays_down)}, no quorum"
+    down = str(len(outcome.stays_down))
+    if not outcome.has_quorum:
+        down += ", no quorum"
+    longest_downtime = duration = ""
+    if outcome.is_anything_back:
+        duration = format_seconds(outcome.seconds)
+        if outcome.fates:
+            longest_downtime = format_seconds(outcome.longest_down_seconds)
     overloaded = ", ".join(node_name(cluster, node) for node in outcome.overloaded)
-    return (
-        str(len(outcome.fates)),
-        down,
-        format_seconds(outcome.longest_down_seconds) if outcome.fates and outcome.is_anything_back else "",
-        str(outcome.clients),
-        overloaded,
-        format_seconds(outcome.seconds) if outcome.is_anything_back else "",
-    )
+    return str(len(outcome.fates)), down, longest_downtime, str(outcome.clients), overloaded, duration
 
 
 def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
     lines = [outcome.refused] if outcome.refused else pool_sentences(outcome, cluster)
-    lines += [f"The result isn't certain, because {outcome.doubt}."] if outcome.doubt else []
-    told, more = fate_sentences(outcome, cluster, MAX_FATES)
-    return [*lines, *told, *([f"and {more} more"] if more else ())]
+    if outcome.doubt:
+        lines.append(f"The result isn't certain, because {outcome.doubt}.")
+    sentences, left_out = fate_sentences(outcome, cluster, MAX_FATES)
+    lines += sentences
+    if left_out:
+        lines.append(f"and {left_out} more")
+    return lines
 
 
 def fate_sentences(outcome: WhatIfOutcome, cluster: Cluster, limit: int) -> tuple[list[str], int]:
@@ -189,5 +219,13 @@ def fate_sentences(outcome: WhatIfOutcome, cluster: Cluster, limit: int) -> tupl
         rest = why.removeprefix(f"{name} ")
         is_shared = rest != why and rest.startswith("can't ") and not re.search(r"\b[Ii]ts?\b", rest)
         groups.setdefault((rest if is_shared else why, is_shared), []).append(name)
-    told = [f"{list_names(names, limit)} {text}" if is_shared else text for (text, is_shared), names in groups.items()]
-    return told[:limit], sum(map(len, list(groups.values())[limit:]))
+    sentences: list[str] = []
+    left_out = 0
+    for (text, is_shared), names in groups.items():
+        if len(sentences) >= limit:
+            left_out += len(names)
+        elif is_shared:
+            sentences.append(f"{list_names(names, limit)} {text}")
+        else:
+            sentences.append(text)
+    return sentences, left_out
