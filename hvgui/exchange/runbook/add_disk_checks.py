@@ -97,7 +97,7 @@ def _is_replicated(request: AddDisks, _cluster: Cluster, vm: VirtualMachine) -> 
 
 @VM_STATE_NEEDS.register(AddDisks)
 def _accepts_disks(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    """The role doesn't tell: it's also offline while its VM is saved."""
+    """Check the VM's own state, because its role is also offline while it's saved."""
     uses_ide = any(disk.controller is Controller.IDE for disk in request.plan(cluster).disks)
     states = ["Running", "Off"]
     if uses_ide or request.controllers:

@@ -64,9 +64,13 @@ def is_drained(cluster: Cluster, node: NodeId) -> str:
 
 def has_no_unclustered_vms(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
     """Check that no unclustered VM runs on a node, except those that went down with it in the rehearsal."""
+    if not is_2012(cluster):
+        return ()
     known = quoted_list(cluster.vms[vm].name for vm in not_clustered(cluster, node))
-    check = f"Assert-NoLocalVM {quoted(node_name(cluster, node))}{f' -Except {known}' if known else ''}"
-    return (check,) if is_2012(cluster) else ()
+    check = f"Assert-NoLocalVM {quoted(node_name(cluster, node))}"
+    if known:
+        check += f" -Except {known}"
+    return (check,)
 
 
 def vm_is(cluster: Cluster, vm: VmId, state: str = "", on: NodeId | None = None) -> str:
@@ -74,7 +78,9 @@ def vm_is(cluster: Cluster, vm: VmId, state: str = "", on: NodeId | None = None)
     if not state and cluster.vms[vm].state is VmState.CRITICAL:
         state = "'Offline', 'Failed'"
     check = f"Assert-Role {quoted(role_name(cluster, vm))} {state or state_of(cluster.vms[vm])}"
-    return check if on is None else f"{check} -On {quoted(node_name(cluster, on))}"
+    if on is None:
+        return check
+    return f"{check} -On {quoted(node_name(cluster, on))}"
 
 
 def state_of(vm: VirtualMachine) -> str:
@@ -94,10 +100,18 @@ def has_storage(cluster: Cluster, *, is_direct: bool = False) -> tuple[str, ...]
     2008 R2.
     """
     volumes = [volume for volume in cluster.volumes.values() if not volume.share]
-    usual = (VolumeState.DIRECT,) if is_direct else (VolumeState.DIRECT, VolumeState.REDIRECTED)
-    unusual = quoted_list(lun_name(cluster, volume.lun) for volume in volumes if volume.state not in usual)
-    check = f"Assert-Storage{' -Direct' if is_direct else ''}{f' -Except {unusual}' if unusual else ''}"
-    return (check,) if volumes else ()
+    if not volumes:
+        return ()
+    check = "Assert-Storage"
+    accepted_states = [VolumeState.DIRECT]
+    if is_direct:
+        check += " -Direct"
+    else:
+        accepted_states.append(VolumeState.REDIRECTED)
+    exceptions = [lun_name(cluster, volume.lun) for volume in volumes if volume.state not in accepted_states]
+    if exceptions:
+        check += f" -Except {quoted_list(exceptions)}"
+    return (check,)
 
 
 def is_healthy(cluster: Cluster, stopped: Iterable[VmId]) -> tuple[str, ...]:
@@ -118,8 +132,10 @@ def has_witness(cluster: Cluster) -> str:
 
 def offline_disks(cluster: Cluster) -> str:
     """Return the argument that names the pool's volumes that are offline in the lab too, or nothing."""
+    if not cluster.pool.exists:
+        return ""
     offline = (volume.lun for volume in cluster.volumes.values() if volume.state is VolumeState.OFFLINE)
-    names = quoted_list(lun_name(cluster, lun) for lun in offline) if cluster.pool.exists else ""
+    names = quoted_list(lun_name(cluster, lun) for lun in offline)
     return f" -Offline {names}" if names else ""
 
 
@@ -128,14 +144,20 @@ def pool_is_repaired(cluster: Cluster, *, is_paused: bool = False) -> tuple[str,
 
     With `is_paused`, a node is paused, so only running jobs count.
     """
-    return ("Wait-Pool -Paused" if is_paused else f"Wait-Pool{offline_disks(cluster)}",) if is_2012(cluster) else ()
+    if not is_2012(cluster):
+        return ()
+    if is_paused:
+        return ("Wait-Pool -Paused",)
+    return (f"Wait-Pool{offline_disks(cluster)}",)
 
 
 def pool_can_spare(cluster: Cluster, node: NodeId, *, is_paused: bool) -> tuple[str, ...]:
     """Check that the pool has no repair left, and lacks nothing but the drives of a node that is paused."""
     is_out = is_paused or node in cluster.pool.in_maintenance
-    others = (f"Assert-OtherDrives {quoted(node_name(cluster, node))}",) * (is_out and node in cluster.pool.nodes)
-    return (*pool_is_repaired(cluster, is_paused=is_out), *others)
+    lines = pool_is_repaired(cluster, is_paused=is_out)
+    if is_out and node in cluster.pool.nodes:
+        lines += (f"Assert-OtherDrives {quoted(node_name(cluster, node))}",)
+    return lines
 
 
 def storage_maintenance_is(cluster: Cluster, node: NodeId, state: str) -> str:
@@ -153,24 +175,27 @@ def _megabytes(size_bytes: int) -> int:
     return -(-size_bytes // MIB)
 
 
-def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
+def value_is(subject: str, reading: str, expected: Expected, how: str = "") -> str:
     """Return a check that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
     if isinstance(expected, list):
         value = f"@({', '.join(map(quoted, expected))})"
+    elif isinstance(expected, bool):
+        value = truth(expected)
+    elif isinstance(expected, str):
+        value = quoted(expected)
     else:
-        value = truth(expected) if isinstance(expected, bool) else str(expected)
-        value = quoted(expected) if isinstance(expected, str) else value
-    return f"Assert-Value {quoted(what)} {reading} {value} {how}".rstrip()
+        value = str(expected)
+    return f"Assert-Value {quoted(subject)} {reading} {value} {how}".rstrip()
 
 
-def is_listed(what: str, names: str, name: str, expected: bool) -> str:
+def is_listed(subject: str, names: str, name: str, expected: bool) -> str:
     """Check whether the list of a PowerShell expression has a name, whatever else it has."""
-    return f"Assert-Listed {quoted(what)} {names} {quoted(name)}{'' if expected else ' -Not'}"
+    return f"Assert-Listed {quoted(subject)} {names} {quoted(name)}{'' if expected else ' -Not'}"
 
 
-def count_is(what: str, lookup: str, count: int) -> str:
+def count_is(subject: str, lookup: str, count: int) -> str:
     """Check how many objects a command finds."""
-    return value_is(f"The number of {what}", f"@({lookup}).Count", count)
+    return value_is(f"The number of {subject}", f"@({lookup}).Count", count)
 
 
 def each_of(lookup: str, value: str) -> str:
@@ -192,8 +217,9 @@ def new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
 def files_are_unused(cluster: Cluster, disks: Iterable[VirtualDisk]) -> Iterator[str]:
     """Yield checks that no VM uses the files of these disks."""
     by_node: dict[NodeId | None, list[str]] = {}
-    for disk in (disk for disk in disks if disk.path and disk.lun is None):
-        by_node.setdefault(disk.local_node, []).append(disk.path)
+    for disk in disks:
+        if disk.path and disk.lun is None:
+            by_node.setdefault(disk.local_node, []).append(disk.path)
     for node, paths in by_node.items():
         where = "" if node is None else f" -On {quoted(node_name(cluster, node))}"
         yield f"Assert-Unused {quoted_list(paths)}{where}"
@@ -202,7 +228,9 @@ def files_are_unused(cluster: Cluster, disks: Iterable[VirtualDisk]) -> Iterator
 def file_is_gone(cluster: Cluster, node: NodeId | None, path: str) -> tuple[str, ...]:
     """Check that a file doesn't exist, if its path is known."""
     is_there = on_file(cluster, node, HAS_FILE, path)
-    return (value_is(f"The existence of {path}", f"({is_there})", False),) if path else ()
+    if path:
+        return (value_is(f"The existence of {path}", f"({is_there})", False),)
+    return ()
 
 
 def left_if(condition: str, sentence: str) -> str:

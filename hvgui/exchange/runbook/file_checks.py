@@ -55,8 +55,8 @@ def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) 
     if any(paths):
         yield f"Assert-Files $vm {quoted_list(filter(None, paths))}"
     check = "Assert-OwnFiles $vm 'delete'"
-    if kept := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
-        check += f" -Kept {kept}"
+    if shared_paths := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
+        check += f" -Kept {shared_paths}"
     yield check
 
 

@@ -59,7 +59,12 @@ from hvgui.requests.vms.lifecycle import (
     ShutDownVm,
 )
 
-WAIT, DRAIN, INSTALL, RESTART, REPAIR, RETURN = "wait", "drain", "install", "restart", "repair", "return"
+WAIT = "wait"
+DRAIN = "drain"
+INSTALL = "install"
+RESTART = "restart"
+REPAIR = "repair"
+RETURN = "return"
 TIMED_PARTS = {
     WAIT: PlanStep.WAITING,
     DRAIN: PlanStep.DRAINING,
@@ -86,8 +91,8 @@ def maintenance_steps(
     for nodes in request.batches(cluster):
         turns = [(plan or MaintenancePlan()).turn_of(node) for node in nodes]
         for part, phase, step in _Batch(request, cluster, turns, stopped, saved).steps():
-            placed = replace(step, phase=phase, nodes=node_names(cluster, nodes) if phase else ())
-            yield nodes[0], part, with_roles_by_id(placed, ids)
+            names = node_names(cluster, nodes) if phase else ()
+            yield nodes[0], part, with_roles_by_id(replace(step, phase=phase, nodes=names), ids)
 
 
 class _Batch:
@@ -101,13 +106,17 @@ class _Batch:
         stopped: Collection[VmId],
         saved: Collection[VmId],
     ) -> None:
-        self._request, self._cluster, self._turns, self._stopped = request, cluster, turns, stopped
+        self._request = request
+        self._cluster = cluster
+        self._turns = turns
+        self._stopped = stopped
         self._nodes = nodes = [turn.node for turn in turns]
-        self._names, self._listed = node_names(cluster, nodes), node_list(cluster, nodes)
-        self._named = node_title(cluster, nodes)
+        self._names = node_names(cluster, nodes)
+        self._node_argument = node_list(cluster, nodes)
+        self._node_title = node_title(cluster, nodes)
         self._is_upgrade = isinstance(request, UpgradeNodes)
         self._takes_down = request.restarts or self._is_upgrade
-        self._minutes = math.ceil(request.restart_limit_seconds / 60.0)
+        self._restart_minutes = math.ceil(request.restart_limit_seconds / 60.0)
         # Windows itself stops and starts the VMs that aren't clustered.
         self._homes = {
             vm: turn.node
@@ -118,7 +127,7 @@ class _Batch:
         self._stops = {vm: SaveVm(vm) if vm in saved else ShutDownVm(vm) for vm in self._homes}
         # A VM that can't leave its node is off while the node restarts.
         bound = (vm for node in nodes for vm in bound_vms(cluster, node))
-        self._resting = tuple(dict.fromkeys((*stopped, *self._homes, *bound)))
+        self._offline_vms = tuple(dict.fromkeys((*stopped, *self._homes, *bound)))
         self._with_drives = [node for node in nodes if node in cluster.pool.nodes]
         self._awaits_repair = cluster.pool.exists and request.repair_wait is not RepairWait.BEFORE_NEXT_DRAIN
         self._repairs_first = self._awaits_repair and request.repair_wait is RepairWait.BEFORE_FAILBACK
@@ -127,14 +136,17 @@ class _Batch:
 
     def steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
         """Yield each step with the part of the lab's record that is its time, and with its bar in the chart."""
-        cluster, nodes = self._cluster, self._nodes
-        if self._awaits_repair and any(one.step is PlanStep.WAITING for one in self._turns[0].steps):
+        cluster = self._cluster
+        nodes = self._nodes
+        if self._awaits_repair and any(recorded.step is PlanStep.WAITING for recorded in self._turns[0].steps):
             yield WAIT, NightStep.REPAIR, self._repair_step("before")
         drain = batch_drain_step(
             cluster, nodes, self._stopped, self._stops, notes_vms=self._request.failback, with_drives=self._with_drives
         )
         if self._takes_down:
-            drain = replace(drain, before=(*self._elsewhere(), *drain.before, *self._spared(nodes)))
+            drain = replace(
+                drain, before=(*self._script_is_elsewhere(), *drain.before, *self._no_unclustered_vms(nodes))
+            )
         yield DRAIN, NightStep.DRAIN, drain
         if self._is_upgrade:
             yield from self._upgrade_steps()
@@ -142,50 +154,58 @@ class _Batch:
             yield from self._update_steps()
         yield from self._return_steps()
 
-    def _elsewhere(self) -> tuple[str, ...]:
+    def _script_is_elsewhere(self) -> tuple[str, ...]:
         return tuple(checks.script_runs_elsewhere(self._cluster, node) for node in self._nodes)
 
-    def _spared(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    def _no_unclustered_vms(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         return tuple(check for node in nodes for check in checks.has_no_unclustered_vms(self._cluster, node))
 
-    def _ready(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    def _can_do_without(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         """Check that the cluster can do without drained nodes."""
         cluster = self._cluster
         pool = (check for node in nodes for check in checks.pool_can_spare(cluster, node, is_paused=True))
-        healthy = (*are_drained(cluster, nodes), *checks.is_healthy(cluster, self._resting), *dict.fromkeys(pool))
-        return (*healthy, *(self._spared(nodes) if self._takes_down else ()))
+        healthy = (*are_drained(cluster, nodes), *checks.is_healthy(cluster, self._offline_vms), *dict.fromkeys(pool))
+        if self._takes_down:
+            return (*healthy, *self._no_unclustered_vms(nodes))
+        return healthy
 
     def _update_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
         request = self._request
         if request.restarts and request.install_seconds:
-            yield INSTALL, NightStep.INSTALL, self._work_step(f"Install updates on {self._named}")
+            yield INSTALL, NightStep.INSTALL, self._work_step(f"Install updates on {self._node_title}")
         if request.restarts:
             yield RESTART, NightStep.RESTART, self._restart_step()
         else:
-            yield INSTALL, NightStep.INSTALL, self._work_step(f"Maintain {self._named}")
+            yield INSTALL, NightStep.INSTALL, self._work_step(f"Maintain {self._node_title}")
 
     def _work_step(self, title: str) -> RunbookStep:
-        run, after = (f"{WORK} {self._listed}",), (nodes_are(self._cluster, self._nodes, "Paused"),)
-        return RunbookStep(title, run, self._ready(self._nodes), after, self._minutes, hosts=self._names)
+        run = (f"{WORK} {self._node_argument}",)
+        after = (nodes_are(self._cluster, self._nodes, "Paused"),)
+        return RunbookStep(
+            title, run, self._can_do_without(self._nodes), after, self._restart_minutes, hosts=self._names
+        )
 
     def _restart_step(self) -> RunbookStep:
-        cluster, names = self._cluster, self._names
-        booted = {name: f"(Get-BootTime {quoted(name)}) -Of {quoted(name)}" for name in names}
-        work = () if self._request.install_seconds else (f"{WORK} {self._listed} {IF_GIVEN}",)
-        wait = f" -Wait -For PowerShell -Timeout {60 * self._minutes} -ErrorAction Stop" if is_2012(cluster) else ""
+        cluster = self._cluster
+        names = self._names
+        boot_times = {name: f"(Get-BootTime {quoted(name)}) -Of {quoted(name)}" for name in names}
+        work = () if self._request.install_seconds else (f"{WORK} {self._node_argument} {IF_GIVEN}",)
+        wait = ""
+        if is_2012(cluster):
+            wait = f" -Wait -For PowerShell -Timeout {60 * self._restart_minutes} -ErrorAction Stop"
         return RunbookStep(
-            f"Restart {self._named} for {'its' if len(names) == 1 else 'their'} updates",
+            f"Restart {self._node_title} for {'its' if len(names) == 1 else 'their'} updates",
             (
                 *work,
-                *(f"Save-Value {value}" for value in booted.values()),
-                f"Restart-Computer -ComputerName {self._listed} -Force{wait}",
+                *(f"Save-Value {value}" for value in boot_times.values()),
+                f"Restart-Computer -ComputerName {self._node_argument} -Force{wait}",
             ),
-            (*self._ready(self._nodes), *self._elsewhere()),
+            (*self._can_do_without(self._nodes), *self._script_is_elsewhere()),
             (
-                *(f"Assert-Changed {quoted(f'the boot time of {name}')} {value}" for name, value in booted.items()),
+                *(f"Assert-Changed {quoted(f'the boot time of {name}')} {value}" for name, value in boot_times.items()),
                 nodes_are(cluster, self._nodes, "Paused"),
             ),
-            self._minutes,
+            self._restart_minutes,
             hosts=names,
             # On 2008 R2 the script runs on a node, so it has to be continued on another one in that node's turn.
             takes_down=names if is_2012(cluster) else (),
@@ -197,32 +217,43 @@ class _Batch:
 
         If a step is repeated after an eviction, it continues from there.
         """
-        cluster, first = self._cluster, first_build(capabilities(self._cluster.profile))
-        before, evict, say, add, left, upgraded = (list[str]() for _ in range(6))
+        cluster = self._cluster
+        first = first_build(capabilities(self._cluster.profile))
+        before: list[str] = []
+        evict: list[str] = []
+        instruct: list[str] = []
+        add: list[str] = []
+        left: list[str] = []
+        upgraded: list[str] = []
         for node, name in zip(self._nodes, self._names, strict=True):
-            evicts, says, adds = installation_of(cluster, node)
+            evict_command, instruction, add_command = installation_of(cluster, node)
             is_member = f"Test-Member {quoted(name)}"
-            before.append(f"if ({is_member}) {{ {'; '.join(self._ready((node,)))} }}")
-            evict += (f"if ({is_member}) {{ {evicts} }}", stop_if(is_member, f"{name} wasn't evicted."))
-            say.append(says)
-            add.append(f"if (-not ({is_member})) {{ {adds} }}")
+            before.append(f"if ({is_member}) {{ {'; '.join(self._can_do_without((node,)))} }}")
+            evict += (f"if ({is_member}) {{ {evict_command} }}", stop_if(is_member, f"{name} wasn't evicted."))
+            instruct.append(instruction)
+            add.append(f"if (-not ({is_member})) {{ {add_command} }}")
             if node in self._with_drives:
                 add += end_of_storage_mode(quoted(name))
             left.append(checks.value_is(f"The membership of {name}", f"({is_member})", False))
             build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {first})"
             upgraded.append(checks.value_is(f"A later release on {name}", build, True))
         install = RunbookStep(
-            f"Install {name_of_next(cluster)} on {self._named}",
-            unattended_commands(steps(*evict, *say)),
-            (*before, *self._elsewhere()),
+            f"Install {name_of_next(cluster)} on {self._node_title}",
+            unattended_commands(steps(*evict, *instruct)),
+            (*before, *self._script_is_elsewhere()),
             outside=self._names,
             takes_down=self._names,
             takes_node_out=True,
         )
-        back = (nodes_are(cluster, self._nodes, "Up"), *upgraded, *self._drives_back(), *checks.has_storage(cluster))
-        run = (*unattended_commands(steps(*add)), *self._starts())
-        title = f"Add {self._named} to the cluster again"
-        join = RunbookStep(title, run, (), (*back, *self._started()), self._minutes, outside=self._names)
+        back = (
+            nodes_are(cluster, self._nodes, "Up"),
+            *upgraded,
+            *self._drives_are_back(),
+            *checks.has_storage(cluster),
+        )
+        run = (*unattended_commands(steps(*add)), *self._start_commands())
+        title = f"Add {self._node_title} to the cluster again"
+        join = RunbookStep(title, run, (), (*back, *self._start_checks()), self._restart_minutes, outside=self._names)
         if self._request.install_seconds:
             yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(left))
             yield RESTART, NightStep.RESTART, join
@@ -231,18 +262,20 @@ class _Batch:
             yield RESTART, NightStep.INSTALL, replace(install, after=tuple(left))
             yield "", NightStep.RESTART, join
         else:
-            whole = replace(install, run=(*install.run, *run), after=join.after, patience_minutes=self._minutes)
-            yield RESTART, NightStep.INSTALL, whole
+            combined = replace(
+                install, run=(*install.run, *run), after=join.after, patience_minutes=self._restart_minutes
+            )
+            yield RESTART, NightStep.INSTALL, combined
 
-    def _drives_back(self) -> Iterator[str]:
+    def _drives_are_back(self) -> Iterator[str]:
         return (checks.storage_maintenance_is(self._cluster, node, "Off") for node in self._with_drives)
 
-    def _starts(self) -> Iterator[str]:
+    def _start_commands(self) -> Iterator[str]:
         cluster = self._cluster
         for vm, node in self._homes.items():
             yield f"Start-Role {quoted(role_name(cluster, vm))} -On {quoted(node_name(cluster, node))}"
 
-    def _started(self) -> Iterator[str]:
+    def _start_checks(self) -> Iterator[str]:
         return (checks.vm_is(self._cluster, vm, "Online") for vm in self._homes)
 
     def _return_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
@@ -251,30 +284,33 @@ class _Batch:
         if self._moves_back_itself:
             later.append((RETURN, NightStep.MOVE_BACK, self._move_back_step()))
         if self._awaits_repair:
-            later.insert(
-                0 if self._repairs_first else len(later), (REPAIR, NightStep.REPAIR, self._repair_step("after"))
-            )
+            position = 0 if self._repairs_first else len(later)
+            later.insert(position, (REPAIR, NightStep.REPAIR, self._repair_step("after")))
         if self._is_upgrade:
-            pass
+            pass  # Nodes that were added again aren't paused.
         elif self._moves_back_itself or self._repairs_first:
             yield "", later[0][1], self._resume_step(failback=False)
         elif self._request.failback or self._homes:
             yield RETURN, NightStep.MOVE_BACK, self._resume_step(failback=self._request.failback)
         else:
-            yield RETURN, NightStep.RESTART if self._takes_down else None, self._resume_step(failback=False)
+            phase = NightStep.RESTART if self._takes_down else None
+            yield RETURN, phase, self._resume_step(failback=False)
         yield from later
 
     def _resume_step(self, *, failback: bool) -> RunbookStep:
         """Resume the nodes, start the VMs that were stopped, and wait until roles that fail back are online again."""
-        cluster, nodes, resting = self._cluster, self._nodes, self._resting
+        cluster = self._cluster
+        nodes = self._nodes
+        resting = self._offline_vms
         texts = [ResumeNode(node).powershell(cluster) for node in nodes]
-        title = f"Resume {self._named}"
+        title = f"Resume {self._node_title}"
         if failback:
             (node,) = nodes
             texts = [resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in resting))]
             title = ResumeNode(node, failback=True).title(cluster)
         if self._homes:
-            title += f"{', then' if failback else ' and'} start {vm_names(cluster, list(self._homes))}"
+            conjunction = ", then" if failback else " and"
+            title += f"{conjunction} start {vm_names(cluster, list(self._homes))}"
         with_drives = node_names(cluster, self._with_drives)
         # The step can fail after a node has been resumed, and is then repeated.
         resumes = (if_paused(cluster, node, text) for node, text in zip(nodes, texts, strict=True))
@@ -282,28 +318,40 @@ class _Batch:
             *(f"Stop-StorageMaintenance {quoted(name)} -IfOwn" for name in with_drives),
             *unattended_commands(steps(*resumes)),
             *(f"Clear-StorageMaintenance {quoted(name)}" for name in with_drives),
-            *self._starts(),
+            *self._start_commands(),
         )
-        after = (nodes_are(cluster, nodes, "Up"), *self._drives_back(), *checks.has_storage(cluster), *self._started())
+        after = (
+            nodes_are(cluster, nodes, "Up"),
+            *self._drives_are_back(),
+            *checks.has_storage(cluster),
+            *self._start_checks(),
+        )
         if failback:
-            run += (f"Move-Home {self._returning()} -AfterFailback",)
-            after += (f"Assert-Home {self._returning()} -AfterFailback", checks.is_healthy(cluster, resting)[0])
+            run += (f"Move-Home {self._move_home_arguments()} -AfterFailback",)
+            after += (
+                f"Assert-Home {self._move_home_arguments()} -AfterFailback",
+                checks.is_healthy(cluster, resting)[0],
+            )
         before = (nodes_are(cluster, nodes, "'Paused', 'Up'"),)
-        return with_hosts(RunbookStep(title, run, before, after, 60 if failback else 15), cluster)
+        patience_minutes = 60 if failback else 15
+        return with_hosts(RunbookStep(title, run, before, after, patience_minutes), cluster)
 
     def _repair_step(self, when: str) -> RunbookStep:
-        return RunbookStep(f"Wait for the storage repair {when} {self._named}", checks.pool_is_repaired(self._cluster))
+        return RunbookStep(
+            f"Wait for the storage repair {when} {self._node_title}", checks.pool_is_repaired(self._cluster)
+        )
 
-    def _returning(self) -> str:
+    def _move_home_arguments(self) -> str:
         """Return the arguments for the VMs that the real nodes had, except those that stay away in the lab."""
         cluster = self._cluster
         away = (vm for turn in self._turns for vm in turn.moved if vm not in turn.returned and vm in cluster.vms)
         left = quoted_list(role_name(cluster, vm) for vm in away)
-        return f"{self._listed} -Except {left}" if left else self._listed
+        return f"{self._node_argument} -Except {left}" if left else self._node_argument
 
     def _move_back_step(self) -> RunbookStep:
-        cluster, which = self._cluster, self._returning()
-        after = (f"Assert-Home {which}", checks.is_healthy(cluster, self._resting)[0])
+        cluster = self._cluster
+        arguments = self._move_home_arguments()
+        after = (f"Assert-Home {arguments}", checks.is_healthy(cluster, self._offline_vms)[0])
         before = (nodes_are(cluster, self._nodes, "Up"),)
-        title = f"Move VMs back to {self._named}"
-        return RunbookStep(title, (f"Move-Home {which}",), before, after, 60, hosts=self._names)
+        title = f"Move VMs back to {self._node_title}"
+        return RunbookStep(title, (f"Move-Home {arguments}",), before, after, 60, hosts=self._names)

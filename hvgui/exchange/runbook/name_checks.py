@@ -52,11 +52,11 @@ def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
 @NEEDS.register(AddSwitch)
 def _switch_name_is_free(request: AddSwitch, cluster: Cluster) -> Iterator[str]:
     """Hyper-V would create a second switch of this name."""
-    made = request.made(cluster)
+    new_switch = request.made(cluster)
     existing = switch_named(cluster, request.name)
     for node in cluster.nodes:
         has_it = existing is not None and existing.is_on(node)
-        if made.is_on(node) and not has_it:
+        if new_switch.is_on(node) and not has_it:
             yield _switch_count_is(cluster, node, request.name, 0)
 
 

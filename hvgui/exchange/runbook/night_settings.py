@@ -40,15 +40,16 @@ def with_settings_set_back(
 ) -> list[RunbookStep]:
     """Return the steps of a plan, with a last one that sets back what its requests change for the night."""
     by_title = {request.title(cluster): list(_SETTINGS.of(request, cluster)) for request in requests}
-    found, changed = [], list[_NightSetting]()
+    new_steps = []
+    changed = list[_NightSetting]()
     for step in steps:
-        own = by_title.get(step.title, [])
-        changed += own
-        found.append(replace(step, run=(*(_call("Save", setting) for setting in own), *step.run)))
+        settings = by_title.get(step.title, [])
+        changed += settings
+        new_steps.append(replace(step, run=(*(_call("Save", setting) for setting in settings), *step.run)))
     if changed:
         run = tuple(f"{_call('Restore', setting)} {{ {setting.command} }}" for setting in changed)
-        found.append(RunbookStep(SET_BACK_TITLE, run, after=tuple(_call("Assert", setting) for setting in changed)))
-    return found
+        new_steps.append(RunbookStep(SET_BACK_TITLE, run, after=tuple(_call("Assert", setting) for setting in changed)))
+    return new_steps
 
 
 def _call(verb: str, setting: _NightSetting) -> str:
@@ -63,7 +64,8 @@ def _of_cluster(request: Request, cluster: Cluster) -> Iterator[_NightSetting]:
 
 @_SETTINGS.register(SetMigrationSettings)
 def _of_hosts(request: SetMigrationSettings, cluster: Cluster) -> Iterator[_NightSetting]:
-    for node in (one for one in cluster.nodes.values() if one.is_member):
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    for node in members:
         host = quoted(node.name)
         for name in host_settings(cluster, request):
             reading = f"(Get-VMHost -ComputerName {host}).{name}"

@@ -79,13 +79,13 @@ def _vm_of(request: Request, cluster: Cluster) -> VirtualMachine | None:
 # VMs
 
 
-def _state(request: Request, cluster: Cluster) -> Iterator[str]:
+def _vm_state(request: Request, cluster: Cluster) -> Iterator[str]:
     """A role doesn't tell a saved VM from one that is off, and not every VM has a role."""
     if vm := _vm_of(request, cluster):
         yield from state_is(cluster, vm.name, vm.state)
 
 
-def _storage(request: Request, cluster: Cluster) -> Iterator[str]:
+def _volumes_online(request: Request, cluster: Cluster) -> Iterator[str]:
     if vm := _vm_of(request, cluster):
         for volume in dict.fromkeys(disk.volume for disk in vm.disks):
             yield from _is_online(cluster, volume)
@@ -152,7 +152,7 @@ class _SpaceNeed(NamedTuple):
     purpose: str
 
 
-def _space(request: Request, cluster: Cluster) -> Iterator[str]:
+def _free_space(request: Request, cluster: Cluster) -> Iterator[str]:
     """A volume that runs full pauses the other VMs on it."""
     for need in _space_needs(request, cluster):
         yield f"Assert-VolumeSpace {quoted(need.volume.path)} {need.size_bytes} -For {quoted(need.purpose)}"
@@ -229,13 +229,13 @@ def _all_nodes_are_up(_request: Request, cluster: Cluster) -> Iterator[str]:
         yield f"Assert-Node {names} Up"
 
 
-_RESTART = (_state, _storage, _space, _memory_to_boot, _whole_chains)
-_ON_FILES = (_state, _storage, _space)
+_RESTART = (_vm_state, _volumes_online, _free_space, _memory_to_boot, _whole_chains)
+_ON_FILES = (_vm_state, _volumes_online, _free_space)
 
 NO_WAY_BACK: dict[type[Request], tuple[_Guard, ...]] = {
     # They interrupt a VM.
-    **dict.fromkeys((PauseVm, Generalise), (_state,)),
-    **dict.fromkeys((ShutDownVm, TurnOffVm), (_state, _whole_chains)),
+    **dict.fromkeys((PauseVm, Generalise), (_vm_state,)),
+    **dict.fromkeys((ShutDownVm, TurnOffVm), (_vm_state, _whole_chains)),
     **dict.fromkeys((SaveVm, QuickMigrate), (*_ON_FILES, _whole_chains)),
     MoveVm: (*_ON_FILES, _memory_on_target, _whole_chains),
     **dict.fromkeys((ResetVm, ResizeVm, RestartWithMemory), _RESTART),
@@ -243,11 +243,11 @@ NO_WAY_BACK: dict[type[Request], tuple[_Guard, ...]] = {
     # They change or delete its data. A checkpoint can be deleted, but it may fill its volume first.
     **dict.fromkeys((TakeSnapshot, ApplySnapshot, RevertVm, DeleteSnapshot, ExpandDisk), _ON_FILES),
     RemoveDisk: (*_ON_FILES, _no_new_checkpoint),
-    **dict.fromkeys((DeleteSavedState, FormatPartition, DeletePartition), (_state,)),
-    DeleteVm: (_storage,),
+    **dict.fromkeys((DeleteSavedState, FormatPartition, DeletePartition), (_vm_state,)),
+    DeleteVm: (_volumes_online,),
     RemoveSharedVolume: (_volume_is_unused,),
     # Windows has no way back from these.
-    UpdateVmVersion: (_state, _checkpoints_without_memory),
+    UpdateVmVersion: (_vm_state, _checkpoints_without_memory),
     UpdateFunctionalLevel: (_all_nodes_are_up,),
     **dict.fromkeys((ExtendVolume, ExtendLun), (_can_be_extended,)),
     **dict.fromkeys((AddDrives, ReplaceDrive, ShutDownCluster, EvictNode), (_all_nodes_are_up,)),

@@ -65,7 +65,8 @@ def taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stoppe
 def draining_by_hand(step: RunbookStep, cluster: Cluster, node: NodeId) -> RunbookStep:
     """Return the step in which a person drains a node, takes it down and brings it back."""
     names = (node_name(cluster, node),)
-    is_back = checks.node_is(cluster, node, "Paused" if cluster.nodes[node].state is NodeState.PAUSED else "Up")
+    state = "Paused" if cluster.nodes[node].state is NodeState.PAUSED else "Up"
+    is_back = checks.node_is(cluster, node, state)
     return replace(
         step,
         before=(*step.before, *checks.has_no_unclustered_vms(cluster, node)),
@@ -107,9 +108,13 @@ def batch_drain_step(
     bound = (vm for node in nodes for vm in bound_vms(cluster, node))
     still_online = checks.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
     staying_bytes = sum(cluster.vms[vm].assigned_bytes for vm in stops)
-    verb = "Save" if all(isinstance(stop, SaveVm) for stop in stops.values()) else "Shut down"
+    title = f"Drain {node_title(cluster, nodes)}"
+    if stops:
+        verb = "Save" if all(isinstance(stop, SaveVm) for stop in stops.values()) else "Shut down"
+        title = f"{verb} {vm_names(cluster, list(stops))} and drain {node_title(cluster, nodes)}"
+    warnings = arc_warnings(cluster, stops.values())
     step = RunbookStep(
-        f"{f'{verb} {vm_names(cluster, list(stops))} and drain' if stops else 'Drain'} {node_title(cluster, nodes)}",
+        title,
         unattended_commands(run),
         (
             *checks.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
@@ -118,12 +123,12 @@ def batch_drain_step(
             *checks.is_healthy(cluster, (*stopped, *stops)),
         ),
         (*are_drained(cluster, nodes), *offline, *in_maintenance, still_online),
-        60,
+        patience_minutes=60,
         takes_node_out=True,
         drains=node_names(cluster, nodes),
         left_behind=tuple(line for stop in stops.values() for line in left_behind_by(stop, cluster)),
         stops_vms=bool(stops),
-        remarks=(warnings := arc_warnings(cluster, stops.values())),
+        remarks=warnings,
         warnings=warnings,
     )
     return with_hosts(step, cluster)
@@ -197,7 +202,8 @@ def node_title(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
 
 def storage_mode_step(cluster: Cluster, request: StorageMaintenanceRequest, *, is_paused: bool) -> RunbookStep:
     """Turn storage maintenance mode on or off, unless it is so already, as after a step that is repeated."""
-    node, is_on = request.node, isinstance(request, EnableStorageMaintenance)
+    node = request.node
+    is_on = isinstance(request, EnableStorageMaintenance)
     name = quoted(node_name(cluster, node))
     run = (f"Start-StorageMaintenance {name}",) if is_on else end_of_storage_mode(name)
     before = checks.pool_can_spare(cluster, node, is_paused=is_paused) if is_on else ()

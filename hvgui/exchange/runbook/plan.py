@@ -34,7 +34,7 @@ _MAX_PROTECTED = 30
 _QUOTE = "['\u2018\u2019\u201a\u201b]"
 _TEXT = re.compile(f"{_QUOTE}(?:[^{_QUOTE[1:]}|{_QUOTE}{{2}})*{_QUOTE}|(?<!\\S)#.*")
 """A string literal or a comment. These contain names, which must never be mistaken for code."""
-_HIDDEN = re.compile("\0(\\d+)\0")
+_PLACEHOLDER = re.compile("\0(\\d+)\0")
 _LINE_BREAK = re.compile(r"(?<=\|) | (?=-[A-Za-z])")
 _CHANGE = re.compile(r" \| (?!(?:Get|Where|Sort|Select|ForEach|Measure|Out|Confirm)-)(?=[A-Z]\w+-[A-Z])")
 _BY_NAME = re.compile("Where-Object { \\$_\\.\\w*Name -eq \0\\d+\0 }(?! \\| (?:Sort-Object|Confirm-One))")
@@ -97,12 +97,16 @@ class StepForecast(msgspec.Struct, frozen=True):
     @property
     def fast_seconds(self) -> float:
         """The fast end of the duration."""
-        return self.seconds if self.range_seconds is None else self.range_seconds[0]
+        if self.range_seconds is None:
+            return self.seconds
+        return self.range_seconds[0]
 
     @property
     def slow_seconds(self) -> float:
         """The slow end of the duration, from which deadlines are calculated."""
-        return self.seconds if self.range_seconds is None else max(self.seconds, self.range_seconds[1])
+        if self.range_seconds is None:
+            return self.seconds
+        return max(self.seconds, self.range_seconds[1])
 
     @property
     def duration(self) -> str:
@@ -282,31 +286,31 @@ class Runbook(msgspec.Struct, frozen=True):
     @property
     def notes(self) -> tuple[str, ...]:
         """Return what the operator has to know before starting."""
-        found = list(self.missing_steps)
+        notes = list(self.missing_steps)
         if self.weak_drives and any(step.takes_node_out for step in self.steps):
             drives = list_names(self.weak_drives, len(self.weak_drives))
-            found.append(f"The preflight stops because {drives}. Replace such drives first, or see -Ignore.")
+            notes.append(f"The preflight stops because {drives}. Replace such drives first, or see -Ignore.")
         if any(line.endswith(IF_GIVEN) for step in self.steps for line in step.run):
-            found.append("Without -Work, the script installs nothing. Restarts then only finish pending updates.")
+            notes.append("Without -Work, the script installs nothing. Restarts then only finish pending updates.")
         elif any(line.startswith(WORK) for step in self.steps for line in step.run):
-            found.append("Without -Work, the script waits at each drained node until you have installed its updates.")
+            notes.append("Without -Work, the script waits at each drained node until you have installed its updates.")
         if self.window:
             start = f" To finish all steps, start by {self.start_by}." if self.start_by else ""
-            found.append(f"The window is {self.window}.{start}")
-            found.append("The time beside a drain is the latest that lets its own nodes finish, not the later ones.")
-            found.append(
+            notes.append(f"The window is {self.window}.{start}")
+            notes.append("The time beside a drain is the latest that lets its own nodes finish, not the later ones.")
+            notes.append(
                 f"Before a drain, the script asks you if the rest no longer fits into {self.window_minutes} minutes "
                 "from its start. If you start late, give the minutes that are left as -WindowMinutes."
             )
         if doubts := dict.fromkeys(step.forecast.doubt for step in self.steps if step.forecast.doubt):
-            found.append(f"{' '.join(doubts)} So some times are ranges. Plan for their slow end.")
+            notes.append(f"{' '.join(doubts)} So some times are ranges. Plan for their slow end.")
         if self.protected:
-            found.append(f"{list_names(self.protected, _MAX_PROTECTED)} must not be interrupted.")
+            notes.append(f"{list_names(self.protected, _MAX_PROTECTED)} must not be interrupted.")
         if any(step.forecast.moves for step in self.steps if step.phase in (NightStep.INSTALL, NightStep.REPAIR)):
-            found.append(
+            notes.append(
                 "VMs that move during installation or repair are moved by the cluster's load balancing or failback."
             )
-        return tuple(found)
+        return tuple(notes)
 
     @property
     def missing_steps(self) -> tuple[str, ...]:
@@ -363,25 +367,35 @@ class Runbook(msgspec.Struct, frozen=True):
         return format_time_range(*self.range_seconds)
 
 
-def _in_code(command: str, change: Callable[[str, list[str]], str]) -> str:
+def _change_code(command: str, change: Callable[[str, list[str]], str]) -> str:
     """Apply `change` to the code of a command only. It gets the code with numbered placeholders, and their texts."""
     texts: list[str] = []
 
-    def hidden(text: re.Match[str]) -> str:
+    def placeholder(text: re.Match[str]) -> str:
         texts.append(text[0])
         return f"\0{len(texts) - 1}\0"
 
-    return _shown(change(_TEXT.sub(hidden, command), texts), texts)
+    code = _TEXT.sub(placeholder, command)
+    return _restore_texts(change(code, texts), texts)
 
 
-def _shown(code: str, texts: list[str]) -> str:
-    return _HIDDEN.sub(lambda number: texts[int(number[1])], code)
+def _restore_texts(code: str, texts: list[str]) -> str:
+    return _PLACEHOLDER.sub(lambda number: texts[int(number[1])], code)
 
 
 def _with_single_objects(code: str, _: list[str]) -> str:
-    code = _CHANGE.sub(lambda pipe: pipe[0] if _VARIABLE_ALONE.search(code[: pipe.start()]) else f"{ONE} | ", code)
+    """Make the script stop unless each lookup finds exactly one object."""
+
+    def checked_pipe(pipe: re.Match[str]) -> str:
+        if _VARIABLE_ALONE.search(pipe.string[: pipe.start()]):
+            return pipe[0]  # A variable was checked when it was set.
+        return f"{ONE} | "
+
+    code = _CHANGE.sub(checked_pipe, code)
     code = _BY_NAME.sub(rf"\g<0>{ONE}", code)
-    return f"{code}{ONE}" if _KEPT_LOOKUP.fullmatch(code) and not code.endswith(ONE) else code
+    if _KEPT_LOOKUP.fullmatch(code) and not code.endswith(ONE):
+        return f"{code}{ONE}"
+    return code
 
 
 def code_of(command: str) -> str:
@@ -398,14 +412,14 @@ def wrapped(command: str, columns: int) -> str:
         for part in parts:
             is_piped = lines[-1].endswith("|")
             begins_stage = is_piped and not part.startswith("Confirm-One")
-            if begins_stage or len(_shown(f"{lines[-1]} {part} `", texts)) > columns:
+            if begins_stage or len(_restore_texts(f"{lines[-1]} {part} `", texts)) > columns:
                 lines[-1] += "" if is_piped else " `"
                 lines.append(f"    {part}")
             else:
                 lines[-1] += f" {part}"
         return "\n".join(lines)
 
-    return command if len(command) <= columns else _in_code(command, in_lines)
+    return command if len(command) <= columns else _change_code(command, in_lines)
 
 
 def literals_and_comments(commands: Iterable[str]) -> set[str]:
@@ -414,8 +428,10 @@ def literals_and_comments(commands: Iterable[str]) -> set[str]:
 
 
 def _question(command: str) -> Parameter | None:
-    found = _QUESTION.fullmatch(_TEXT.sub("\x000\0", command))
-    return None if found is None else Parameter(found[1], _TEXT.findall(command)[0])
+    match = _QUESTION.fullmatch(_TEXT.sub("\x000\0", command))
+    if match is None:
+        return None
+    return Parameter(match[1], _TEXT.findall(command)[0])
 
 
 def prompts_of(text: str) -> tuple[Parameter, ...]:
@@ -424,15 +440,17 @@ def prompts_of(text: str) -> tuple[Parameter, ...]:
 
 
 def unattended_commands(text: str) -> tuple[str, ...]:
-    """Return the commands of a request without its questions. Each lookup must find exactly one object, and the script
-    waits behind each comment until a person has done what it says."""
+    """Return the commands of a request without its questions.
+
+    Each lookup must find exactly one object. After each comment, the script waits until a person has done what it says.
+    """
     commands = [command for command in commands_of(text) if _question(command) is None]
-    found = []
+    lines = []
     for command, following in zip(commands, (*commands[1:], ""), strict=True):
-        found.append(_in_code(command, _with_single_objects))
+        lines.append(_change_code(command, _with_single_objects))
         if command.startswith("#") and not following.startswith("#"):
-            found.append(BY_HAND)
-    return tuple(found)
+            lines.append(BY_HAND)
+    return tuple(lines)
 
 
 def constant_assignments(commands: Iterable[str]) -> Iterator[tuple[str, str, str]]:
@@ -442,12 +460,12 @@ def constant_assignments(commands: Iterable[str]) -> Iterator[tuple[str, str, st
         parts: list[str] = []
 
         def split(code: str, texts: list[str], parts: list[str] = parts) -> str:
-            found = _KEPT_LOOKUP.fullmatch(code) or _ASSIGNMENT.fullmatch(code)
-            parts.extend(_shown(part, texts) for part in (found.groups() if found else ()))
+            if match := _KEPT_LOOKUP.fullmatch(code) or _ASSIGNMENT.fullmatch(code):
+                parts.extend(_restore_texts(part, texts) for part in match.groups())
             return code
 
-        _in_code(command, split)
-        if len(parts) == 2:
+        _change_code(command, split)
+        if len(parts) == 2:  # A variable and its lookup.
             lookups[parts[0]] = f"({parts[1]})"
         elif parts:
             yield lookups.get(parts[0], parts[0]), parts[1], parts[2]
@@ -461,18 +479,21 @@ def with_roles_by_id(step: RunbookStep, vm_ids: Mapping[str, str]) -> RunbookSte
 
     def by_id(code: str, texts: list[str]) -> str:
         def lookup(match: re.Match[str]) -> str:
-            number, command = match["filtered"] or match["name"], match["command"]
+            number = match["filtered"] or match["name"]
+            command = match["command"]
             vm_id = vm_ids.get(texts[int(number)])
             if vm_id is None or command == "Add-ClusterVirtualMachineRole":
                 return match[0]
             if command in ("Assert-Role", "Start-Role"):
                 return f"{match[0]} -VMId {vm_id}"
             role = f"Get-VMRole \0{number}\0 -VMId {vm_id}"
-            return role if command in (None, "Get-ClusterGroup") else f"{role}{ONE} | {command}"
+            if command in (None, "Get-ClusterGroup"):
+                return role
+            return f"{role}{ONE} | {command}"
 
         return _ROLE_BY_NAME.sub(lookup, code)
 
-    return _with_code(step, by_id)
+    return _change_step_code(step, by_id)
 
 
 def with_cluster_named(command: str, address: str, vm_ids: Mapping[str, str]) -> str:
@@ -497,7 +518,7 @@ def with_cluster_named(command: str, address: str, vm_ids: Mapping[str, str]) ->
         code = _NEEDS_CLUSTER.sub(rf"\g<0> -Cluster {hidden_address}", code)
         return _THE_CLUSTER.sub(rf"\g<0> -Name {hidden_address}", code)
 
-    return _in_code(command, addressed)
+    return _change_code(command, addressed)
 
 
 def without_own_functions(command: str) -> str:
@@ -509,14 +530,14 @@ def without_own_functions(command: str) -> str:
 
     if command.lstrip().startswith(_OWN_COMMANDS):
         return f"# Only in hvgui: {command.strip()}"
-    return _in_code(command, plain)
+    return _change_code(command, plain)
 
 
-def _with_code(step: RunbookStep, change: Callable[[str, list[str]], str]) -> RunbookStep:
-    """Apply `change` to every line of a step; see `_in_code`."""
+def _change_step_code(step: RunbookStep, change: Callable[[str, list[str]], str]) -> RunbookStep:
+    """Apply `change` to every line of a step; see `_change_code`."""
 
     def changed(lines: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(_in_code(line, change) for line in lines)
+        return tuple(_change_code(line, change) for line in lines)
 
     return replace(
         step,
@@ -532,15 +553,18 @@ def with_unique_parameters(steps: Sequence[RunbookStep]) -> Iterator[RunbookStep
     """Yield the steps with a parameter for each different question: `ExportFolder`, `ExportFolder2`."""
     prompts: dict[str, list[str]] = {}
     for step in steps:
-        renamed, parameters = step, []
+        renamed = step
+        parameters = []
         for parameter in step.parameters:
             known = prompts.setdefault(parameter.name, [])
-            known += [] if parameter.prompt in known else [parameter.prompt]
+            if parameter.prompt not in known:
+                known.append(parameter.prompt)
             number = known.index(parameter.prompt) + 1
-            parameters.append(replace(parameter, name=f"{parameter.name}{number if number > 1 else ''}"))
-            renamed = _renamed(renamed, parameter.name, parameters[-1].name)
+            name = parameter.name if number == 1 else f"{parameter.name}{number}"
+            parameters.append(replace(parameter, name=name))
+            renamed = _renamed(renamed, parameter.name, name)
         yield replace(renamed, parameters=tuple(parameters))
 
 
 def _renamed(step: RunbookStep, old: str, new: str) -> RunbookStep:
-    return _with_code(step, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))
+    return _change_step_code(step, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))

@@ -33,7 +33,7 @@ def interruption_sentences(runbook: Runbook, step: RunbookStep) -> list[str]:
 
 
 def _lasting(step: RunbookStep) -> Iterator[Interruption]:
-    return (each for each in step.interruptions if each.kind is not InterruptionKind.RESTARTED)
+    return (interruption for interruption in step.interruptions if interruption.kind is not InterruptionKind.RESTARTED)
 
 
 def _restoring_step(runbook: Runbook, step: RunbookStep, interruption: Interruption) -> int | None:

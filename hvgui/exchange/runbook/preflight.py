@@ -45,7 +45,9 @@ def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
         yield _check("Updater", "", "Test-Updater")
         known = quoted_list(dict.fromkeys((*_staying(cluster, cluster), *_staying(at_end, cluster))))
         yield _check("Drains", "", f"Test-Drains {known}".rstrip())
-    megabytes = sum(vm.assigned_bytes for vm in cluster.vms.values()) // MIB if is_2012(cluster) else 0
+    megabytes = 0
+    if is_2012(cluster):
+        megabytes = sum(vm.assigned_bytes for vm in cluster.vms.values()) // MIB
     yield from _with_list("VMs", "-Advice", f"Test-Roles -Megabytes {megabytes}", list(_roles(cluster)))
 
 
@@ -64,7 +66,8 @@ def _with_list(subject: str, switch: str, command: str, rows: list[str]) -> tupl
 
 
 def _nodes(cluster: Cluster) -> Iterator[str]:
-    for node in (one for one in cluster.nodes.values() if one.is_member):
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    for node in members:
         first, last = _builds(release_of(cluster, node.id))
         state = _STATES.get(node.state, "Down")
         yield f"@{{ Name = {quoted(node.name)}; State = '{state}'; Builds = {first}, {last} }}"
@@ -73,10 +76,10 @@ def _nodes(cluster: Cluster) -> Iterator[str]:
 def _builds(release: Profile) -> tuple[int, int]:
     """Return the first and the last build number of Windows that count as a release."""
     level = capabilities(release).functional_level
-    later = (first_build(one) for one in PROFILES.values() if one.functional_level > level)
+    later_builds = (first_build(profile) for profile in PROFILES.values() if profile.functional_level > level)
     # Labs of 2012 R2 also stand for 2012, and those of 2008 R2 for any service pack.
     first = first_build(capabilities(release)) if capabilities(release).features.auto_balancing else 0
-    return first, min(later, default=_ANY_LATER_BUILD + 1) - 1
+    return first, min(later_builds, default=_ANY_LATER_BUILD + 1) - 1
 
 
 def _settings(cluster: Cluster) -> Iterator[str]:
@@ -92,7 +95,8 @@ def _settings(cluster: Cluster) -> Iterator[str]:
         mode = BALANCER_MODES[cluster.auto_balancer.mode]
         yield setting("AutoBalancerMode", "(Get-Cluster).AutoBalancerMode", mode)
     if capabilities(cluster.profile).functional_level >= SETS_HOSTS:
-        name, at_once = "MaximumParallelMigrations", live_migration_default(cluster)
+        name = "MaximumParallelMigrations"
+        at_once = live_migration_default(cluster)
         yield setting(name, f"(Get-Cluster).{name}", at_once, is_known=migration.simultaneous is not None)
     threshold = checks.parameter_of(checks.VM_TYPE, "MoveTypeThreshold")
     is_known = migration.move_type_threshold is not None
@@ -113,7 +117,9 @@ def _staying(cluster: Cluster, first: Cluster) -> Iterator[str]:
     """Yield the VMs that the lab knows not to leave their nodes: their IDs, or their names if the lab made those up."""
 
     def known(vm: VmId) -> str:
-        return cluster.vms[vm].guid if first.collected and vm in first.vms else cluster.vms[vm].name
+        if first.collected and vm in first.vms:
+            return cluster.vms[vm].guid
+        return cluster.vms[vm].name
 
     for node in cluster.nodes.values():
         yield from (f"{node.name}|{known(vm)}" for vm in not_clustered(cluster, node.id))
@@ -124,6 +130,7 @@ def _staying(cluster: Cluster, first: Cluster) -> Iterator[str]:
 
 
 def _roles(cluster: Cluster) -> Iterator[str]:
-    for vm in (one for one in cluster.vms.values() if one.highly_available):
+    clustered = [vm for vm in cluster.vms.values() if vm.highly_available]
+    for vm in clustered:
         priority = f"; Priority = {int(vm.priority)}" if is_2012(cluster) else ""
         yield f"@{{ Role = {quoted(vm.role_name)}; Node = {quoted(node_name(cluster, vm.owner))}{priority} }}"

@@ -102,9 +102,10 @@ def _note_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[st
 def _roles_have_their_names(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | failover_policy.SetGroupSet, cluster: Cluster
 ) -> Iterator[str]:
-    """Their cmdlets only take the names of roles."""
-    for vm in (cluster.vms[vm] for vm in request.vms or () if vm in cluster.vms):
-        if vm.highly_available:
+    """Check the names of the roles, because the cmdlets of rules and sets can't find a role by its ID."""
+    for vm_id in request.vms or ():
+        vm = cluster.vms.get(vm_id)
+        if vm is not None and vm.highly_available:
             yield value_is(f"The role of {vm.name}", f"({get_role(cluster, vm.id)}).Name", vm.role_name)
 
 
@@ -189,7 +190,7 @@ def _volume_is_larger(request: ExtendVolume | ExtendLun, before: Cluster, _after
 
 @RESULTS.register(pool.AddDrives, AddNode)
 def _has_new_drives(request: pool.AddDrives | AddNode, before: Cluster, after: Cluster) -> Iterator[str]:
-    """The pool claims drives in the background."""
+    """Wait for the new drives, which the pool claims in the background."""
     nodes = (request.node,) if isinstance(request, AddNode) else request.chosen_nodes(before)
     for node in (node for node in nodes if node in after.pool.nodes):
         name = node_name(before, node)
@@ -233,18 +234,20 @@ def _functional_level(_request: Request, _before: Cluster, after: Cluster) -> It
     yield value_is("The functional level", "(Get-Cluster).ClusterFunctionalLevel", after.profile.functional_level)
 
 
+def _rule_named(cluster: Cluster, name: str) -> AffinityRule | None:
+    return next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
+
+
 @RESULTS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, affinity.RemoveAffinityRule)
-def _rule(
+def _affinity_rule_results(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | affinity.RemoveAffinityRule,
     before: Cluster,
     after: Cluster,
 ) -> Iterator[str]:
     name = request.name
     lookup = f"Get-ClusterAffinityRule | {where_name_is(name)}"
-    old, new = (
-        next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
-        for cluster in (before, after)
-    )
+    old = _rule_named(before, name)
+    new = _rule_named(after, name)
     yield count_is(f"rules named {name}", lookup, int(new is not None))
     vms = dict.fromkeys(vm for rule in (old, new) if rule is not None for vm in rule.vms)
 
@@ -266,12 +269,13 @@ def _rule(
 
 
 @RESULTS.register(failover_policy.SetGroupSet, failover_policy.RemoveGroupSet)
-def _group_set(
+def _group_set_results(
     request: failover_policy.SetGroupSet | failover_policy.RemoveGroupSet, before: Cluster, after: Cluster
 ) -> Iterator[str]:
     name = request.name
     lookup = f"Get-ClusterGroupSet | {where_name_is(name)}"
-    old, new = before.group_sets.named(name), after.group_sets.named(name)
+    old = before.group_sets.named(name)
+    new = after.group_sets.named(name)
     yield count_is(f"sets named {name}", lookup, int(new is not None))
     both = [group_set for group_set in (old, new) if group_set is not None]
 
@@ -290,7 +294,11 @@ def _group_set(
         yield value_is("IsGlobal", f"([bool] ({lookup}).IsGlobal)", wanted.is_global)
 
     yield from new_lines(lines(old), lines(new))
-    for other in (other for other in after.group_sets.sets if new is not None and other is not new):
+    if new is None:
+        return
+    for other in after.group_sets.sets:
+        if other is new:
+            continue
         names = f"(Get-ClusterGroupSet | {where_name_is(other.name)}).GroupNames"
         shared = f"{names} | Where-Object {{ ({lookup}).GroupNames -contains $_ }}"
         yield count_is(f"its roles in {other.name}", shared, 0)
@@ -305,18 +313,19 @@ def _switch_results(
     names = [name for name in (getattr(request, "switch", None), getattr(request, "name", None)) if name]
     for node in (member.id for member in after.nodes.values() if member.has_power):
         for name in dict.fromkeys(names):
-            yield from new_lines(_switch(before, name, node), _switch(after, name, node))
+            yield from new_lines(_switch_checks(before, name, node), _switch_checks(after, name, node))
 
 
 @RESULTS.register(switches.SetSwitch)
 def _has_other_adapters(request: switches.SetSwitch, before: Cluster, after: Cluster) -> Iterator[str]:
     if is_2012(after) and _is_rebound(request, before):
-        what = quoted(f"the adapters of {request.switch}")
-        yield f"Assert-Changed {what} {_bound_adapters(after, request.name or request.switch)}"
+        subject = quoted(f"the adapters of {request.switch}")
+        yield f"Assert-Changed {subject} {_bound_adapters(after, request.name or request.switch)}"
 
 
-def _switch(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
-    switch, host = switch_named(cluster, name), node_name(cluster, node)
+def _switch_checks(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
+    switch = switch_named(cluster, name)
+    host = node_name(cluster, node)
     lookup = switches.get_switch(name, quoted(host))
     yield count_is(f"switches {name} on {host}", lookup, int(switch is not None and switch.is_on(node)))
     if switch is not None and switch.is_on(node):
@@ -330,8 +339,10 @@ def _switch(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
 
 def _is_rebound(request: switches.SetSwitch, cluster: Cluster) -> bool:
     old = switch_named(cluster, request.switch)
-    new = None if old is None else request.made(old)
-    if old is None or new is None or new.kind is not SwitchKind.EXTERNAL:
+    if old is None:
+        return False
+    new = request.made(old)
+    if new.kind is not SwitchKind.EXTERNAL:
         return False
     return (old.network, old.team) != (new.network, new.team)
 
@@ -345,7 +356,7 @@ def _bound_adapters(cluster: Cluster, name: str) -> str:
 
 
 @RESULTS.register(shared_volumes.VolumeRequest)
-def _volume(request: shared_volumes.VolumeRequest, before: Cluster, after: Cluster) -> Iterator[str]:
+def _volume_results(request: shared_volumes.VolumeRequest, before: Cluster, after: Cluster) -> Iterator[str]:
     if before.volumes[request.volume].share:
         return
     name = request.names(before)["resource"]
@@ -370,18 +381,23 @@ def _volume(request: shared_volumes.VolumeRequest, before: Cluster, after: Clust
 
 @RESULTS.register(shared_volumes.LeaveRequest)
 def _users_are_saved(request: shared_volumes.LeaveRequest, before: Cluster, _after: Cluster) -> Iterator[str]:
-    saved = () if before.volumes[request.volume].share else shared_volumes.users_of(before, request.volume)
-    yield from (vm_is(before, vm, "Offline") for vm in saved if before.vms[vm].highly_available)
+    if before.volumes[request.volume].share:
+        return
+    for vm in shared_volumes.users_of(before, request.volume):
+        if before.vms[vm].highly_available:
+            yield vm_is(before, vm, "Offline")
 
 
 @RESULTS.register(SetQuorum)
-def _quorum(request: SetQuorum, _before: Cluster, after: Cluster) -> Iterator[str]:
-    model, witness = request.quorum_model, "(Get-ClusterQuorum).QuorumResource"
+def _quorum_results(request: SetQuorum, _before: Cluster, after: Cluster) -> Iterator[str]:
+    model = request.quorum_model
+    witness = "(Get-ClusterQuorum).QuorumResource"
     if model.needs_disk:
-        disks = [lun.name for lun in after.luns.values() if lun.use is LunUse.WITNESS]
-        yield value_is(
-            "The witness", witness, disks if request.lun is None else [lun_name(after, request.lun)], "-OneOf"
-        )
+        if request.lun is None:
+            disks = [lun.name for lun in after.luns.values() if lun.use is LunUse.WITNESS]
+        else:
+            disks = [lun_name(after, request.lun)]
+        yield value_is("The witness", witness, disks, "-OneOf")
         is_alone = "(\"$((Get-ClusterQuorum).QuorumType)\" -eq 'DiskOnly')"
         yield value_is("Disk Only", is_alone, model is QuorumModel.DISK_ONLY)
     elif model is QuorumModel.NODE_AND_SHARE:
@@ -402,11 +418,13 @@ def _migration_settings(request: settings.SetMigrationSettings, _before: Cluster
         limit = settings.smb_limit_of(cluster, node.id, request.smb_limit_share)
         if limit is not None:
             limits = f"Get-SmbBandwidthLimit -CimSession {quoted(node.name)}"
-            own = each_of(f"{limits} | Where-Object {{ $_.Category -eq 'LiveMigration' }}", "$_.BytesPerSecond")
-            yield value_is(f"The SMB limit of {node.name}", own, limit or "")
+            migration_limit = each_of(
+                f"{limits} | Where-Object {{ $_.Category -eq 'LiveMigration' }}", "$_.BytesPerSecond"
+            )
+            yield value_is(f"The SMB limit of {node.name}", migration_limit, limit or "")
     if request.move_type_threshold is not None:
         yield value_is("MoveTypeThreshold", parameter_of(VM_TYPE, "MoveTypeThreshold"), request.move_type_threshold)
     if request.networks is not None:
-        ids = each_of(f"{parameter_of(VM_TYPE, 'MigrationNetworkOrder')} -split ';'", "$id = $_; {0}")
-        names = ids.replace("{0}", "Get-ClusterNetwork | Where-Object { $_.Id -eq $id }")
+        network_of_id = "$id = $_; Get-ClusterNetwork | Where-Object { $_.Id -eq $id }"
+        names = each_of(f"{parameter_of(VM_TYPE, 'MigrationNetworkOrder')} -split ';'", network_of_id)
         yield value_is("The list of networks", names, [cluster.networks[network].name for network in request.networks])

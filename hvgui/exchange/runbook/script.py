@@ -95,15 +95,15 @@ def _library(file: str) -> str:
 
 
 def step_forecast_text(forecast: StepForecast) -> str:
-    """`2 min 5 s, blackouts of up to 0.3 s, 4 connections lost`."""
-    words = [forecast.duration]
+    """Return a forecast in words: `2 min 5 s, blackouts of up to 0.3 s, 4 connections lost`."""
+    parts = [forecast.duration]
     if len(forecast.moves) > 1:
-        words.append(f"{len(forecast.moves)} VMs move")
+        parts.append(f"{len(forecast.moves)} VMs move")
     if forecast.interruption_seconds:
-        words.append(f"blackouts of up to {forecast.interruption}")
+        parts.append(f"blackouts of up to {forecast.interruption}")
     if forecast.connections_lost:
-        words.append(f"{forecast.connections_lost} connections lost")
-    return ", ".join(words)
+        parts.append(f"{forecast.connections_lost} connections lost")
+    return ", ".join(parts)
 
 
 def _forecast_text(step: RunbookStep) -> str:
@@ -120,58 +120,71 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield "<#"
     yield ".SYNOPSIS"
     how = "planned" if runbook.window else "rehearsed"
-    title = "" if runbook.title == runbook.cluster else f"{_said(runbook.title)}: "
-    yield f"{title}{runbook.length} on {_said(runbook.cluster)}, as {how} in hvgui."
+    title = "" if runbook.title == runbook.cluster else f"{_help_text(runbook.title)}: "
+    yield f"{title}{runbook.length} on {_help_text(runbook.cluster)}, as {how} in hvgui."
     yield ""
     yield ".DESCRIPTION"
-    yield f"Cluster    {_said(runbook.cluster)}, Windows Server {_said(runbook.platform)}"
-    yield f"{runbook.origin:<11}{_said(runbook.rehearsed)}, {_said(runbook.lab)}"
-    yield f"Inventory  {_said(runbook.inventory) or 'none (the lab started without an inventory)'}"
+    yield f"Cluster    {_help_text(runbook.cluster)}, Windows Server {_help_text(runbook.platform)}"
+    yield f"{runbook.origin:<11}{_help_text(runbook.rehearsed)}, {_help_text(runbook.lab)}"
+    yield f"Inventory  {_help_text(runbook.inventory) or 'none (the lab started without an inventory)'}"
     yield f"Forecast   {runbook.duration} in total"
     yield ""
-    yield from (*map(_said, runbook.notes), "") if runbook.notes else ()
+    if runbook.notes:
+        yield from map(_help_text, runbook.notes)
+        yield ""
     width = max((len(step.title) for step in runbook.steps), default=0)
     for step in runbook.steps:
-        yield f"{step.number:3}  {_said(step.title).ljust(min(width, 60))}  {step.duration}{_begin_by(step)}"
+        yield f"{step.number:3}  {_help_text(step.title).ljust(min(width, 60))}  {step.duration}{_begin_by(step)}"
     yield f"{runbook.last_number:3}  {FINAL_TITLE}"
     for remark in dict.fromkeys(remark for step in runbook.steps for remark in step.remarks):
-        yield f"Note: {_said(remark)}"
+        yield f"Note: {_help_text(remark)}"
     for step in runbook.steps:
         for sentence in interruption_sentences(runbook, step):
-            yield f"Interruption: {_said(sentence)}"
+            yield f"Interruption: {_help_text(sentence)}"
     for sentence in by_hand_sentences(runbook):
-        yield f"By hand: {_said(sentence)}"
+        yield f"By hand: {_help_text(sentence)}"
     for sentence in dependency_sentences(runbook):
-        yield f"Order: {_said(sentence)}"
+        yield f"Order: {_help_text(sentence)}"
     for sentence in runbook.left_out:
-        yield f"Left out: {_said(sentence)}"
+        yield f"Left out: {_help_text(sentence)}"
     yield ""
     yield "Before the first step, a preflight compares the cluster with the lab and lists every problem."
     yield "Each step checks its prerequisites and verifies its result. The script stops if a check fails."
     yield "Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools."
     yield "On a node, use Run as administrator. Under application control, start it by its path instead of with -File."
-    for one in _asked(runbook):
-        yield f"It requires -{one.name}: {_said(one.prompt)}"
+    for parameter in _required_parameters(runbook):
+        yield f"It requires -{parameter.name}: {_help_text(parameter.prompt)}"
     has_work = any(line.startswith(WORK) for step in runbook.steps for line in step.run)
-    yield from ("", _WORK_HELP) * has_work
-    yield from ("", _IGNORE_HELP)
-    work = ("-Work update.ps1", "runs your script for each drained node of a maintenance, to install its updates")
-    for option, what in (
-        ("-WhatIf", "runs the preflight, shows the steps and changes nothing"),
-        ("-Confirm", "asks before each step"),
-        *(work,) * has_work,
-        ("-From 4", "starts at step 4"),
-    ):
+    if has_work:
         yield ""
-        yield ".EXAMPLE"
-        yield f"powershell -ExecutionPolicy Bypass -File {_as_argument(name)} {option}"
-        yield f"This {what}."
+        yield _WORK_HELP
+    yield ""
+    yield _IGNORE_HELP
+    yield from _examples(name, has_work=has_work)
     yield "#>"
 
 
+def _examples(file_name: str, *, has_work: bool) -> Iterator[str]:
+    effects = {
+        "-WhatIf": "runs the preflight, shows the steps and changes nothing",
+        "-Confirm": "asks before each step",
+    }
+    if has_work:
+        effects["-Work update.ps1"] = "runs your script for each drained node of a maintenance, to install its updates"
+    effects["-From 4"] = "starts at step 4"
+    for option, effect in effects.items():
+        yield ""
+        yield ".EXAMPLE"
+        yield f"powershell -ExecutionPolicy Bypass -File {_as_argument(file_name)} {option}"
+        yield f"This {effect}."
+
+
 def _as_argument(file_name: str) -> str:
-    """Double quotes work both in PowerShell and at the command prompt, but only single ones keep a $ as text."""
-    name = _said(file_name)
+    """Quote a file name if it needs that.
+
+    Double quotes work both in PowerShell and at the command prompt, but only single ones keep a $ as text.
+    """
+    name = _help_text(file_name)
     if re.fullmatch(r"[\w.-]+", name):
         return name
     if re.fullmatch(r"[\w. ()-]+", name):
@@ -183,19 +196,20 @@ def _begin_by(step: RunbookStep) -> str:
     return f", begin by {step.begin_by}" if step.begin_by else ""
 
 
-def _said(text: str) -> str:
+def _help_text(text: str) -> str:
+    """Return a text that can't end the comment that it's in."""
     return one_line(text).replace("#>", "# >")
 
 
-def _asked(runbook: Runbook) -> Iterable[Parameter]:
-    return dict.fromkeys(one for step in runbook.steps for one in step.parameters)
+def _required_parameters(runbook: Runbook) -> Iterable[Parameter]:
+    return dict.fromkeys(parameter for step in runbook.steps for parameter in step.parameters)
 
 
 def _parameters(runbook: Runbook) -> Iterator[str]:
     yield "[CmdletBinding(SupportsShouldProcess = $true)]"
     yield "param("
-    for one in _asked(runbook):
-        yield f"    [Parameter(Mandatory = $true, HelpMessage = {one.prompt})] [string] ${one.name},"
+    for parameter in _required_parameters(runbook):
+        yield f"    [Parameter(Mandatory = $true, HelpMessage = {parameter.prompt})] [string] ${parameter.name},"
     yield "    [int] $From = 1,"
     yield "    $Work,"
     yield "    [string[]] $Ignore = @(),"
@@ -256,16 +270,27 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
         ("LeftBehind", step.left_behind),
     )
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
-    end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
-    end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}" if step.begin_by else ""
-    end += " -TakesNodeOut" if step.takes_node_out else ""
+    if step.phase is not None:
+        end += f" -Phase {quoted(step.phase.value)}"
+    if step.begin_by:
+        end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}"
+    if step.takes_node_out:
+        end += " -TakesNodeOut"
     if step.depends_on:
         end += f" -DependsOn {', '.join(str(needed.number) for needed in step.depends_on)}"
     if step.stops_vms:
         end += " -StopsVMs"
-    lists = {"Nodes": step.nodes, "Hosts": step.hosts, "Outside": step.outside, "TakesDown": step.takes_down}
-    for name, texts in (*lists.items(), ("Drains", step.drains), ("Warnings", step.warnings)):
-        end += f" -{name} {quoted_list(texts)}" if texts else ""
+    lists = {
+        "Nodes": step.nodes,
+        "Hosts": step.hosts,
+        "Outside": step.outside,
+        "TakesDown": step.takes_down,
+        "Drains": step.drains,
+        "Warnings": step.warnings,
+    }
+    for name, texts in lists.items():
+        if texts:
+            end += f" -{name} {quoted_list(texts)}"
     yield from _call(head, blocks, end)
 
 

@@ -39,6 +39,9 @@ def role_ids(cluster: Cluster, vms: Iterable[VmId | None]) -> dict[str, str]:
 
 def arc_warnings(cluster: Cluster, requests: Iterable[Request]) -> tuple[str, ...]:
     """Return what Azure Local says against these requests for VMs that Azure Arc manages."""
-    of_vms = ((request, cluster.vms.get(getattr(request, "vm", VmId(-1)))) for request in requests)
-    found = (arc_problems(cluster, vm, request.arc_limit(vm)) for request, vm in of_vms if vm is not None)
-    return tuple(str(problem) for problems in found for problem in problems)
+    warnings: list[str] = []
+    for request in requests:
+        vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
+        if vm is not None:
+            warnings += map(str, arc_problems(cluster, vm, request.arc_limit(vm)))
+    return tuple(warnings)

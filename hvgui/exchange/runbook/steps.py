@@ -182,7 +182,9 @@ def why_no_step(request: Request) -> str:
         return "this action exists only in the simulation."
     if isinstance(request, MergeSnapshots):
         return "no cmdlet does this. Hyper-V tries again when the VM is shut down."
-    return "this only corrects what the lab knows." if isinstance(request, _CORRECTIONS) else ""
+    if isinstance(request, _CORRECTIONS):
+        return "this only corrects what the lab knows."
+    return ""
 
 
 def step_of(
@@ -201,7 +203,7 @@ def step_of(
     text = _commands(request, cluster, now_ns, is_placed=is_placed)
     run = unattended_commands(text)
     before = (
-        *_before(request, cluster, is_placed=is_placed),
+        *_states_before(request, cluster, is_placed=is_placed),
         *request_checks.preconditions(request, cluster),
         *guards_of(request, cluster),
     )
@@ -268,8 +270,10 @@ def _commands(request: Request, cluster: Cluster, now_ns: int, *, is_placed: boo
         text = comment(f"Run this on that node only if the cluster has lost quorum: {text}")
     if isinstance(request, ShutDownCluster | StartCluster):
         # The script queries the cluster before and after every command, and a stopped cluster doesn't respond.
-        text = steps(comment("Run this in another window:"), *(comment(one.lstrip("# ")) for one in commands_of(text)))
-    vm = _clustered(request, cluster)
+        text = steps(
+            comment("Run this in another window:"), *(comment(command.lstrip("# ")) for command in commands_of(text))
+        )
+    vm = _clustered_vm(request, cluster)
     if vm is not None and not is_placed:
         text = wherever_it_is(cluster, vm.id, text)
     if vm is not None and not is_placed and isinstance(request, LiveMigrate | QuickMigrate):
@@ -286,24 +290,26 @@ def with_result_checks(
 
     `vm` is the VM that it affects or created.
     """
-    found, needs = list(request_checks.cluster_result_checks(request, before, after)), step.before
+    results = list(request_checks.cluster_result_checks(request, before, after))
+    preconditions = step.before
     if vm is not None:
         old = before.vms.get(vm)
-        found += vm_checks.vm_result_checks(request, old, before, vm, after)
+        results += vm_checks.vm_result_checks(request, old, before, vm, after)
         if vm in after.vms and (old is None or old.name.casefold() != after.vms[vm].name.casefold()):
-            needs = (*needs, *vm_checks.name_is_free(before, after.vms[vm].name))
+            preconditions = (*preconditions, *vm_checks.name_is_free(before, after.vms[vm].name))
     vms = (vm, *(getattr(request, "vms", None) or ()))
     ids = role_ids(before, vms) | role_ids(after, vms)
-    return with_roles_by_id(replace(step, before=needs, after=(*step.after, *found)), ids)
+    return with_roles_by_id(replace(step, before=preconditions, after=(*step.after, *results)), ids)
 
 
 def with_forecast(step: RunbookStep, forecast: StepForecast) -> RunbookStep:
     """Return the step with its forecast. VMs move back while it waits, so it waits three times as long as that."""
     forecast = replace(forecast, seconds=max(forecast.seconds, step.forecast.seconds))
-    minutes = (
-        math.ceil(max(3.0 * forecast.seconds, forecast.slow_seconds) / 60.0) if step.phase is NightStep.MOVE_BACK else 0
-    )
-    return replace(step, forecast=forecast, patience_minutes=max(step.patience_minutes, minutes))
+    patience_minutes = step.patience_minutes
+    if step.phase is NightStep.MOVE_BACK:
+        wait_seconds = max(3.0 * forecast.seconds, forecast.slow_seconds)
+        patience_minutes = max(patience_minutes, math.ceil(wait_seconds / 60.0))
+    return replace(step, forecast=forecast, patience_minutes=patience_minutes)
 
 
 def _on_chosen_cluster(cluster: Cluster, text: str) -> str:
@@ -311,16 +317,17 @@ def _on_chosen_cluster(cluster: Cluster, text: str) -> str:
     return text.replace(cim_session(cluster), "-CimSession $Cluster")
 
 
-def _clustered(request: Request, cluster: Cluster) -> VirtualMachine | None:
-    """The VM that a request is about, if the cluster has a role for it."""
-    found: VmId | None = getattr(request, "vm", None)
-    vm = None if found is None else cluster.vms.get(found)
-    return vm if vm is not None and vm.highly_available else None
+def _clustered_vm(request: Request, cluster: Cluster) -> VirtualMachine | None:
+    """Return the VM that a request is about, if the cluster has a role for it."""
+    vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
+    if vm is None or not vm.highly_available:
+        return None
+    return vm
 
 
-def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[str]:
+def _states_before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[str]:
     """Return the conditions that must hold before a request."""
-    vm = _clustered(request, cluster)
+    vm = _clustered_vm(request, cluster)
     if vm is not None:
         yield checks.vm_is(cluster, vm.id, on=vm.owner if is_placed else None)
     yield from _STATES_BEFORE.of(request, cluster, is_placed)
@@ -328,7 +335,7 @@ def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[
 
 @_STATES_BEFORE.register(LiveMigrate, QuickMigrate, MoveVm)
 def _target_is_ready(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Cluster, _is_placed: bool) -> Iterator[str]:
-    if (vm := _clustered(request, cluster)) is not None:
+    if (vm := _clustered_vm(request, cluster)) is not None:
         yield checks.node_is(cluster, request.to, "Up")
         if vm.state.holds_memory:
             yield checks.has_memory(cluster, request.to, vm.assigned_bytes)
@@ -337,7 +344,7 @@ def _target_is_ready(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Clus
 
 @_STATES_BEFORE.register(StartVm)
 def _node_has_memory(request: StartVm, cluster: Cluster, is_placed: bool) -> Iterator[str]:
-    if is_placed and (vm := _clustered(request, cluster)) is not None:
+    if is_placed and (vm := _clustered_vm(request, cluster)) is not None:
         yield checks.has_memory(cluster, vm.owner, vm.memory.settings.startup_bytes)
 
 
@@ -367,15 +374,16 @@ def _is_member(cluster: Cluster, node: NodeId) -> bool:
 
 @_STATES_AFTER.register(LiveMigrate, QuickMigrate, MoveVm)
 def _role_has_moved(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Cluster) -> Iterator[str]:
-    if (vm := _clustered(request, cluster)) is not None:
+    if (vm := _clustered_vm(request, cluster)) is not None:
         starts = isinstance(request, MoveVm) and request.then_start
         yield checks.vm_is(cluster, vm.id, "Online" if starts else "", request.to)
 
 
 @_STATES_AFTER.register(*_ENDS_ONLINE, *_ENDS_OFFLINE)
 def _role_has_state(request: VmRequest | ResizeVm | RestartWithMemory, cluster: Cluster) -> Iterator[str]:
-    if (vm := _clustered(request, cluster)) is not None:
-        yield checks.vm_is(cluster, vm.id, "Online" if isinstance(request, _ENDS_ONLINE) else "Offline")
+    if (vm := _clustered_vm(request, cluster)) is not None:
+        state = "Online" if isinstance(request, _ENDS_ONLINE) else "Offline"
+        yield checks.vm_is(cluster, vm.id, state)
 
 
 @_STATES_AFTER.register(PauseNode)

@@ -94,19 +94,24 @@ class RealNight(msgspec.Struct, frozen=True):
 
     def rows(self) -> list[tuple[str, ...]]:
         """Return the cells under `NIGHT_COLUMNS`."""
-        return [_row(one) for one in self.phases]
+        return [_row(phase) for phase in self.phases]
 
 
-def _row(one: RealPhase) -> tuple[str, ...]:
-    forecast = "" if one.forecast_seconds is None else format_seconds(one.forecast_seconds)
-    head = (one.node, NightStep(one.phase).title, forecast)
-    if one.seconds is None:
-        return (*head, "unknown" if one.result == "done earlier" else one.result, "")
-    more = 0 if one.forecast_seconds is None else round(one.seconds - one.forecast_seconds)
-    return (*head, _whole(one.seconds), f"{'+' if more > 0 else '-'}{_whole(abs(more))}" if more else "")
+def _row(phase: RealPhase) -> tuple[str, ...]:
+    forecast = "" if phase.forecast_seconds is None else format_seconds(phase.forecast_seconds)
+    head = (phase.node, NightStep(phase.phase).title, forecast)
+    if phase.seconds is None:
+        return (*head, "unknown" if phase.result == "done earlier" else phase.result, "")
+    difference = ""
+    if phase.forecast_seconds is not None:
+        extra_seconds = round(phase.seconds - phase.forecast_seconds)
+        if extra_seconds:
+            sign = "+" if extra_seconds > 0 else "-"
+            difference = f"{sign}{_format_whole_seconds(abs(extra_seconds))}"
+    return (*head, _format_whole_seconds(phase.seconds), difference)
 
 
-def _whole(seconds: float) -> str:
+def _format_whole_seconds(seconds: float) -> str:
     """Format a time of a transcript, which has whole seconds."""
     return f"{seconds:.0f} s" if seconds < 60 else format_seconds(seconds)
 
@@ -114,7 +119,7 @@ def _whole(seconds: float) -> str:
 # Reading
 
 
-class _NotedStep(msgspec.Struct):
+class _LoggedStep(msgspec.Struct):
     """What a transcript says about a step. If it was repeated, the last attempt counts."""
 
     number: int
@@ -144,8 +149,10 @@ class _Transcript:
             raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
 
     def _clear(self) -> None:
-        self.steps: dict[int, _NotedStep] = {}
-        self.cluster, self.has_forecasts, self.is_finished = "", False, False
+        self.steps: dict[int, _LoggedStep] = {}
+        self.cluster = ""
+        self.has_forecasts = False
+        self.is_finished = False
         self.began: datetime | None = None
         self.seconds = 0.0
         """From the first step until the last entry."""
@@ -155,61 +162,77 @@ class _Transcript:
         if run := _RUN.fullmatch(entry):
             if run[1] == "starts":
                 self._clear()
-            self.cluster, self.is_finished = one_line(run[2]), False
+            self.cluster = one_line(run[2])
+            self.is_finished = False
         elif forecast := _FORECAST.fullmatch(entry):
-            step = self.steps.setdefault(int(forecast[1]), _NotedStep(int(forecast[1])))
-            step.title, step.forecast_seconds, self.has_forecasts = one_line(forecast[5]), float(forecast[2]), True
-            step.phase = next((one for one in NightStep if one.value == forecast[3]), None)
+            step = self.steps.setdefault(int(forecast[1]), _LoggedStep(int(forecast[1])))
+            step.title = one_line(forecast[5])
+            step.forecast_seconds = float(forecast[2])
+            self.has_forecasts = True
+            step.phase = next((phase for phase in NightStep if phase.value == forecast[3]), None)
             step.nodes = tuple(one_line(forecast[4]).split(", ")) if forecast[4] else ()
-        elif found := _STEP.fullmatch(entry):
+        elif match := _STEP.fullmatch(entry):
             if self.is_finished:  # a runbook of an earlier release doesn't say that it starts
                 self._clear()
-            step = self.steps.setdefault(int(found[1]), _NotedStep(int(found[1])))
-            self._note(step, moment, found[2], float(found[3] or 0), one_line(found[4]))
+            step = self.steps.setdefault(int(match[1]), _LoggedStep(int(match[1])))
+            self._apply_entry(step, moment, match[2], float(match[3] or 0), one_line(match[4]))
         elif entry.startswith(("The runbook is done", "The runbook finished")):
             self.is_finished = True
         elif entry.startswith("Nothing was run: "):
             self.refusal = one_line(entry.removeprefix("Nothing was run: "))
 
-    def _note(self, step: _NotedStep, moment: datetime | None, what: str, seconds: float, text: str) -> None:
-        if what.startswith("worked"):
+    def _apply_entry(self, step: _LoggedStep, moment: datetime | None, verb: str, seconds: float, text: str) -> None:
+        if verb.startswith("worked"):
             step.work_seconds = seconds
-        elif what.startswith("done"):
+        elif verb.startswith("done"):
             # The script's own measure is right even if the clocks change in that night.
-            step.result, step.seconds, step.title = "done", seconds, step.title or text
+            step.result = "done"
+            step.seconds = seconds
+            step.title = step.title or text
             step.start_seconds = self.seconds
-            self.began, self._last, self.seconds = self.began or moment, moment, self.seconds + seconds
+            self.began = self.began or moment
+            self._last = moment
+            self.seconds += seconds
         else:
             if moment is not None and self._last is not None:
                 self.seconds += max(0.0, (moment - self._last).total_seconds())
-            self.began, self._last = self.began or moment, moment
-            if what == "begins":
+            self.began = self.began or moment
+            self._last = moment
+            if verb == "begins":
                 _begin(step, text, self.seconds)
-            elif what == "failed":
-                step.result, step.message = "failed", text
-            elif what == "was left out" or step.result != "done":
-                step.result, step.seconds, step.message = what.removeprefix("was "), None, ""
+            elif verb == "failed":
+                step.result = "failed"
+                step.message = text
+            elif verb == "was left out" or step.result != "done":
+                step.result = verb.removeprefix("was ")
+                step.seconds = None
+                step.message = ""
                 step.title = step.title or text
 
-    def in_order(self) -> list[_NotedStep]:
+    def in_order(self) -> list[_LoggedStep]:
         return [self.steps[number] for number in sorted(self.steps)]
 
 
-def _begin(step: _NotedStep, text: str, start_seconds: float) -> None:
-    step.result, step.message, step.start_seconds = "not finished", "", start_seconds
-    step.seconds, step.work_seconds = None, None
+def _begin(step: _LoggedStep, text: str, start_seconds: float) -> None:
+    step.result = "not finished"
+    step.message = ""
+    step.start_seconds = start_seconds
+    step.seconds = None
+    step.work_seconds = None
     step.attempts += 1
     if step.forecast_seconds is not None:
         return
-    title, has_forecast, words = text.rpartition(" (forecast: ")
+    title, has_forecast, forecast_text = text.rpartition(" (forecast: ")
     step.title = title if has_forecast else text
-    duration = words.partition(",")[0] if has_forecast else ""
+    duration = forecast_text.partition(",")[0] if has_forecast else ""
     if parts := _IN_WORDS.findall(duration):
-        is_instant = duration.startswith("under")
-        step.forecast_seconds = 0.0 if is_instant else sum(float(one) * _UNIT_SECONDS[unit] for one, unit in parts)
+        step.forecast_seconds = sum(float(amount) * _UNIT_SECONDS[unit] for amount, unit in parts)
+        if duration.startswith("under"):
+            step.forecast_seconds = 0.0
     for pattern, phase in _TITLES:
-        if found := pattern.fullmatch(step.title):
-            step.phase, step.nodes = phase, tuple(re.split(", | and ", found[found.lastindex or 1]))
+        if match := pattern.fullmatch(step.title):
+            step.phase = phase
+            step.nodes = tuple(re.split(", | and ", match[match.lastindex or 1]))
             return
 
 
@@ -255,23 +278,23 @@ def compare_transcript(runbook: Runbook | None, transcript: str) -> tuple[Compar
 
     The runbook only adds the steps that an old transcript lacks, and only if it's the one that was run.
     """
-    read = _Transcript(transcript)
-    planned = {step.number: (step.title, step.forecast_seconds or 0.0) for step in read.in_order()}
-    if runbook is not None and not read.has_forecasts:
-        own = {step.number: (one_line(step.title), step.forecast.seconds) for step in runbook.steps}
-        own[runbook.last_number] = (FINAL_TITLE, 0.0)
-        begun = (step for step in read.steps.values() if step.attempts)
-        if all(step.number in own and own[step.number][0] == step.title for step in begun):
-            planned = own
-    return tuple(
-        ComparedStep(number, title, forecast_seconds, step.seconds, step.result, step.message)
-        for number, (title, forecast_seconds) in planned.items()
-        for step in [read.steps.get(number, _NotedStep(number))]
-    )
+    parsed = _Transcript(transcript)
+    planned = {step.number: (step.title, step.forecast_seconds or 0.0) for step in parsed.in_order()}
+    if runbook is not None and not parsed.has_forecasts:
+        in_runbook = {step.number: (one_line(step.title), step.forecast.seconds) for step in runbook.steps}
+        in_runbook[runbook.last_number] = (FINAL_TITLE, 0.0)
+        begun = (step for step in parsed.steps.values() if step.attempts)
+        if all(step.number in in_runbook and in_runbook[step.number][0] == step.title for step in begun):
+            planned = in_runbook
+    rows = []
+    for number, (title, forecast_seconds) in planned.items():
+        step = parsed.steps.get(number, _LoggedStep(number))
+        rows.append(ComparedStep(number, title, forecast_seconds, step.seconds, step.result, step.message))
+    return tuple(rows)
 
 
 def total_seconds(rows: Sequence[ComparedStep]) -> tuple[float, float]:
-    """Forecast and real seconds of all steps that were done."""
+    """Return the forecast and the real seconds of all steps that were done."""
     done = [row for row in rows if row.seconds is not None]
     return sum(row.forecast_seconds for row in done), sum(row.seconds or 0.0 for row in done)
 
@@ -289,33 +312,43 @@ def read_night(path: Path, *more: Path) -> RealNight:
 
 def night_of(transcript: str) -> RealNight | None:
     """Return the maintenance in a transcript, or None if its steps are about other things. Raises TranscriptError."""
-    read = _Transcript(transcript)
-    steps = read.in_order()
-    parts: dict[str, dict[NightStep, list[_NotedStep]]] = {}
-    for step in (part for one in steps for part in _with_work_apart(one)):
-        if step.phase is not None:
-            for node in step.nodes:
-                parts.setdefault(node, {}).setdefault(step.phase, []).append(step)
-    if not parts:
+    parsed = _Transcript(transcript)
+    steps = parsed.in_order()
+    by_node = _steps_by_node_and_phase(steps)
+    if not by_node:
         return None
-    phases = tuple(_phase(node, phase, found) for node, own in parts.items() for phase, found in own.items())
-    install, restart = (_usual_seconds(parts.values(), phase) for phase in (NightStep.INSTALL, NightStep.RESTART))
-    is_whole = all(step.result in ("done", "done earlier") for step in steps)
-    is_complete = is_whole and steps[-1].title == FINAL_TITLE and (read.has_forecasts or steps[0].number == 1)
+    phases: list[RealPhase] = []
+    for node, by_phase in by_node.items():
+        phases += (_phase(node, phase, phase_steps) for phase, phase_steps in by_phase.items())
+    install = _usual_seconds(by_node.values(), NightStep.INSTALL)
+    restart = _usual_seconds(by_node.values(), NightStep.RESTART)
+    are_all_done = all(step.result in ("done", "done earlier") for step in steps)
+    is_complete = are_all_done and steps[-1].title == FINAL_TITLE and (parsed.has_forecasts or steps[0].number == 1)
     return RealNight(
-        cluster=read.cluster,
-        began="" if read.began is None else f"{read.began:%Y-%m-%d %H:%M}",
-        phases=phases,
+        cluster=parsed.cluster,
+        began="" if parsed.began is None else f"{parsed.began:%Y-%m-%d %H:%M}",
+        phases=tuple(phases),
         install_seconds=install,
         restart_seconds=restart,
         is_complete=is_complete,
-        summary=_summary(read, is_complete=is_complete),
-        notes=(*_events(read), *_unknown_times(phases, install, restart)),
+        summary=_summary(parsed, is_complete=is_complete),
+        notes=(*_irregularities(parsed), *_unknown_times(phases, install, restart)),
         is_upgrade=any(step.title.startswith("Install Windows Server") for step in steps),
     )
 
 
-def _with_work_apart(step: _NotedStep) -> Iterator[_NotedStep]:
+def _steps_by_node_and_phase(steps: Sequence[_LoggedStep]) -> dict[str, dict[NightStep, list[_LoggedStep]]]:
+    by_node: dict[str, dict[NightStep, list[_LoggedStep]]] = {}
+    for step in steps:
+        for part in _with_work_apart(step):
+            if part.phase is None:
+                continue
+            for node in part.nodes:
+                by_node.setdefault(node, {}).setdefault(part.phase, []).append(part)
+    return by_node
+
+
+def _with_work_apart(step: _LoggedStep) -> Iterator[_LoggedStep]:
     """Yield a step, or two for one that both installed and restarted."""
     work = step.work_seconds
     if step.phase is not NightStep.RESTART or work is None:
@@ -327,25 +360,31 @@ def _with_work_apart(step: _NotedStep) -> Iterator[_NotedStep]:
     yield replace(step, seconds=rest, start_seconds=(step.start_seconds or 0.0) + work)
 
 
-def _phase(node: str, phase: NightStep, steps: Sequence[_NotedStep]) -> RealPhase:
+def _phase(node: str, phase: NightStep, steps: Sequence[_LoggedStep]) -> RealPhase:
     result = min((step.result for step in steps), key=_WORST_FIRST.index)
     if result == "not run" and any(step.result != result for step in steps):
         result = "not finished"
     forecasts = [step.forecast_seconds for step in steps if step.forecast_seconds is not None]
     seconds = sum(step.seconds or 0.0 for step in steps) if result == "done" else None
     start = next((step.start_seconds for step in steps if step.start_seconds is not None), None)
-    return RealPhase(node, phase.value, sum(forecasts) if forecasts else None, seconds, result, start)
+    forecast_seconds = sum(forecasts) if forecasts else None
+    return RealPhase(node, phase.value, forecast_seconds, seconds, result, start)
 
 
-def _usual_seconds(nodes: Iterable[dict[NightStep, list[_NotedStep]]], phase: NightStep) -> float | None:
+def _usual_seconds(nodes: Iterable[dict[NightStep, list[_LoggedStep]]], phase: NightStep) -> float | None:
     """Return the median time of a phase. A repeated step doesn't count, since it may have found its work half done."""
-    once = (own[phase] for own in nodes if phase in own and all(step.attempts <= 1 for step in own[phase]))
-    times = [seconds for steps in once if (seconds := _phase("", phase, steps).seconds)]
+    times = []
+    for by_phase in nodes:
+        steps = by_phase.get(phase)
+        if steps is None or any(step.attempts > 1 for step in steps):
+            continue
+        if seconds := _phase("", phase, steps).seconds:
+            times.append(seconds)
     return statistics.median(times) if times else None
 
 
-def _summary(read: _Transcript, *, is_complete: bool) -> str:
-    steps = read.in_order()
+def _summary(parsed: _Transcript, *, is_complete: bool) -> str:
+    steps = parsed.in_order()
     counted = steps if is_complete else [step for step in steps if step.seconds is not None]
     forecast = format_minutes(sum(step.forecast_seconds or 0.0 for step in counted))
     worked = sum(step.seconds or 0.0 for step in counted)
@@ -353,16 +392,16 @@ def _summary(read: _Transcript, *, is_complete: bool) -> str:
         return "No step was completed."
     if not is_complete:
         return f"The completed steps took {format_minutes(worked)}; their forecast was {forecast}."
-    lost = read.seconds - worked
+    lost = parsed.seconds - worked
     breaks = f", {format_minutes(lost)} of them for interruptions" if lost >= 60.0 else ""
-    return f"The night took {format_minutes(read.seconds)}{breaks}; the forecast was {forecast}."
+    return f"The night took {format_minutes(parsed.seconds)}{breaks}; the forecast was {forecast}."
 
 
-def _events(read: _Transcript) -> Iterator[str]:
+def _irregularities(parsed: _Transcript) -> Iterator[str]:
     """Yield a sentence for each step that didn't simply run."""
-    steps = read.in_order()
+    steps = parsed.in_order()
     first = next(step for step in steps if step.result != "not run")
-    if first is not steps[0] or (first.number > 1 and not read.has_forecasts):
+    if first is not steps[0] or (first.number > 1 and not parsed.has_forecasts):
         yield f"The transcript begins with step {first.number}. Earlier steps may be in another one."
     for step in steps:
         name = f"Step {step.number} ({step.title})"
@@ -377,12 +416,12 @@ def _events(read: _Transcript) -> Iterator[str]:
         elif step.attempts > 1:
             yield f"{name} was repeated. Its time is that of the last attempt."
     last = next(step for step in reversed(steps) if step.result != "not run")
-    if last.title != FINAL_TITLE and not read.is_finished:
+    if last.title != FINAL_TITLE and not parsed.is_finished:
         yield f"The transcript ends with step {last.number}, before the end of the runbook."
 
 
 def _unknown_times(phases: Sequence[RealPhase], install: float | None, restart: float | None) -> Iterator[str]:
-    installs = [one for one in phases if one.phase == NightStep.INSTALL.value]
+    installs = [phase for phase in phases if phase.phase == NightStep.INSTALL.value]
     if install is None and not installs:
         yield "The time to install is unknown, because the runbook ran without -Work."
         if restart is not None:

@@ -107,12 +107,14 @@ def is_as_it_was_read(request: Request, before: Cluster, vm: VirtualMachine, aft
 
     A runbook doesn't make them, because its steps can be repeated.
     """
-    new, found = after.vms[vm.id], []
+    lines = []
     if isinstance(request, SetMemory):
-        found = new_lines(_memory(new), _memory(vm))
+        lines = new_lines(_memory_checks(after.vms[vm.id]), _memory_checks(vm))
     elif isinstance(request, TakeSnapshot):
-        found = _checkpoints(vm, [request.name.strip()])
-    return [f"$vm = {get_vm(before, vm.id)}{ONE}", *found] if found else []
+        lines = _checkpoint_checks(vm, [request.name.strip()])
+    if not lines:
+        return []
+    return [f"$vm = {get_vm(before, vm.id)}{ONE}", *lines]
 
 
 @VM_STATE_NEEDS.register(*_NEED_THE_FILES)
@@ -161,12 +163,12 @@ def merged_file(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
 @VM_NEEDS.register(OneSnapshot)
 def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if (checkpoint := request.found(cluster)) is not None:
-        yield from _checkpoints(vm, [checkpoint.name])
+        yield from _checkpoint_checks(vm, [checkpoint.name])
 
 
 @VM_NEEDS.register(RevertVm)
 def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    yield _base(vm)
+    yield _parent_checkpoint_check(vm)
 
 
 @VM_STATE_NEEDS.register(ApplySnapshot, RevertVm)
@@ -176,7 +178,9 @@ def _note_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) 
 
 def name_is_free(cluster: Cluster, name: str) -> tuple[str, ...]:
     """Return the checks that no VM has a name yet. Later steps find a new VM by it."""
-    return (value_is(f"The number of VMs named {name}", f"(Get-VMCount {quoted(name)})", 0),) * is_2012(cluster)
+    if not is_2012(cluster):
+        return ()
+    return (value_is(f"The number of VMs named {name}", f"(Get-VMCount {quoted(name)})", 0),)
 
 
 def vm_result_checks(
@@ -186,21 +190,32 @@ def vm_result_checks(
     new = after.vms.get(vm)
     if new is None:
         return [] if old is None else list(_is_gone(request, before, old))
-    both = (new,) if old is None else (old, new)
-    role = new_lines(_role(before, old, both) if old else (), _role(after, new, both) if old or is_2012(after) else ())
-    found = list(_state(request, after, old, new))
-    if is_2012(after) and old is None:
-        found += _as_created(request, after, new)
-    elif is_2012(after) and old is not None:
-        names = list(dict.fromkeys(checkpoint.name for checkpoint in (*shown(old.snapshots), *shown(new.snapshots))))
-        if isinstance(request, ApplySnapshot | RevertVm):
-            # The lab doesn't know the settings in a checkpoint from an inventory.
-            found += new_lines(_checkpoints(old, names), _checkpoints(new, names))
-        elif not isinstance(request, AddDisks):  # It may use another slot than the lab, and has its own checks.
-            found += new_lines(_settings(before, old, names), _settings(after, new, names))
-            found += new_lines(_discs(old, both), _discs(new, both))
-    found += VM_RESULTS.of(request, before, new)
-    return [*([vm_into_variable(after, new), *found] if found else []), *role]
+    lines = list(_state_checks(request, after, old, new))
+    role_lines: list[str] = []
+    if old is not None:
+        role_lines = new_lines(_role_checks(before, old, (old, new)), _role_checks(after, new, (old, new)))
+        if is_2012(after):
+            lines += _changed_setting_checks(request, before, old, after, new)
+    elif is_2012(after):
+        role_lines = list(_role_checks(after, new, (new,)))
+        lines += _as_created(request, after, new)
+    lines += VM_RESULTS.of(request, before, new)
+    if lines:
+        lines.insert(0, vm_into_variable(after, new))
+    return lines + role_lines
+
+
+def _changed_setting_checks(
+    request: Request, before: Cluster, old: VirtualMachine, after: Cluster, new: VirtualMachine
+) -> list[str]:
+    names = list(dict.fromkeys(checkpoint.name for checkpoint in (*shown(old.snapshots), *shown(new.snapshots))))
+    if isinstance(request, ApplySnapshot | RevertVm):
+        # The lab doesn't know the settings in a checkpoint from an inventory.
+        return new_lines(_checkpoint_checks(old, names), _checkpoint_checks(new, names))
+    if isinstance(request, AddDisks):
+        return []  # It may use another slot than the lab, and has its own checks.
+    settings = new_lines(_setting_checks(before, old, names), _setting_checks(after, new, names))
+    return settings + new_lines(_disc_checks(old, (old, new)), _disc_checks(new, (old, new)))
 
 
 @VM_RESULTS.register(DeleteSnapshot)
@@ -214,7 +229,9 @@ def _is_merged(_request: DeleteSnapshot, before: Cluster, vm: VirtualMachine) ->
 @VM_RESULTS.register(ApplySnapshot, RevertVm)
 def _has_new_disk_files(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before):
-        yield from (_base(vm), f"Assert-Changed {quoted(f'the disk files of {vm.name}')} {_DISK_FILES}")
+        yield _parent_checkpoint_check(vm)
+        subject = quoted(f"the disk files of {vm.name}")
+        yield f"Assert-Changed {subject} {_DISK_FILES}"
 
 
 @VM_RESULTS.register(RemoveDisk)
@@ -242,27 +259,40 @@ def _has_new_name(_request: Request, before: Cluster, vm: VirtualMachine) -> Ite
         yield value_is("The name of the VM", "$vm.ElementName", vm.name, "-Exact")
 
 
+def _lookup(cluster: Cluster, vm: VirtualMachine) -> str:
+    if is_2012(cluster):
+        return get_vm(cluster, vm.id)
+    return vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
+
+
 def vm_into_variable(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the command that puts a VM into `$vm`. A clustered one is searched on all nodes."""
-    lookup = get_vm(cluster, vm.id) if is_2012(cluster) else vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
-    return f"$vm = {wherever_it_is(cluster, vm.id, lookup) if vm.highly_available else lookup}{ONE}"
+    lookup = _lookup(cluster, vm)
+    if vm.highly_available:
+        lookup = wherever_it_is(cluster, vm.id, lookup)
+    return f"$vm = {lookup}{ONE}"
 
 
-def _state(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
+def _state_checks(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
     if isinstance(request, LiveMigrate | QuickMigrate | MoveVm) and new.highly_available:
-        return  # its role tells
-    state = _LEADS_TO.get(type(request), new.state if old is None or old.state is not new.state else None)
-    state = VmState.RUNNING if old is None and getattr(request, "then_start", False) else state
-    if state is not None:
-        yield from state_is(cluster, new.name, state)
+        return  # The check of its role covers that.
+    if old is None and getattr(request, "then_start", False):
+        yield from state_is(cluster, new.name, VmState.RUNNING)
+    elif type(request) in _LEADS_TO:
+        yield from state_is(cluster, new.name, _LEADS_TO[type(request)])
+    elif old is None or old.state is not new.state:
+        yield from state_is(cluster, new.name, new.state)
 
 
 def state_is(cluster: Cluster, vm_name: str, state: VmState) -> Iterator[str]:
     """Yield the check of the state of the VM in `$vm`, unless that state only lasts a moment."""
     if state in _STATES:
         name, number = _STATES[state]
-        what = f"The state of {vm_name}"
-        yield value_is(what, "$vm.State", name) if is_2012(cluster) else value_is(what, "$vm.EnabledState", number)
+        subject = f"The state of {vm_name}"
+        if is_2012(cluster):
+            yield value_is(subject, "$vm.State", name)
+        else:
+            yield value_is(subject, "$vm.EnabledState", number)
 
 
 def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
@@ -280,70 +310,69 @@ def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Itera
     """Yield the checks of a new VM. Settings that came from an export aren't checked."""
     yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
     if isinstance(request, NewVm):
-        yield from (*_processors(vm)[:1], *_memory(vm)[:1], *_discs(vm, (vm,)))
+        yield from (*_processor_checks(vm)[:1], *_memory_checks(vm)[:1], *_disc_checks(vm, (vm,)))
         if request.dynamic_memory:
-            yield from _memory(vm)[1:]
-    yield value_is(f"The switches of {vm.name}", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
+            yield from _memory_checks(vm)[1:]
+    yield value_is(
+        f"The switches of {vm.name}", _of_connected_adapters("$_.SwitchName"), _switch_names(cluster, vm), "-AnyOrder"
+    )
     if isinstance(request, ImportVm | CloneVm):
         # Whether an export has static addresses is only known for those that the copy mustn't keep.
-        asked = request.machine.adapters if isinstance(request, ImportVm) else vm.adapters
-        for number in (
-            number
-            for number, adapter in enumerate(asked)
-            if isinstance(request, CloneVm) or (adapter.static_mac and not adapter.mac)
-        ):
-            is_dynamic = f"@($vm | Get-VMNetworkAdapter)[{number}].DynamicMacAddressEnabled"
-            yield value_is(f"The dynamic MAC address of adapter {number + 1}", is_dynamic, True)
+        adapters = request.machine.adapters if isinstance(request, ImportVm) else vm.adapters
+        for number, adapter in enumerate(adapters):
+            if isinstance(request, CloneVm) or (adapter.static_mac and not adapter.mac):
+                is_dynamic = f"@($vm | Get-VMNetworkAdapter)[{number}].DynamicMacAddressEnabled"
+                yield value_is(f"The dynamic MAC address of adapter {number + 1}", is_dynamic, True)
     if getattr(request, "copies", True) and not any(disk.lun is not None for disk in vm.disks):
-        yield from _disks(vm)
+        yield from _disk_checks(vm)
         if vm.disks and vm.highly_available:
             root = home_folder(cluster, vm).rpartition("\\")[0]
             yield f"Assert-Below {quoted(f'The configuration of {vm.name}')} $vm.ConfigurationLocation {quoted(root)}"
 
 
-def _adapters(value: str) -> str:
+def _of_connected_adapters(value: str) -> str:
     return each_of("$vm | Get-VMNetworkAdapter | Where-Object { $_.SwitchName }", value)
 
 
-def _switches(cluster: Cluster, vm: VirtualMachine) -> list[str]:
+def _switch_names(cluster: Cluster, vm: VirtualMachine) -> list[str]:
     return [name for adapter in vm.adapters if (name := switch_name(cluster, adapter))]
 
 
-def _settings(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
+def _adapter_checks(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    adapters = "$vm | Get-VMNetworkAdapter"
+    yield count_is("network adapters", adapters, len(vm.adapters))
+    switches = _of_connected_adapters("$_.SwitchName")
+    yield value_is("The list of switches", switches, _switch_names(cluster, vm), "-AnyOrder")
+    vlans = each_of(adapters, "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
+    expected_vlans = [str(adapter.vlan) for adapter in vm.adapters if adapter.vlan]
+    yield value_is("The list of VLANs", vlans, expected_vlans, "-AnyOrder")
+    unprotected = f"{adapters} | Where-Object {{ -not $_.ClusterMonitored }}"
+    yield count_is("unprotected adapters", unprotected, sum(not adapter.protected for adapter in vm.adapters))
+    static = f"{adapters} | Where-Object {{ -not $_.DynamicMacAddressEnabled }}"
+    yield count_is("static MAC addresses", static, sum(adapter.static_mac for adapter in vm.adapters))
+
+
+def _setting_checks(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
     """Yield a check for every VM setting that Hyper-V reports."""
 
-    def own(name: str, expected: Expected, how: str = "") -> str:
+    def property_is(name: str, expected: Expected, how: str = "") -> str:
         return value_is(name, f"$vm.{name}", expected, how)
 
-    yield own("Name", vm.name, "-Exact")
-    yield own("Notes", vm.notes, "-Exact")
+    yield property_is("Name", vm.name, "-Exact")
+    yield property_is("Notes", vm.notes, "-Exact")
     if not vm.highly_available:
-        yield own("ComputerName", node_name(cluster, vm.owner))
-    yield from (*_processors(vm), *_memory(vm), *_disks(vm), *_checkpoints(vm, checkpoints))
+        yield property_is("ComputerName", node_name(cluster, vm.owner))
+    yield from (*_processor_checks(vm), *_memory_checks(vm), *_disk_checks(vm), *_checkpoint_checks(vm, checkpoints))
     if cluster.profile.features.rescales_dynamic_processors and vm.processor_compatibility:
         mode = "MinimumFeatureSet" if vm.minimum_features else "CommonClusterFeatureSet"
         yield value_is("CompatibilityForMigrationMode", "($vm | Get-VMProcessor).CompatibilityForMigrationMode", mode)
     yield count_is("SCSI controllers", "$vm | Get-VMScsiController", vm.scsi_controller_count)
-    yield count_is("network adapters", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
-    yield value_is("The list of switches", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
-    vlans = each_of("$vm | Get-VMNetworkAdapter", "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
-    yield value_is(
-        "The list of VLANs", vlans, [str(adapter.vlan) for adapter in vm.adapters if adapter.vlan], "-AnyOrder"
-    )
-    for what, name, count in (
-        ("unprotected adapters", "-not $_.ClusterMonitored", sum(not adapter.protected for adapter in vm.adapters)),
-        (
-            "static MAC addresses",
-            "-not $_.DynamicMacAddressEnabled",
-            sum(adapter.static_mac for adapter in vm.adapters),
-        ),
-    ):
-        yield count_is(what, f"$vm | Get-VMNetworkAdapter | Where-Object {{ {name} }}", count)
+    yield from _adapter_checks(cluster, vm)
     for service in IntegrationService:
         yield value_is(f"{service.value} enabled", f"({get_service(service)}).Enabled", service not in vm.services_off)
-    yield own("AutomaticStartAction", START_IN_POWERSHELL[vm.automatic.start])
-    yield own("AutomaticStartDelay", round(vm.automatic.delay_seconds))
-    yield own("AutomaticStopAction", STOP_IN_POWERSHELL[vm.automatic.stop])
+    yield property_is("AutomaticStartAction", START_IN_POWERSHELL[vm.automatic.start])
+    yield property_is("AutomaticStartDelay", round(vm.automatic.delay_seconds))
+    yield property_is("AutomaticStopAction", STOP_IN_POWERSHELL[vm.automatic.stop])
     order = start_order_of(vm.generation, vm.start_order)
     if vm.generation == 1:
         yield value_is("The startup order", "($vm | Get-VMBios).StartupOrder", [IN_BIOS[device] for device in order])
@@ -352,18 +381,19 @@ def _settings(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> I
         yield f"Assert-Value 'The boot order' {devices} {each_of(boot_devices(order), '$_.Id')}"
     if not is_2016(cluster):
         return
-    yield own("CheckpointType", CHECKPOINTS_IN_POWERSHELL[checkpoint_type(cluster, vm)])
-    yield own("Version", f"{vm.version or cluster.profile.vm_version:.1f}")
+    yield property_is("CheckpointType", CHECKPOINTS_IN_POWERSHELL[checkpoint_type(cluster, vm)])
+    yield property_is("Version", f"{vm.version or cluster.profile.vm_version:.1f}")
     if vm.storage_pause_seconds is not None:
         minutes = round(vm.storage_pause_seconds / 60.0)
-        yield own("AutomaticCriticalErrorAction", "Pause" if minutes else "None")
-        yield from (own("AutomaticCriticalErrorActionTimeout", minutes),) * bool(minutes)
+        yield property_is("AutomaticCriticalErrorAction", "Pause" if minutes else "None")
+        if minutes:
+            yield property_is("AutomaticCriticalErrorActionTimeout", minutes)
     kinds = Counter(device.kind for device in vm.devices)
     yield count_is("assigned devices", "Get-VMAssignableDevice -VM $vm", kinds[DeviceKind.ASSIGNED])
     yield count_is("GPU partitions", "Get-VMGpuPartitionAdapter -VM $vm", kinds[DeviceKind.PARTITION])
 
 
-def _processors(vm: VirtualMachine) -> list[str]:
+def _processor_checks(vm: VirtualMachine) -> list[str]:
     values: dict[str, Expected] = {
         "Count": vm.vcpus,
         "RelativeWeight": vm.scheduling.weight,
@@ -374,7 +404,7 @@ def _processors(vm: VirtualMachine) -> list[str]:
     return [value_is(f"Processor: {name}", f"($vm | Get-VMProcessor).{name}", value) for name, value in values.items()]
 
 
-def _memory(vm: VirtualMachine) -> list[str]:
+def _memory_checks(vm: VirtualMachine) -> list[str]:
     memory = vm.memory.settings
     values: dict[str, Expected] = {"Startup": memory.startup_bytes, "DynamicMemoryEnabled": memory.dynamic}
     if memory.dynamic:
@@ -383,24 +413,24 @@ def _memory(vm: VirtualMachine) -> list[str]:
     return [value_is(f"Memory: {name}", f"($vm | Get-VMMemory).{name}", value) for name, value in values.items()]
 
 
-def _disks(vm: VirtualMachine) -> Iterator[str]:
+def _disk_checks(vm: VirtualMachine) -> Iterator[str]:
     """Check only the parent folder, because Hyper-V names checkpoint files itself and may add a subfolder."""
     yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
     for disk in vm.disks:
         folder = disk.path.rpartition("\\")[0]
         if folder and disk.kind is not DiskKind.PHYSICAL and disk.lun is None:
-            what = f"The disk at {disk.controller.value} {disk.controller_number}:{disk.controller_location}"
-            yield f"Assert-Below {quoted(what)} ({get_drive('$vm', disk.slot)}).Path {quoted(folder)}"
+            subject = f"The disk at {disk.controller.value} {disk.controller_number}:{disk.controller_location}"
+            yield f"Assert-Below {quoted(subject)} ({get_drive('$vm', disk.slot)}).Path {quoted(folder)}"
 
 
-def _discs(vm: VirtualMachine, both: Sequence[VirtualMachine]) -> Iterator[str]:
-    """Check whether a VM has each disc that it has in one of `both` states."""
+def _disc_checks(vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
+    """Check whether a VM has each disc that it has in one of its `versions`: before or after the step."""
     paths = each_of("$vm | Get-VMDvdDrive", "$_.Path")
-    for path in dict.fromkeys(disc.path for state in both for disc in state.discs):
+    for path in dict.fromkeys(disc.path for state in versions for disc in state.discs):
         yield is_listed(f"The disc {path}", paths, path, any(disc.path == path for disc in vm.discs))
 
 
-def _checkpoints(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
+def _checkpoint_checks(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
     count = Counter(checkpoint.name.casefold() for checkpoint in shown(vm.snapshots))
     return [
         count_is(f"checkpoints '{name}'", f"Get-VMSnapshot -VM $vm | {where_name_is(name)}", count[name.casefold()])
@@ -408,38 +438,40 @@ def _checkpoints(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
     ]
 
 
-def _base(vm: VirtualMachine) -> str:
+def _parent_checkpoint_check(vm: VirtualMachine) -> str:
     base = by_id(vm.snapshots).get(shown_parent(vm.snapshots, vm.current_snapshot))
     return value_is(f"The checkpoint that {vm.name} is based on", "$vm.ParentSnapshotName", base.name if base else "")
 
 
-def _role(cluster: Cluster, vm: VirtualMachine, both: Sequence[VirtualMachine]) -> Iterator[str]:
+def _role_checks(cluster: Cluster, vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
     """Yield the checks of a VM's role that `cluster_property_checks` can't make.
 
-    Of its lists, only the entries count that the VM has in one of `both` states, because real ones may have more.
+    Of its lists, only the entries count that the VM has in one of its `versions`, because real ones may have more.
     """
     if not vm.highly_available:
         return
     role = get_role(cluster, vm.id)
     yield value_is("The name of the role", f"({role}).Name", vm.role_name)
-    for name in dict.fromkeys(name for state in both for name in state.anti_affinity):
+    for name in dict.fromkeys(name for state in versions for name in state.anti_affinity):
         yield is_listed(f"The class {name}", f"({role}).AntiAffinityClassNames", name, name in vm.anti_affinity)
     if any(device.kind is DeviceKind.ASSIGNED for device in vm.devices):
         yield value_is("OfflineAction", parameter_of(get_vm_resource(cluster, vm.id), "OfflineAction"), 3)
     if is_2012(cluster):
-        is_quick = (
-            f"({parameter_of(get_vm_resource(cluster, vm.id), 'DefaultMoveType')} -eq {MOVE_TYPES[MoveType.QUICK]})"
-        )
+        move_type = parameter_of(get_vm_resource(cluster, vm.id), "DefaultMoveType")
+        is_quick = f"({move_type} -eq {MOVE_TYPES[MoveType.QUICK]})"
         yield value_is("The move type is quick migration", is_quick, vm.move_type is MoveType.QUICK)
-    known = quoted_list(dict.fromkeys(node_name(cluster, node) for state in both for node in state.preferred_owners))
+    known = quoted_list(
+        dict.fromkeys(node_name(cluster, node) for state in versions for node in state.preferred_owners)
+    )
     preferred = f'@(({role} | Get-ClusterOwnerNode).OwnerNodes | Where-Object {{ @({known}) -contains "$_" }})'
     if known:
         yield value_is(
             "The list of preferred owners", preferred, [node_name(cluster, node) for node in vm.preferred_owners]
         )
+    if not any(state.possible_owners for state in versions):
+        return
     owners = f"({get_vm_resource(cluster, vm.id)} | Get-ClusterOwnerNode).OwnerNodes"
-    for node in cluster.nodes.values() if any(state.possible_owners for state in both) else ():
+    for node in cluster.nodes.values():
         if node.is_member:
-            yield is_listed(
-                f"The possible owner {node.name}", owners, node.name, node.id in (vm.possible_owners or cluster.nodes)
-            )
+            is_possible = node.id in (vm.possible_owners or cluster.nodes)
+            yield is_listed(f"The possible owner {node.name}", owners, node.name, is_possible)
