@@ -59,7 +59,8 @@ def best_of(title: str, tables: Sequence[SourceTable]) -> SourceTable:
     """Return the one of these tables whose headings best match a VM list. Raises TableError if there is none."""
 
     def score(table: SourceTable) -> tuple[int, ...]:
-        columns, filled = guess_columns(table.headings), sum(map(bool, table.headings))
+        columns = guess_columns(table.headings)
+        filled = sum(map(bool, table.headings))
         return not is_host_sheet(table.name), is_list_of_vms(columns), not host_heading(table), len(columns), filled
 
     if not tables:
@@ -81,7 +82,7 @@ def load_rows(title: str, table: SourceTable, columns: Mapped, limit: VmLimit | 
 
 def read_rows(title: str, table: SourceTable, columns: Mapped, questions: TableQuestions) -> ListedInventory:
     """Return the VMs in a table whose rows are loaded. Its questions are added to `questions`. Raises TableError."""
-    return _ListedRows(title, table, _places(title, table, columns), questions).read()
+    return _VmListReader(title, table, _places(title, table, columns), questions).read()
 
 
 def _places(title: str, table: SourceTable, columns: Mapped) -> Places:
@@ -100,7 +101,8 @@ def _places(title: str, table: SourceTable, columns: Mapped) -> Places:
 def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: VmLimit, rows: Rows) -> None:
     """Count the rows that surely are VMs, which takes much less time than reading them. Raises TableError."""
     meanings = (ColumnMeaning.NAME, ColumnMeaning.HOST, ColumnMeaning.CLUSTER, ColumnMeaning.STATE)
-    columns, template = [places.get(one) for one in meanings], places.get(ColumnMeaning.TEMPLATE)
+    columns = [places.get(meaning) for meaning in meanings]
+    template = places.get(ColumnMeaning.TEMPLATE)
     headings = [text_in(table.headings, place) for place in columns]
     stopped: set[tuple[str, str, str]] = set()
     for row in rows:
@@ -116,29 +118,59 @@ def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: V
                 limit.count(vm, cluster, is_on=is_on)
 
 
-class _ListedRows:
+class _RunningTotal:
+    """Adds up rows, to recognize a row that is their total."""
+
+    def __init__(self) -> None:
+        self._count = 0
+        self._memory_bytes = 0
+        self._disk_bytes = 0
+
+    def add(self, row: VmRow) -> None:
+        self._count += 1
+        self._memory_bytes += row.memory_bytes
+        self._disk_bytes += row.disk_bytes
+
+    def matches(self, row: VmRow) -> bool:
+        """Return whether each size that a row has is the sum of several rows."""
+        if self._count < 2 or not (row.memory_bytes or row.disk_bytes):
+            return False
+        return row.memory_bytes in (0, self._memory_bytes) and row.disk_bytes in (0, self._disk_bytes)
+
+
+class _VmListReader:
     def __init__(self, title: str, table: SourceTable, places: Places, questions: TableQuestions) -> None:
-        self._title, self._table, self._questions = title, table, questions
+        self._title = title
+        self._table = table
+        self._questions = questions
         reader = self._reader = RowReader(title, table, places, questions)
-        self._rows, self._cells, self._texts, self._findings = reader.rows, reader.cells, reader.texts, reader.findings
+        self._rows = reader.rows
+        self._cells = reader.cells
+        self._texts = reader.texts
+        self._findings = reader.findings
 
     def read(self) -> ListedInventory:
         """Read all rows."""
-        rows = self._joined(self._without_titles(self._with_names(self._reader.read())))
+        rows = self._with_names(self._reader.read())
+        rows = self._one_row_per_vm(self._without_titles(rows))
         self._ask_about_names(rows)
         if sum(row.count for row in rows) > limits.MAX_VMS:
             raise too_many_rows(self._title)
         loads = read_loads(self._cells)
         for place, load in load_columns(self._table.headings).items():
             self._reader.use(place, load_title(*load))
-        vms = tuple(
-            vm for row in rows for vm in copies_of(loads[row.number].applied_to(self._vm(row)), row.count, row.names)
-        )
-        headings = enumerate(self._table.headings)
-        uses = (ColumnUse(self._table.name, one, self._reader.uses.get(at, "")) for at, one in headings if one)
+        vms: list[ListedVm] = []
+        for row in rows:
+            vm = loads[row.number].applied_to(self._vm(row))
+            vms += copies_of(vm, row.count, row.names)
+        uses = [
+            ColumnUse(self._table.name, heading, self._reader.uses.get(place, ""))
+            for place, heading in enumerate(self._table.headings)
+            if heading
+        ]
         return ListedInventory(
             self._title,
-            vms,
+            tuple(vms),
             findings=self._findings.gathered(),
             columns=tuple(uses),
             possible_disks=tuple(self._reader.possible_disks),
@@ -148,40 +180,35 @@ class _ListedRows:
 
     def _with_names(self, rows: Sequence[VmRow]) -> list[VmRow]:
         """Return the rows that are VMs. One without a name is a total, a further disk, or perhaps a VM."""
-        found: list[VmRow] = []
+        vms: list[VmRow] = []
         doubtful: list[VmRow] = []
         named = [row for row in rows if row.name]
-        # Totals of the whole table, and of the rows since the last total.
-        whole, section = (
-            (sum(row.memory_bytes for row in named), sum(row.disk_bytes for row in rows if row.name)),
-            [0, 0],
-        )
-        in_section = 0
+        table_sizes = _RunningTotal()
+        for row in named:
+            table_sizes.add(row)
+        section_sizes = _RunningTotal()  # Of the rows since the last total.
         for row in rows:
-            own = (row.memory_bytes, row.disk_bytes)
-            sums = [*([whole] * (len(named) > 1)), *([section] * (in_section > 1))]
             if row.name:
-                found.append(row)
-            elif any(own) and any(
-                all(size in (0, total) for size, total in zip(own, one, strict=True)) for one in sums
-            ):
-                if row.memory_bytes or row is rows[-1]:
-                    self._findings.assumed("This row is a total, not a VM. It was left out.", self._row_title(row))
-                    section, in_section = [0, 0], 0
-                    continue
-                self._add_unnamed(row, found, doubtful)
+                vms.append(row)
+            elif (row.memory_bytes or row is rows[-1]) and (table_sizes.matches(row) or section_sizes.matches(row)):
+                self._findings.assumed("This row is a total, not a VM. It was left out.", self._row_title(row))
+                section_sizes = _RunningTotal()
+                continue
             else:
-                self._add_unnamed(row, found, doubtful)
-            section, in_section = [section[0] + own[0], section[1] + own[1]], in_section + 1
-        if doubtful:
-            asked = (
-                f"Are the rows without a name VMs? There are {len(doubtful):,}, such as {self._row_title(doubtful[0])}."
-            )
-            if self._questions.ask("rows without a name", asked, ("vms", "unused"), "unused", BOTH).answer == "vms":
-                return [*found, *(replace(row, name=f"Unnamed {at}") for at, row in enumerate(doubtful, 1))]
-            for row in doubtful:
-                self._findings.assumed("This row has no name. It was left out.", self._row_title(row), Level.ERROR)
-        return found
+                self._add_unnamed(row, vms, doubtful)
+            section_sizes.add(row)
+        return vms + self._confirmed_unnamed(doubtful)
+
+    def _confirmed_unnamed(self, rows: Sequence[VmRow]) -> list[VmRow]:
+        """Ask whether these rows without a name are VMs. If so, return them with names."""
+        if not rows:
+            return []
+        question = f"Are the rows without a name VMs? There are {len(rows):,}, such as {self._row_title(rows[0])}."
+        if self._questions.ask("rows without a name", question, ("vms", "unused"), "unused", BOTH).answer == "vms":
+            return [replace(row, name=f"Unnamed {number}") for number, row in enumerate(rows, 1)]
+        for row in rows:
+            self._findings.assumed("This row has no name. It was left out.", self._row_title(row), Level.ERROR)
+        return []
 
     def _without_titles(self, rows: Sequence[VmRow]) -> Sequence[VmRow]:
         """Ask about rows with nothing but a name, which are often titles of sections. A sentence is a remark."""
@@ -190,75 +217,91 @@ class _ListedRows:
         if len(bare) == len(rows):
             return rows
         if names := [row.name for row in bare if row.name.count(" ") < _WORDS_OF_A_REMARK]:
-            asked = f"The row of {some_of(names)} has only a name. Are such rows VMs?"
-            if self._questions.ask("rows with only a name", asked, ("vms", "unused"), "unused", BOTH).answer == "vms":
+            question = f"The row of {some_of(names)} has only a name. Are such rows VMs?"
+            if (
+                self._questions.ask("rows with only a name", question, ("vms", "unused"), "unused", BOTH).answer
+                == "vms"
+            ):
                 bare = [row for row in bare if row.name.count(" ") >= _WORDS_OF_A_REMARK]
         for row in bare:
             self._findings.assumed("This row has no values. It was left out.", row.name[:40], Level.WARNING)
         numbers = {row.number for row in bare}
         return [row for row in rows if row.number not in numbers]
 
-    def _add_unnamed(self, row: VmRow, found: Sequence[VmRow], doubtful: list[VmRow]) -> None:
-        if row.memory_bytes or row.vcpus or (row.disks and not found):
+    def _add_unnamed(self, row: VmRow, vms: Sequence[VmRow], doubtful: list[VmRow]) -> None:
+        if row.memory_bytes or row.vcpus or (row.disks and not vms):
             doubtful.append(row)
         elif row.disks:
-            found[-1].add_disks(row)
-            self._findings.assumed("The rows below the VM have no name. They were read as its disks.", found[-1].name)
+            vms[-1].add_disks(row)
+            self._findings.assumed("The rows below the VM have no name. They were read as its disks.", vms[-1].name)
         else:
             self._findings.assumed("This row has no name. It was left out.", self._row_title(row), Level.ERROR)
 
     def _row_title(self, row: VmRow) -> str:
         cells = self._rows[row.number]
-        return f"'{', '.join(filter(None, (text_in(cells, place) for place in range(len(cells)))))[:40]}'"
+        texts = [text_in(cells, place) for place in range(len(cells))]
+        return f"'{', '.join(filter(None, texts))[:40]}'"
 
-    def _joined(self, rows: Sequence[VmRow]) -> list[VmRow]:
+    def _one_row_per_vm(self, rows: Sequence[VmRow]) -> list[VmRow]:
         """Return a row for each VM. Rows that differ in their ID, host, cluster, state or size are different VMs."""
+        groups = self._groups_of_equal_rows(rows)
+        separate = {key for key, group in groups.items() if len(group) > 1 and not self._are_disks(group)}
+        if separate:
+            names = [group[0].name for key, group in groups.items() if key in separate]
+            question = f"Several rows have the name {some_of(names)}. Are they the disks of one VM, or separate VMs?"
+            answer = self._questions.ask("same name", question, ("disks", "vms"), "disks", N_MINUS_1, vms=names).answer
+            if answer == "disks":
+                separate.clear()
+        vms = []
+        for key, group in groups.items():
+            if key in separate:
+                vms += group
+                continue
+            first, *others = group
+            vms.append(first)
+            for row in others:
+                first.add_disks(row)
+            if others and first.disks:
+                self._findings.assumed("The VM has several rows. Each row was read as one of its disks.", first.name)
+        return vms
+
+    def _groups_of_equal_rows(self, rows: Sequence[VmRow]) -> dict[tuple[object, ...], list[VmRow]]:
+        """Group the rows that may be the disks of one VM."""
         hosts, clusters, states, systems = (self._texts[meaning] for meaning in TEXT_COLUMNS[:4])
         groups: dict[tuple[object, ...], list[VmRow]] = {}
         latest: dict[str, list[VmRow]] = {}
         for row in rows:
-            at, name = row.number, row.name.casefold()
-            where = (self._reader.ids[at].casefold(), hosts[at].casefold(), clusters[at])
-            before = latest.get(name)
-            if before and not row.memory_bytes and not row.vcpus and row.disks and self._is_at(before[0], where):
-                before.append(row)
+            index = row.number
+            name = row.name.casefold()
+            identity = (self._reader.ids[index].casefold(), hosts[index].casefold(), clusters[index])
+            earlier_rows = latest.get(name)
+            has_only_disks = row.disks and not row.memory_bytes and not row.vcpus
+            if earlier_rows and has_only_disks and self._has_identity(earlier_rows[0], identity):
+                earlier_rows.append(row)
                 continue
-            size = () if self._reader.ids[at] else (row.memory_bytes, row.vcpus, states[at], systems[at], row.count)
-            # Without disks, nothing but an ID explains a second row.
-            key = (name, *where, *size, *(() if row.disks or self._reader.ids[at] else (at,)))
+            key: tuple[object, ...] = (name, *identity)
+            if not self._reader.ids[index]:
+                key += (row.memory_bytes, row.vcpus, states[index], systems[index], row.count)
+                if not row.disks:
+                    key += (index,)  # Without disks, nothing but an ID explains a second row.
             latest[name] = groups.setdefault(key, [])
             latest[name].append(row)
-            if before is not None and len(latest[name]) == 1:
+            if earlier_rows is not None and len(latest[name]) == 1:
                 self._findings.assumed("Several rows have this name. Each was read as a VM.", row.name, Level.WARNING)
-        unsure = {key for key, group in groups.items() if len(group) > 1 and not self._are_disks(group)}
-        if unsure:
-            names = [group[0].name for key, group in groups.items() if key in unsure]
-            asked = f"Several rows have the name {some_of(names)}. Are they the disks of one VM, or separate VMs?"
-            if (
-                self._questions.ask("same name", asked, ("disks", "vms"), "disks", N_MINUS_1, vms=names).answer
-                == "disks"
-            ):
-                unsure.clear()
-        found = []
-        for key, group in groups.items():
-            found += group if key in unsure else group[:1]
-            for row in group[1:] if key not in unsure else ():
-                group[0].add_disks(row)
-            if len(group) > 1 and key not in unsure and group[0].disks:
-                self._findings.assumed("The VM has several rows. Each row was read as one of its disks.", group[0].name)
-        return found
+        return groups
 
-    def _is_at(self, row: VmRow, where: tuple[str, str, str]) -> bool:
+    def _has_identity(self, row: VmRow, identity: tuple[str, str, str]) -> bool:
         """Return whether a row has this ID, host and cluster, as far as they are given."""
-        hosts, clusters = self._texts[ColumnMeaning.HOST], self._texts[ColumnMeaning.CLUSTER]
-        own = (self._reader.ids[row.number].casefold(), hosts[row.number].casefold(), clusters[row.number])
-        return all(other in ("", mine) for mine, other in zip(own, where, strict=True))
+        hosts = self._texts[ColumnMeaning.HOST]
+        clusters = self._texts[ColumnMeaning.CLUSTER]
+        of_row = (self._reader.ids[row.number].casefold(), hosts[row.number].casefold(), clusters[row.number])
+        return all(wanted in ("", actual) for actual, wanted in zip(of_row, identity, strict=True))
 
     def _are_disks(self, group: Sequence[VmRow]) -> bool:
         """Return whether the table shows that these rows are one VM: by its ID, by gaps, or by naming each disk."""
         if self._reader.ids[group[0].number] or not any(row.memory_bytes or row.vcpus for row in group[1:]):
             return True
-        for place in self._disk_names:
+        for place in self._disk_name_columns:
             texts = {text_in(self._rows[row.number], place) for row in group}
             # The files of two VMs have different paths, too, but lie in different folders.
             if len(texts) == len(group) and len({re.sub(r"[^\\/]*$", "", text) for text in texts}) == 1:
@@ -266,18 +309,19 @@ class _ListedRows:
         return False
 
     @cached_property
-    def _disk_names(self) -> list[int]:
-        unused = (place for place in range(len(self._table.headings)) if place not in self._reader.uses)
-        return [
-            place
-            for place in unused
-            if (
-                _NAMES_A_DISK.search(words := words_of(self._table.headings[place]))
-                or _DISK_FILE.search(text_in(self._rows[0], place))
-            )
-            and not re.search("size|used|free|space|capacity|type|format", words)
-            and not self._cells.has_unit(place)
-        ]
+    def _disk_name_columns(self) -> list[int]:
+        """Return the unused columns that seem to have the name of a disk or of its file."""
+        columns = []
+        for place, heading in enumerate(self._table.headings):
+            if place in self._reader.uses:
+                continue
+            heading_words = words_of(heading)
+            is_about_disks = _NAMES_A_DISK.search(heading_words) or _DISK_FILE.search(text_in(self._rows[0], place))
+            if not is_about_disks or re.search("size|used|free|space|capacity|type|format", heading_words):
+                continue
+            if not self._cells.has_unit(place):
+                columns.append(place)
+        return columns
 
     def _ask_about_names(self, rows: Sequence[VmRow]) -> None:
         """Ask whether a name such as `RDS01-RDS12` stands for several VMs."""
@@ -287,11 +331,12 @@ class _ListedRows:
         counts = [(row, vms_in_name(row.name, is_typed=is_typed)) for row in rows if row.count == 1]
         if several := [(row, count) for row, count in counts if count > 1]:
             names = [row.name for row, _ in several]
-            asked = f"Does a name such as '{names[0]}' stand for one VM, or for several ({several[0][1]:,})?"
-            if self._questions.ask("names", asked, ("one", "several"), "one", BOTH, vms=names).answer == "several":
+            question = f"Does a name such as '{names[0]}' stand for one VM, or for several ({several[0][1]:,})?"
+            if self._questions.ask("names", question, ("one", "several"), "one", BOTH, vms=names).answer == "several":
                 for row, count in several:
-                    own = names_in(row.name)
-                    row.count, row.names = count, own if len(own) == count else ()
+                    vm_names = names_in(row.name)
+                    row.count = count
+                    row.names = vm_names if len(vm_names) == count else ()
                 self._questions.extend_to({row.name: row.names for row, _ in several})
 
     # The VM
@@ -307,9 +352,8 @@ class _ListedRows:
             self._findings.assumed(text, row.name, Level.WARNING, PROCESSORS_ASSUMED)
         is_on = self._reader.is_on(row.number)
         if is_on is None:
-            text = (
-                f"The state '{self._texts[ColumnMeaning.STATE][row.number]}' is unknown. The VM was treated as running."
-            )
+            state = self._texts[ColumnMeaning.STATE][row.number]
+            text = f"The state '{state}' is unknown. The VM was treated as running."
             self._findings.assumed(text, row.name, Level.WARNING)
         vm = ListedVm(
             row.name,

@@ -45,14 +45,22 @@ _MAX_VCPUS = 4_096
 def _memory_unit(usual: float, largest: float) -> int:
     if largest >= 256 * MIB or usual >= 128 * MIB:
         return 1
-    return KIB if usual >= 512 * KIB else MIB if usual >= 256 else GIB
+    if usual >= 512 * KIB:
+        return KIB
+    if usual >= 256:
+        return MIB
+    return GIB
 
 
 def _disk_unit(usual: float, largest: float) -> int:
     # New dynamic disks have a few MB, so one large value says more than the typical one.
     if largest >= 4 * GIB or usual >= GIB / 4:
         return 1
-    return KIB if usual >= 16 * MIB else MIB if usual >= 8_000 else GIB
+    if usual >= 16 * MIB:
+        return KIB
+    if usual >= 8_000:
+        return MIB
+    return GIB
 
 
 class SizeKind(msgspec.Struct, frozen=True):
@@ -90,52 +98,63 @@ class Cells:
         questions: TableQuestions,
         findings: Findings,
     ) -> None:
-        self.table, self.names = table, names
-        self._rows, self._questions, self._findings = rows, questions, findings
+        self.table = table
+        self.names = names
+        self._rows = rows
+        self._questions = questions
+        self._findings = findings
         self._units: dict[int, int] = {}
 
     def label(self, place: int) -> str:
         """Return what a column is called in questions: its heading, and its letter unless the heading is unique."""
-        heading, letter = self.table.headings[place], f"column {column_letters(place)}"
+        heading = self.table.headings[place]
+        letter = f"column {column_letters(place)}"
         if heading and self.table.headings.index(heading) == place:
             return heading
         return f"{heading} in {letter}" if heading else letter
 
     def column(self, place: int | None) -> list[object]:
         """Return the cells as they are."""
-        return [row[place] if place is not None and place < len(row) else None for row in self._rows]
+        if place is None:
+            return [None] * len(self._rows)
+        return [row[place] if place < len(row) else None for row in self._rows]
 
     def texts(self, place: int | None) -> list[str]:
         """Return the cells as text."""
-        return [""] * len(self._rows) if place is None else list(map(cell_text, self.column(place)))
+        if place is None:
+            return [""] * len(self._rows)
+        return list(map(cell_text, self.column(place)))
 
     def expect_numbers(self, title: str, places: Sequence[int]) -> None:
         """Find out what points and commas mean. Raises OpenQuestionError if the table doesn't show it."""
         self.table.expect_numbers(*places)
-        written = [
-            (place, part)
-            for place in places
-            for cell in dict.fromkeys(self.column(place))
-            for part in _parts(cell)
-            if isinstance(part, str) and not part.isdecimal()
-        ]
+        written: list[tuple[int, str]] = []
+        for place in places:
+            for distinct_cell in dict.fromkeys(self.column(place)):
+                texts = [part for part in _parts(distinct_cell) if isinstance(part, str)]
+                written += [(place, text) for text in texts if not text.isdecimal()]
         # A workbook or a file with commas is taken to have decimal points, but `1.024` may have been typed or pasted.
         shows_points = any(_OTHER_DECIMALS.search(cell) for _, cell in written)
         for place, cell in written:
             try:
                 size = self.table.size_of(cell, 1_000)
             except AmbiguousNumberError as error:
-                said, assumed = f"column '{self.label(place)}': '{cell}' {error}", ""
+                ambiguity = f"column '{self.label(place)}': '{cell}' {error}"
+                assumed = ""
             else:
                 number = _THREE_DECIMALS.match(cell)
                 if shows_points or number is None or size is None or not self._is_fraction(number[0]):
                     continue
-                said = f"column '{self.label(place)}': '{cell}' can mean {number[0].replace('.', '')} or {number[0]}"
+                ambiguity = (
+                    f"column '{self.label(place)}': '{cell}' can mean {number[0].replace('.', '')} or {number[0]}"
+                )
                 assumed = "decimals"
-            asked = f"In the {said}. Is the separator a thousands separator or a decimal mark?"
-            question = self._questions.ask(_NUMBERS, asked, ("thousands", "decimals"), assumed, BOTH)
+            sentence = f"In the {ambiguity}. Is the separator a thousands separator or a decimal mark?"
+            question = self._questions.ask(_NUMBERS, sentence, ("thousands", "decimals"), assumed, BOTH)
             if not question.answer:
-                raise OpenQuestionError(f"{title}, {said}. Write the numbers without thousands separators.", question)
+                raise OpenQuestionError(
+                    f"{title}, {ambiguity}. Write the numbers without thousands separators.", question
+                )
             is_comma = ("," in cell) == (question.answer == "decimals")
             self.table.expect_numbers(*places, decimal="," if is_comma else ".")
             return
@@ -146,8 +165,8 @@ class Cells:
     def numbers(self, place: int) -> list[float | None]:
         """Return the numbers without a unit."""
         column = self.column(place)
-        found = {cell: self._number(cell) for cell in set(column)}
-        return [found[cell] for cell in column]
+        by_cell = {cell: self._number(cell) for cell in set(column)}
+        return [by_cell[cell] for cell in column]
 
     def _number(self, cell: object) -> float | None:
         try:
@@ -158,20 +177,20 @@ class Cells:
     def counts(self, place: int | None) -> list[int]:
         """Return numbers of processors, also from `4 vCPU` and `2 x 8`. 0: there is none."""
         column = self.column(place)
-        found = {cell: self._count(cell) for cell in set(column)}
-        return [found[cell] for cell in column]
+        by_cell = {cell: self._count(cell) for cell in set(column)}
+        return [by_cell[cell] for cell in column]
 
     def _count(self, cell: object) -> int:
         worded = _WORDED_COUNT.fullmatch(without_zero_decimals(cell_text(cell)))
-        count = int(worded[1] or 1) * int(worded[2]) if worded else self._number(cell) or 0
+        count = int(worded[1] or 1) * int(worded[2]) if worded else (self._number(cell) or 0)
         return math.ceil(count) if 1 <= count <= _MAX_VCPUS else 0
 
     def has_unit(self, place: int) -> bool:
         """Return whether the heading or a cell names a unit of size."""
+        if self.table.unit(place) is not None:
+            return True
         texts = (cell for cell in set(self.column(place)) if isinstance(cell, str) and cell[-1:].isalpha())
-        return self.table.unit(place) is not None or any(
-            cell[0].isdigit() and total_bytes(self._sizes_in(cell, 0)) for cell in texts
-        )
+        return any(text[0].isdigit() and total_bytes(self._sizes_in(text, 0)) for text in texts)
 
     def likely_bytes(self, place: int, kind: SizeKind) -> list[int]:
         """Return the sums of `likely_sizes`."""
@@ -179,24 +198,26 @@ class Cells:
 
     def likely_sizes(self, place: int, kind: SizeKind) -> list[Sizes]:
         """Return what a column that isn't used would hold as sizes of this kind, without asking anything."""
-        numbers, column = self._plain_numbers(place), self.column(place)
-        unit = self.table.unit(place) or (
-            kind.unit_by_values(statistics.median(numbers), max(numbers)) if numbers else 1
-        )
-        found = {cell: self._sizes_in(cell, unit) for cell in set(column)}
-        return [found[cell] for cell in column]
+        numbers = self._plain_numbers(place)
+        column = self.column(place)
+        unit = self.table.unit(place)
+        if not unit:
+            unit = kind.unit_by_values(statistics.median(numbers), max(numbers)) if numbers else 1
+        by_cell = {cell: self._sizes_in(cell, unit) for cell in set(column)}
+        return [by_cell[cell] for cell in column]
 
     def sizes(self, place: int | None, kind: SizeKind) -> list[Sizes]:
         """Return the sizes of a column that is used, and ask for its unit unless it's certain."""
         if place is None:
             return [()] * len(self._rows)
-        numbers, column = self._plain_numbers(place), self.column(place)
+        numbers = self._plain_numbers(place)
+        column = self.column(place)
         unit, is_settled = self._unit(place, numbers, kind) if numbers else (1, True)
-        found = {cell: self._sizes_in(cell, unit) for cell in set(column)}
+        by_cell = {cell: self._sizes_in(cell, unit) for cell in set(column)}
         self._units[place] = unit
         if is_settled:
-            found |= self._in_larger_unit(place, unit, kind)
-        return [found[cell] for cell in column]
+            by_cell |= self._in_larger_unit(place, unit, kind)
+        return [by_cell[cell] for cell in column]
 
     def bytes_in(self, row: Sequence[object], place: int | None) -> int:
         """Return the size that another row, such as a total, has in a column whose `sizes` were read."""
@@ -206,8 +227,8 @@ class Cells:
 
     def _plain_numbers(self, place: int) -> list[float]:
         column = self.column(place)
-        found = {cell: list(filter(None, map(self._number, _parts(cell)))) for cell in set(column)}
-        return [number for cell in column for number in found[cell]]
+        by_cell = {cell: list(filter(None, map(self._number, _parts(cell)))) for cell in set(column)}
+        return [number for cell in column for number in by_cell[cell]]
 
     def _sizes_in(self, cell: object, unit: int) -> Sizes:
         sizes: list[int | None] = []
@@ -222,43 +243,51 @@ class Cells:
 
     def _unit(self, place: int, numbers: Sequence[float], kind: SizeKind) -> tuple[int, bool]:
         """Return the unit of a column's plain numbers, and whether no verdict waits for a question about it."""
-        told, usual, label = self.table.unit(place), statistics.median(numbers), self.label(place)
-        unit = told or kind.unit_by_values(usual, max(numbers))
-        if told:
-            is_certain, may_be_larger = round(usual * told) in kind.plausible, usual * told < kind.plausible.start
+        stated_unit = self.table.unit(place)
+        usual = statistics.median(numbers)
+        label = self.label(place)
+        unit = stated_unit or kind.unit_by_values(usual, max(numbers))
+        if stated_unit:
+            is_certain = round(usual * stated_unit) in kind.plausible
+            may_be_larger = usual * stated_unit < kind.plausible.start
         elif unit == 1:
             # KVM counts memory in KB, and its largest VMs then look like tiny ones in bytes.
             may_be_larger = kind is MEMORY and usual < 512 * MIB
             is_certain = not may_be_larger
         else:
-            is_certain, may_be_larger = False, usual * unit * KIB <= kind.max_usual_bytes
+            is_certain = False
+            may_be_larger = usual * unit * KIB <= kind.max_usual_bytes
         if is_certain and self._questions.given(label) not in map(str.casefold, _UNITS):
             return unit, True
-        said = _UNIT_NAMES[unit]
-        asked = f"What is the unit of the column '{label}'? A typical value is {usual:,.10g}."
-        question = self._questions.ask(label, asked, tuple(_UNITS), said, kind.decides if may_be_larger else ())
+        unit_name = _UNIT_NAMES[unit]
+        sentence = f"What is the unit of the column '{label}'? A typical value is {usual:,.10g}."
+        question = self._questions.ask(label, sentence, tuple(_UNITS), unit_name, kind.decides if may_be_larger else ())
         if not question.is_answered:
-            unlikely = f"A typical value is {format_bytes(round(usual * unit))}, which is unlikely. Check the unit."
-            self._findings.doubt(label, unlikely if told else f"The column heading has no unit. {said} was assumed.")
+            text = f"The column heading has no unit. {unit_name} was assumed."
+            if stated_unit:
+                text = f"A typical value is {format_bytes(round(usual * unit))}, which is unlikely. Check the unit."
+            self._findings.doubt(label, text)
         return _UNITS[question.answer], not question.is_answered and not may_be_larger
 
     def _in_larger_unit(self, place: int, unit: int, kind: SizeKind) -> dict[object, Sizes]:
         """Ask about numbers such as 64 among 4096 and 8192. Return the cells that were answered to be larger."""
-        is_told = self.table.unit(place) is not None
-        if unit != MIB and (unit != GIB or is_told):
+        is_stated = self.table.unit(place) is not None
+        if unit != MIB and (unit != GIB or is_stated):
             return {}
-        column, numbers = self.column(place), self.numbers(place)
-        least = kind.rare_bytes * (1 if is_told else 2) / unit
+        column = self.column(place)
+        numbers = self.numbers(place)
+        least = kind.rare_bytes * (1 if is_stated else 2) / unit
         rows = [row for row, number in enumerate(numbers) if number and number < least]
-        if not rows or (unit == MIB and kind is DISK and is_told):
+        if not rows or (unit == MIB and kind is DISK and is_stated):
             return {}
-        names, options = [self.names[row] for row in rows], (_UNIT_NAMES[unit], _UNIT_NAMES[unit * KIB])
-        asked = (
+        names = [self.names[row] for row in rows]
+        options = (_UNIT_NAMES[unit], _UNIT_NAMES[unit * KIB])
+        sentence = (
             f"In the column '{self.label(place)}', the value of {some_of(names)} is as small as {numbers[rows[0]]:g}. "
             f"Is that {options[0]} or {options[1]}?"
         )
         subject = f"small values of {self.label(place)}"
-        if self._questions.ask(subject, asked, options, options[0], kind.decides, vms=names).answer == options[0]:
+        if self._questions.ask(subject, sentence, options, options[0], kind.decides, vms=names).answer == options[0]:
             return {}
         return {column[row]: self._sizes_in(column[row], unit * KIB) for row in rows}
 
@@ -270,5 +299,8 @@ def _parts(cell: object) -> Sequence[object]:
     parts: list[object] = []
     for part in _SEVERAL_SIZES.split(cell.strip()):
         times = _TIMES.fullmatch(part)
-        parts += [times[2]] * int(times[1]) if times else [part]
+        if times:
+            parts += [times[2]] * int(times[1])
+        else:
+            parts.append(part)
     return parts

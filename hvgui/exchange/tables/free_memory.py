@@ -28,18 +28,17 @@ def check_free_memory(size_bytes: int) -> None:
 
 
 def _available_bytes() -> int:
-    """Linux promises memory that it doesn't have, and later ends the process that uses it."""
+    """Return the memory that Linux really has. It promises more, and later ends the process that uses it."""
     with suppress(OSError):
-        if sizes := re.findall(
-            r"^(?:MemAvailable|SwapFree): +(\d+) kB", Path("/proc/meminfo").read_text(), re.MULTILINE
-        ):
+        meminfo = Path("/proc/meminfo").read_text()
+        if sizes := re.findall(r"^(?:MemAvailable|SwapFree): +(\d+) kB", meminfo, re.MULTILINE):
             return 1024 * sum(map(int, sizes))
     return sys.maxsize
 
 
 @contextmanager
 def out_of_memory_as_sentence(title: str) -> Iterator[None]:
-    """Turns a MemoryError into a TableError."""
+    """Turn a MemoryError into a TableError."""
     try:
         yield
     except MemoryError:

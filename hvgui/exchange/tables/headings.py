@@ -17,10 +17,10 @@ from hvgui.exchange.tables.table import unit_of
 
 _ASSIGNED = "MemoryAssigned; Assigned Memory; Current Memory"
 
-_OF = r"(?:vm|guest|total|virtual|allocated|provisioned|configured|sizes?|capacity|amount|space)"
+_FILLER = r"(?:vm|guest|total|virtual|allocated|provisioned|configured|sizes?|capacity|amount|space)"
 _DISK = r"(?:(?:v|hard)?(?:disk|drive)s?|hdds?|vhdx?s?|vmdks?|storage|festplatten?|volume)"
 _ONE_DISK = re.compile(
-    rf"{_OF}*(?:{_DISK}{_OF}*#?(?:\d+|[c-z]){_OF}*|(?:os|system|boot|data|logs?|additional|second|[c-z]){_DISK}\d*{_OF}*)"
+    rf"{_FILLER}*(?:{_DISK}{_FILLER}*#?(?:\d+|[c-z]){_FILLER}*|(?:os|system|boot|data|logs?|additional|second|[c-z]){_DISK}\d*{_FILLER}*)"
 )
 """`Disk 2 size`, `OS disk`, `D: drive`."""
 MEMORY_WORDS = re.compile(
@@ -97,8 +97,8 @@ _FORMS = {
     ColumnMeaning.VCPUS: re.compile(
         r"(?:vm|total|num(?:ber)?(?:of)?|noof|#(?:of)?|virtual|logical)*v?(?:cpus?|processors?|cores?)+(?:count|num|qty)?"
     ),
-    ColumnMeaning.MEMORY: re.compile(rf"(?:{_OF}|startup|static)*(?:v?memory|v?ram|v?mem)(?:{_OF}|startup)*"),
-    ColumnMeaning.DISK: re.compile(rf"(?:{_OF}|max(?:imum)?)*{_DISK}(?:{_OF}|max(?:imum)?)*"),
+    ColumnMeaning.MEMORY: re.compile(rf"(?:{_FILLER}|startup|static)*(?:v?memory|v?ram|v?mem)(?:{_FILLER}|startup)*"),
+    ColumnMeaning.DISK: re.compile(rf"(?:{_FILLER}|max(?:imum)?)*{_DISK}(?:{_FILLER}|max(?:imum)?)*"),
 }
 _IDS = (
     *("vmuuid", "uuid", "instanceuuid", "vmguid", "guid", "biosuuid", "vmid", "virtualmachineid", "mobid", "moid"),
@@ -120,32 +120,39 @@ def guess_columns(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
     """Return the fields that can be recognized from the headings. No heading is used twice."""
     by_key: dict[str, str] = {}
     # Prefer headings with a unit: `MemoryGB` is more reliable than `Memory`, and `Disk GB` than `Disk`.
-    for heading in sorted(headings, key=lambda one: unit_of(one)[1] is None):
+    for heading in sorted(headings, key=lambda heading: unit_of(heading)[1] is None):
         for form in (heading, unit_of(heading)[0]):
             if form.strip():
                 by_key.setdefault(heading_key(form), heading)
     # The line of headings may be written as a comment. Before a plural, the sign means `number of`.
     if headings and not _key(headings[0]).endswith("s"):
         by_key.setdefault(_key(headings[0].lstrip(_COMMENT_SIGNS)), headings[0])
-    found: dict[ColumnMeaning, str] = {}
+    columns: dict[ColumnMeaning, str] = {}
     for field, names in _HEADINGS.items():
-        fitting = [by_key[key] for key in map(heading_key, names) if key in by_key]
-        if field is ColumnMeaning.DISK:
+        known = [by_key[key] for key in map(heading_key, names) if key in by_key]
+        unused = [heading for heading in _candidates(field, known, headings) if heading not in columns.values()]
+        if unused and unused[0]:
+            columns[field] = unused[0]
+    return columns
+
+
+def _candidates(field: ColumnMeaning, known: list[str], headings: Sequence[str]) -> list[str]:
+    """Return the headings that may have a field, the best first: the `known` ones, and then those of its form."""
+    candidates = list(known)
+    if field is ColumnMeaning.DISK:
+        if any(unit_of(heading)[1] for heading in known):
             # Next to `Capacity GB`, a plain `Disk` is more likely its name.
-            has_unit = any(unit_of(one)[1] for one in fitting)
-            fitting = [one for one in fitting if not has_unit or heading_key(one) not in ("disk", "storage")]
-            fitting += [heading for heading in headings if is_one_disk(heading)]
-        if field in _FORMS:
-            # `Disks` and `Hard drives` count them, or list their names.
-            fitting += [one for one in headings if _FORMS[field].fullmatch(_key(one)) and not _is_count(one, field)]
-        fitting += [one for one in headings if _key(one) == _LAST_RESORT.get(field)]
-        if field is ColumnMeaning.VCPUS and any(_key(one).endswith("persocket") for one in headings):
-            # `other_columns` then offers to multiply them.
-            fitting += [one for one in headings if re.fullmatch("(?:num|numberof|v?cpu)?sockets", _key(one))]
-        told = next((one for one in fitting if one not in found.values()), "")
-        if told:
-            found[field] = told
-    return found
+            candidates = [heading for heading in known if heading_key(heading) not in ("disk", "storage")]
+        candidates += filter(is_one_disk, headings)
+    if field in _FORMS:
+        of_its_form = [heading for heading in headings if _FORMS[field].fullmatch(_key(heading))]
+        # `Disks` and `Hard drives` count them, or list their names.
+        candidates += [heading for heading in of_its_form if not _is_count(heading, field)]
+    candidates += [heading for heading in headings if _key(heading) == _LAST_RESORT.get(field)]
+    if field is ColumnMeaning.VCPUS and any(_key(heading).endswith("persocket") for heading in headings):
+        # `other_columns` then offers to multiply them.
+        candidates += [heading for heading in headings if re.fullmatch("(?:num|numberof|v?cpu)?sockets", _key(heading))]
+    return candidates
 
 
 def is_one_disk(heading: str) -> bool:
@@ -159,7 +166,9 @@ def drive_letter(heading: str) -> str:
     """Return the letter of `C: (GB)`, `D:` or `E (GB)` in lowercase, and an empty text for other headings."""
     name, unit = unit_of(heading)
     match = _DRIVE_LETTER.fullmatch(name.strip())
-    return match[1].lower() if match is not None and (unit is not None or ":" in name) else ""
+    if match is not None and (unit is not None or ":" in name):
+        return match[1].lower()
+    return ""
 
 
 def may_be_disk(heading: str) -> bool:

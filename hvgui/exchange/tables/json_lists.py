@@ -139,12 +139,19 @@ def _fields(values: _JsonObject, above: _Keys = (), prefix: str = "") -> Iterato
     An object in it becomes further columns, or only its name if it's a host or an enum value. A list becomes its items.
     """
     for key, value in values.items():
-        keys, heading = (*above, key), prefix + key
+        keys = (*above, key)
+        heading = prefix + key
         if isinstance(value, dict):
             yield from _fields_of_part(value, keys, prefix)
         elif isinstance(value, list) and (parts := _objects_in(value)):
-            for size in dict.fromkeys(own for part in parts for own in part if _SIZE_KEY.search(own)):
-                yield (*keys, size), f"{heading} {size}", "; ".join(str(part.get(size) or 0) for part in parts)
+            for size_key in dict.fromkeys(
+                part_key for part in parts for part_key in part if _SIZE_KEY.search(part_key)
+            ):
+                yield (
+                    (*keys, size_key),
+                    f"{heading} {size_key}",
+                    "; ".join(str(part.get(size_key) or 0) for part in parts),
+                )
         elif isinstance(value, list):
             yield keys, heading, "; ".join(str(entry) for entry in value if isinstance(entry, str | int | float))
         else:
@@ -155,16 +162,19 @@ def _fields_of_part(part: _JsonObject, keys: _Keys, prefix: str) -> Iterator[tup
     key = keys[-1]
     if len(keys) > _MAX_DEPTH:
         return
-    name_key = next((own for own in ("Name", "Value", "name") if isinstance(part.get(own), str)), None)
+    name_key = next(
+        (candidate for candidate in ("Name", "Value", "name") if isinstance(part.get(candidate), str)), None
+    )
     is_enum = name_key == "Value"
-    if _WRAPPER.fullmatch(key) and not is_enum and (len(part) > 1 or name_key is None or key.casefold() != "status"):
+    is_plain_status = key.casefold() == "status" and name_key is not None and len(part) == 1
+    if _WRAPPER.fullmatch(key) and not is_enum and not is_plain_status:
         yield from _fields(part, keys, prefix)
         return
     if name_key is not None:
         yield keys, prefix + key, part[name_key]
     if is_enum or (name_key is not None and _OTHER_OBJECT.search(key)):
         return
-    rest = {own: value for own, value in part.items() if own != name_key}
+    rest = {part_key: value for part_key, value in part.items() if part_key != name_key}
     if not _OTHER_OBJECT.search(key) and not _names_a_size(key) and any(map(_names_a_size, rest)):
         # Such as OpenStack's `flavor`, whose `ram` and `vcpus` are those of the VM.
         yield from _fields(rest, keys, prefix)
@@ -173,5 +183,5 @@ def _fields_of_part(part: _JsonObject, keys: _Keys, prefix: str) -> Iterator[tup
 
 
 def _names_a_size(key: str) -> bool:
-    words = words_of(key)
-    return bool(MEMORY_WORDS.search(words) or PROCESSOR_WORDS.search(words))
+    key_words = words_of(key)
+    return bool(MEMORY_WORDS.search(key_words) or PROCESSOR_WORDS.search(key_words))

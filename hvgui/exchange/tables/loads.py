@@ -35,7 +35,8 @@ class RowLoads(NamedTuple):
         """Return the VM with these loads. Of two measurements, the higher one counts."""
         if not any(self):
             return vm
-        memory, size = self.memory, self.memory_bytes
+        memory = self.memory
+        size = self.memory_bytes
         if size is not None:
             memory = MeasuredLoad(min(1.0, size.average / vm.memory_bytes), min(1.0, size.peak / vm.memory_bytes))
         return replace(
@@ -52,24 +53,43 @@ def _higher(*loads: MeasuredLoad | None) -> MeasuredLoad | None:
 
 def load_columns(headings: Sequence[str]) -> dict[int, tuple[str, str]]:
     """Return the columns with loads, each with the field of `RowLoads` and with `average` or `peak`."""
-    found = {}
+    columns = {}
     for place, heading in enumerate(headings):
         words = words_of(heading)
-        measure = "peak" if _PEAK.search(words) else "average" if _AVERAGE.search(words) else ""
-        is_share = _PERCENT.search(words) or ("utili" in words and unit_of(heading)[1] is None and "hz" not in words)
         if _DISK_OPERATIONS.match(words):
-            found[place] = "iops", "average"
-        elif not measure or re.search(r"host|read|write|limit|reserv|stop", words):
+            columns[place] = "iops", "average"
             continue
-        elif re.search("cpu|processor", words) and is_share:
-            found[place] = "cpu", measure
-        elif re.search(r"\bmem|\bram\b", words) and is_share:
-            found[place] = "memory", measure
-        elif re.search(r"\bmem|\bram\b", words) and unit_of(heading)[1] and "max" not in words:
-            found[place] = "memory_bytes", measure
-        elif "iops" in words and "max" not in words:
-            found[place] = "iops", measure
-    return found
+        measure = _measure_in(words)
+        if not measure or re.search(r"host|read|write|limit|reserv|stop", words):
+            continue
+        if field := _field_in(words, has_unit=unit_of(heading)[1] is not None):
+            columns[place] = field, measure
+    return columns
+
+
+def _measure_in(heading_words: str) -> str:
+    if _PEAK.search(heading_words):
+        return "peak"
+    if _AVERAGE.search(heading_words):
+        return "average"
+    return ""
+
+
+def _field_in(heading_words: str, *, has_unit: bool) -> str:
+    """Return the field of `RowLoads` that a heading is about, or an empty text."""
+    is_utilization = "utili" in heading_words and not has_unit and "hz" not in heading_words
+    is_share = _PERCENT.search(heading_words) or is_utilization
+    is_memory = re.search(r"\bmem|\bram\b", heading_words)
+    is_limit = "max" in heading_words
+    if is_share and re.search("cpu|processor", heading_words):
+        return "cpu"
+    if is_memory and is_share:
+        return "memory"
+    if is_memory and has_unit and not is_limit:
+        return "memory_bytes"
+    if "iops" in heading_words and not is_limit:
+        return "iops"
+    return ""
 
 
 def load_title(field: str, measure: str) -> str:
@@ -84,16 +104,21 @@ def read_loads(cells: Cells) -> list[RowLoads]:
         values: list[float | None]
         if field == "memory_bytes":
             values = [size or None for size in cells.likely_bytes(place, MEMORY)]
+        elif field == "iops":
+            values = cells.numbers(place)
         else:
-            values = cells.numbers(place) if field == "iops" else _shares(cells.column(place))
+            values = _shares(cells.column(place))
         columns.setdefault((field, measure), []).append(values)
     if not columns:
         return [RowLoads()] * len(cells.names)
 
     def load(field: str, row: int) -> MeasuredLoad | None:
-        combined = sum if field == "iops" else max  # each disk has columns for its reads and its writes
-        found = ([one[row] for one in columns.get((field, measure), ())] for measure in ("average", "peak"))
-        known = [combined(values) for own in found if (values := [value for value in own if value is not None])]
+        combine = sum if field == "iops" else max  # Each disk has columns for its reads and its writes.
+        known = []
+        for measure in ("average", "peak"):
+            in_row = [column[row] for column in columns.get((field, measure), ())]
+            if numbers := [value for value in in_row if value is not None]:
+                known.append(combine(numbers))
         return MeasuredLoad(min(known), max(known)) if known else None
 
     return [RowLoads(*(load(field, row) for field in RowLoads._fields)) for row in range(len(cells.names))]
@@ -104,4 +129,5 @@ def _shares(column: Sequence[object]) -> list[float | None]:
     numbers = [re.fullmatch(r"\s*(\d{1,4}(?:[.,]\d+)?)\s*%?\s*", str(cell)) for cell in column]
     percents = [None if number is None else float(number[1].replace(",", ".")) for number in numbers]
     are_shares = max(filter(None, percents), default=0) <= 1 and not any("%" in str(cell) for cell in column)
-    return [None if percent is None else min(1.0, percent if are_shares else percent / 100) for percent in percents]
+    divisor = 1 if are_shares else 100
+    return [None if percent is None else min(1.0, percent / divisor) for percent in percents]

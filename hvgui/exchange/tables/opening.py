@@ -53,10 +53,10 @@ from hvgui.exchange.tables.table import (
     ColumnUse,
     ListedHost,
     ListedInventory,
+    ReadingProgress,
     SourceTable,
     TableError,
     Tables,
-    Told,
     UnreadRows,
     VmLimit,
     cell_text,
@@ -77,15 +77,17 @@ MAX_UNPACKED_BYTES = 1024 * MIB
 MAX_CELLS = 12_000_000
 """Maximum from the first used cell to the last. vDisk for 8,000 VMs has less than a million."""
 _DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
-_TITLES = 30
+_HEADING_SEARCH_ROWS = 30
 """Number of rows that are searched for the headings."""
 _LONG_BYTES = MIB
 """A smaller sheet or file is read at once."""
 _FIRST_ROWS = 60
 """Number of rows that show the headings and the separator."""
 _MAX_FIRST_BYTES = 32 * MIB
-_SHEETS, _TARGETS, _TEXTS = "xl/workbook.xml", "xl/_rels/workbook.xml.rels", "xl/sharedStrings.xml"
-_COMMON_PARTS = ("[Content_Types].xml", "_rels/.rels", "xl/styles.xml", _SHEETS, _TARGETS)
+_WORKBOOK_PART = "xl/workbook.xml"
+_RELATIONS_PART = "xl/_rels/workbook.xml.rels"
+_STRINGS_PART = "xl/sharedStrings.xml"
+_COMMON_PARTS = ("[Content_Types].xml", "_rels/.rels", "xl/styles.xml", _WORKBOOK_PART, _RELATIONS_PART)
 
 _TEXT_NUMBER = re.compile(rb"""t=["']s["'][^>]*>\s*<[^>]*>\s*(\d{1,9})""")
 _TEXT_END = re.compile(rb"</(\w+:)?si>")
@@ -96,7 +98,10 @@ _FAR = re.compile(rb' r="(?:[A-Z]{3}|[A-Z]{1,2}\d{6})')
 _LONGEST_ROW = 32 * MIB
 
 # What the library needs, rounded up: it collects the cells in a list that doubles, and then copies them into a block.
-_BYTES_TO_BEGIN, _BYTES_PER_CELL, _BYTES_PER_XML_BYTE, _BYTES_PER_XLS_BYTE = 16 * MIB, 40, 4, 20
+_BYTES_TO_BEGIN = 16 * MIB
+_BYTES_PER_CELL = 40
+_BYTES_PER_XML_BYTE = 4
+_BYTES_PER_XLS_BYTE = 20
 
 _MAX_FILES = 200
 _FILLED_LINE = re.compile(r"[0-9A-Za-z]")
@@ -123,7 +128,7 @@ class OpenedTable(msgspec.Struct):
     def sheet_names(self) -> tuple[str, ...]:
         """Return the names of the sheets that can be selected."""
         exported = () if self.machines is None else self.machines.sheets
-        return (*(one.name for one in exported), *(one.name for one in self.sheets))
+        return (*(sheet.name for sheet in exported), *(sheet.name for sheet in self.sheets))
 
     def read(self, columns: Mapping[ColumnMeaning, str], answers: Answers | None = None) -> ListedInventory:
         """Return its VMs. Raises TableError, which is an OpenQuestionError if an answer would help.
@@ -133,7 +138,8 @@ class OpenedTable(msgspec.Struct):
         known = self.machines or self.beside or ListedInventory(self.title, ())
         if self.table is None and not known.vms:
             return known
-        questions, sheets = TableQuestions(answers), self.sheets or (() if self.table is None else (self.table,))
+        questions = TableQuestions(answers)
+        sheets = self.sheets or (() if self.table is None else (self.table,))
         with out_of_memory_as_sentence(self.title):
             if self.table is not None:
                 is_left_out = questions.given(sheet_subject(self.table.name)) == UNUSED
@@ -144,52 +150,57 @@ class OpenedTable(msgspec.Struct):
             return SheetReader(self.title, questions, known).read(self.table, columns, sheets)
 
 
-def open_table(path: Path, told: Told = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
-    """Open a table. `told` is called with the name of each sheet as it is read. `limit`: for a caller that knows
-    which VMs it wants. Raises TableError."""
-    told(path.name)
+def open_table(path: Path, on_sheet: ReadingProgress = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
+    """Open a table. Raises TableError.
+
+    `on_sheet` is called with the name of each sheet as it is read. `limit` refuses too many VMs early.
+    """
+    on_sheet(path.name)
     with out_of_memory_as_sentence(path.name):
         tables, vinfo = _tables(path)
         if is_rvtools(tables):
-            return _export(path, tables, told, read_rvtools(tables, told, vinfo, limit))
-        sheets = _sheets(tables, tables.names, told)
+            return _opened_export(path, tables, on_sheet, read_rvtools(tables, on_sheet, vinfo, limit))
+        sheets = _sheets(tables, tables.names, on_sheet)
         table = best_of(tables.title, sheets)
         if is_vinfo(table.headings):
-            return _export(path, tables, told, read_rvtools(tables, told, table.name, limit))
+            return _opened_export(path, tables, on_sheet, read_rvtools(tables, on_sheet, table.name, limit))
         if is_export_of_hosts(table):
             raise hosts_instead_of_vms(path.name)
-        of_hosts = [one.name for one in sheets if one is not table and is_sheet_of_hosts(one)]
-        beside = _hosts_beside(tables, table.name, of_hosts)
-        sheets = [one for one in sheets if one.name not in of_hosts]
+        host_sheets = [sheet.name for sheet in sheets if sheet is not table and is_sheet_of_hosts(sheet)]
+        beside = _hosts_beside(tables, table.name, host_sheets)
+        sheets = [sheet for sheet in sheets if sheet.name not in host_sheets]
         # With a limit, the rows are read when it is known which columns tell the VMs that count.
-        for sheet in sheets if limit is None else ():
-            sheet.keep_rows(path.name)
+        if limit is None:
+            for sheet in sheets:
+                sheet.keep_rows(path.name)
         return OpenedTable(path.name, None, table, guess_columns(table.headings), beside, limit, tuple(sheets))
 
 
-def _sheets(tables: Tables, names: Iterable[str], told: Told) -> list[SourceTable]:
+def _sheets(tables: Tables, names: Iterable[str], on_sheet: ReadingProgress) -> list[SourceTable]:
     """Return those of these sheets that aren't empty."""
-    found = []
+    sheets = []
     for name in names:
-        told(name)
-        found.append(tables.table(name, known_headings()))
-    return [table for table in found if table is not None]
+        on_sheet(name)
+        sheets.append(tables.table(name, known_headings()))
+    return [table for table in sheets if table is not None]
 
 
-def _export(path: Path, tables: Tables, told: Told, listed: ListedInventory) -> OpenedTable:
+def _opened_export(path: Path, tables: Tables, on_sheet: ReadingProgress, listed: ListedInventory) -> OpenedTable:
     """Return an RVTools export with the sheets that somebody has added to its workbook."""
-    unread = [one.sheet for one in listed.columns if not one.heading and isinstance(tables, Workbook)]
-    sheets = _sheets(tables, (name for name in unread if not _OF_AN_EXPORT.fullmatch(name)), told)
+    unread = [column.sheet for column in listed.columns if not column.heading and isinstance(tables, Workbook)]
+    sheets = _sheets(tables, (name for name in unread if not _OF_AN_EXPORT.fullmatch(name)), on_sheet)
     for sheet in sheets:
         sheet.keep_rows(path.name)
     return OpenedTable(path.name, listed, sheets=tuple(sheets))
 
 
-def _hosts_beside(tables: Tables, vm_sheet: str, of_hosts: Collection[str]) -> ListedInventory:
+def _hosts_beside(tables: Tables, vm_sheet: str, host_sheets: Collection[str]) -> ListedInventory:
     """Return the hosts of a workbook. All its other sheets are listed as unused."""
-    findings, hosts, uses = Findings(), list[ListedHost](), list[ColumnUse]()
-    for name in (one for one in tables.names if one != vm_sheet):
-        table = tables.table(name, HOST_HEADINGS) if name in of_hosts and not hosts else None
+    findings = Findings()
+    hosts = list[ListedHost]()
+    uses = list[ColumnUse]()
+    for name in (sheet for sheet in tables.names if sheet != vm_sheet):
+        table = tables.table(name, HOST_HEADINGS) if name in host_sheets and not hosts else None
         if table is None:
             uses.append(ColumnUse(name, ""))
             continue
@@ -197,7 +208,9 @@ def _hosts_beside(tables: Tables, vm_sheet: str, of_hosts: Collection[str]) -> L
             hosts += hosts_in(table, findings)
         except AmbiguousNumberError as error:
             raise TableError(f"{tables.title}, sheet {name}: a number {error}. Write it without separators.") from None
-        uses += [ColumnUse(name, one, "used" * (at in table.used)) for at, one in enumerate(table.headings) if one]
+        for place, heading in enumerate(table.headings):
+            if heading:
+                uses.append(ColumnUse(name, heading, "used" if place in table.used else ""))
     return ListedInventory(tables.title, (), tuple(hosts), findings=findings.gathered(), columns=tuple(uses))
 
 
@@ -221,46 +234,54 @@ def _tables(path: Path) -> tuple[Tables, str]:
 
 
 def _heading_row(first_rows: Sequence[Sequence[object]], known: Iterable[str]) -> int:
-    texts = [[cell_text(cell) for cell in row] for row in first_rows[:_TITLES]]
-    found = find_heading_row(texts, known)
-    return first_full_row(texts) if found is None else found
+    texts = [[cell_text(cell) for cell in row] for row in first_rows[:_HEADING_SEARCH_ROWS]]
+    index = find_heading_row(texts, known)
+    return first_full_row(texts) if index is None else index
 
 
 class Workbook:
     """An .xlsx, .xlsm or .xls file. Raises TableError where it can't be read."""
 
     def __init__(self, path: Path) -> None:
-        self._path, self.title = path, path.name
+        self._path = path
+        self.title = path.name
         if path.stat().st_size > MAX_BYTES:
             size, most = format_compared_bytes(path.stat().st_size, MAX_BYTES)
             raise TableError(f"{path.name} has {size}, but the maximum for a workbook is {most}. {TABLE_LIMITS}")
-        with _sentences(path.name):
+        with _as_table_errors(path.name):
             self._members = _members(path) if zipfile.is_zipfile(path) else {}
             if zipfile.is_zipfile(path) and not self._members:
                 raise TableError(f"{path.name} is an Excel workbook without sheets. Export it again.")
             if not self._members:
                 check_free_memory(_BYTES_PER_XLS_BYTE * path.stat().st_size)
-            self._book: CalamineWorkbook | None = None if self._members else _opened(path)
+            self._book: CalamineWorkbook | None = None if self._members else _open_workbook(path)
         self.names = tuple(self._members if self._book is None else self._book.sheet_names)
 
     def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
         """See Tables.table."""
-        with _sentences(self.title):
+        with _as_table_errors(self.title):
             sheet = _Sheet(self, self._path, name, self._members[name]) if self._members else None
-        first = sheet.first_rows(_FIRST_ROWS) if sheet is not None and sheet.size_bytes > _LONG_BYTES else []
-        if sheet is not None and len(first) >= _TITLES:
-            heads = _heading_row(first, known)
-            return SourceTable(name, first[heads], UnreadRows(sheet, heads + 1), titles=first[:heads])
+        is_long = sheet is not None and sheet.size_bytes > _LONG_BYTES
+        first = sheet.first_rows(_FIRST_ROWS) if sheet is not None and is_long else []
+        if sheet is not None and len(first) >= _HEADING_SEARCH_ROWS:
+            heading_index = _heading_row(first, known)
+            return SourceTable(
+                name, first[heading_index], UnreadRows(sheet, heading_index + 1), titles=first[:heading_index]
+            )
         rows = self.read_sheet(name) if sheet is None else sheet.all_rows()
-        first = list(islice(rows, _TITLES))
-        heads = _heading_row(first, known)
-        return SourceTable(name, first[heads], chain(first[heads + 1 :], rows), titles=first[:heads]) if first else None
+        first = list(islice(rows, _HEADING_SEARCH_ROWS))
+        heading_index = _heading_row(first, known)
+        if first:
+            return SourceTable(
+                name, first[heading_index], chain(first[heading_index + 1 :], rows), titles=first[:heading_index]
+            )
+        return None
 
     def read_sheet(self, name: str) -> Iterator[list[object]]:
         """Return the non-empty rows of a sheet that is known to fit into memory."""
-        with _sentences(self.title):
+        with _as_table_errors(self.title):
             # Not earlier, because the library reads the strings of all sheets at once.
-            self._book = self._book or _opened(self._path)
+            self._book = self._book or _open_workbook(self._path)
             return _filled_rows(self._book, name)
 
 
@@ -268,7 +289,10 @@ class _Sheet:
     """A sheet of an .xlsx file as a `LongTable`."""
 
     def __init__(self, book: Workbook, path: Path, name: str, member: str) -> None:
-        self._book, self._path, self._name, self._member = book, path, name, member
+        self._book = book
+        self._path = path
+        self._name = name
+        self._member = member
         with zipfile.ZipFile(path) as file:
             self.size_bytes = file.getinfo(member).file_size
         if self.size_bytes > MAX_UNPACKED_BYTES:
@@ -279,43 +303,44 @@ class _Sheet:
     def has_more_rows(self, count: int) -> bool:
         if self._max_rows <= count:
             return False
-        found = 0
-        with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
-            for text in _whole_rows(file, self._member, MAX_UNPACKED_BYTES):
-                found += _count_rows(text)
-                if found > count:
+        row_count = 0
+        with _as_table_errors(self._book.title), zipfile.ZipFile(self._path) as file:
+            for text in _chunks_of_whole_rows(file, self._member, MAX_UNPACKED_BYTES):
+                row_count += _count_rows(text)
+                if row_count > count:
                     return True
-        self._max_rows = found
+        self._max_rows = row_count
         return False
 
     def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
         """Read a copy of the workbook that ends after these rows, because the library reads only whole sheets."""
         try:
-            with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
-                rows, copy = _sheet_beginning(file, self._member, count, columns), io.BytesIO()
+            with _as_table_errors(self._book.title), zipfile.ZipFile(self._path) as file:
+                rows = _sheet_beginning(file, self._member, count, columns)
+                copy = io.BytesIO()
                 places = _PLACE.findall(rows) or [(b"A", b"1")]
-                extent = self._check_extent(
-                    max(map(int, {row for _, row in places})), max(map(_number_of, {column for column, _ in places}))
-                )
+                last_row = max(map(int, {row for _, row in places}))
+                last_column = max(map(_column_number, {column for column, _ in places}))
+                extent = self._check_extent(last_row, last_column)
                 last_text = max(map(int, set(_TEXT_NUMBER.findall(rows))), default=0)
                 with zipfile.ZipFile(copy, "w") as short:
                     short.writestr(self._member, rows)
                     for part in set(_COMMON_PARTS).intersection(file.namelist()):
                         with file.open(part) as source:
                             short.writestr(part, source.read(_LONGEST_ROW))
-                    if _TEXTS in file.namelist():
-                        short.writestr(_TEXTS, _texts_beginning(file, last_text + 1))
+                    if _STRINGS_PART in file.namelist():
+                        short.writestr(_STRINGS_PART, _texts_beginning(file, last_text + 1))
                 with zipfile.ZipFile(copy) as short:
                     check_free_memory(_memory_for_sheet(short, self._member, extent))
                 copy.seek(0)
-                return list(_filled_rows(_opened(copy), self._name))
+                return list(_filled_rows(_open_workbook(copy), self._name))
         except TableError:
             return []  # reading the whole sheet reports what is wrong with it
 
     def all_rows(self) -> Iterator[list[object]]:
         if self.has_more_rows(MAX_ROWS):
             raise too_many_rows(self._book.title)
-        with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
+        with _as_table_errors(self._book.title), zipfile.ZipFile(self._path) as file:
             extent = self._check_extent(*last_cell(file, self._member, MAX_UNPACKED_BYTES))
             check_free_memory(_memory_for_sheet(file, self._member, extent))
         return self._book.read_sheet(self._name)
@@ -334,15 +359,19 @@ def _memory_for_sheet(file: zipfile.ZipFile, member: str, extent: int) -> int:
     """Estimate the memory that the library needs to read a sheet with this many cells from its first to its last."""
     size_bytes = file.getinfo(member).file_size
     needed = _BYTES_TO_BEGIN + _BYTES_PER_CELL * extent + _BYTES_PER_XML_BYTE * size_bytes
-    if _TEXTS not in file.namelist():
+    if _STRINGS_PART not in file.namelist():
         return needed
-    needed += _BYTES_PER_XML_BYTE * file.getinfo(_TEXTS).file_size
+    needed += _BYTES_PER_XML_BYTE * file.getinfo(_STRINGS_PART).file_size
     check_free_memory(needed)
     # Each cell gets its own copy of a shared string, so one long text in many cells takes far more than the file.
-    lengths = [len(text) for text in re.split(rb"</(?:\w+:)?si>", file.read(_TEXTS))]
+    lengths = [len(text) for text in re.split(rb"</(?:\w+:)?si>", file.read(_STRINGS_PART))]
     if (at_most := max(lengths) * size_bytes // len('<c t="s"><v>1</v></c>')) <= needed:
         return needed + at_most
-    numbers = (int(one) for text in _whole_rows(file, member, MAX_UNPACKED_BYTES) for one in _TEXT_NUMBER.findall(text))
+    numbers = (
+        int(number)
+        for text in _chunks_of_whole_rows(file, member, MAX_UNPACKED_BYTES)
+        for number in _TEXT_NUMBER.findall(text)
+    )
     return needed + sum(lengths[number] for number in numbers if number < len(lengths))
 
 
@@ -364,30 +393,37 @@ def _count_rows(text: bytes) -> int:
     if not _has_value(text):
         return 0
     # One rare letter is found several times faster than a word.
-    count, start, at = 0, 0, text.find(b"w")
-    while at >= 0:
-        if text.startswith(b"row>", at - 2):
-            count += text.find(b"v>", start, at) >= 0 or text.find(b"t>", start, at) >= 0
-            start = at
-        at = text.find(b"w", at + 1)
+    count = 0
+    start = 0
+    position = text.find(b"w")
+    while position >= 0:
+        if text.startswith(b"row>", position - 2):
+            count += text.find(b"v>", start, position) >= 0 or text.find(b"t>", start, position) >= 0
+            start = position
+        position = text.find(b"w", position + 1)
     return count
 
 
 def _sheet_beginning(file: zipfile.ZipFile, member: str, count: int, columns: Collection[int]) -> bytes:
     """Return the XML of a sheet that ends after this many rows with values, if possible with only these columns."""
     parts: list[bytes] = []
-    size, prefix = 0, b""
-    for text in _whole_rows(file, member, MAX_UNPACKED_BYTES):
+    size = 0
+    prefix = b""  # The XML namespace, if the sheet uses one.
+    for text in _chunks_of_whole_rows(file, member, MAX_UNPACKED_BYTES):
         if (end := _ROW_END.search(text)) is None:
             continue
-        prefix, found, rows = end[1] or b"", _count_rows(text), text
-        if found > count:
+        prefix = end[1] or b""
+        row_count = _count_rows(text)
+        rows = text
+        if row_count > count:
             rows = text[: _end_of_rows(text, count)]
         if not parts:
             start = rows.index(b"<%brow" % prefix)
-            parts, rows = [rows[:start]], rows[start:]
+            parts = [rows[:start]]
+            rows = rows[start:]
         parts.append(_only_columns(rows, columns, prefix) if columns else rows)
-        count, size = count - found, size + len(parts[-1])
+        count -= row_count
+        size += len(parts[-1])
         if count <= 0 or size > _MAX_FIRST_BYTES:
             break
     return b"".join((*parts, b"</%bsheetData></%bworksheet>" % (prefix, prefix)))
@@ -409,7 +445,8 @@ def _only_columns(rows: bytes, columns: Collection[int], prefix: bytes) -> bytes
 
     Raises ValueError if a cell doesn't begin with its place.
     """
-    letters, tag = "|".join(map(column_letters, columns)).encode(), re.escape(prefix + b"c")
+    letters = "|".join(map(column_letters, columns)).encode()
+    tag = re.escape(prefix + b"c")
     cells = re.findall(rb'(?s)<%b(?: r="(?:%b)\d+"(?:[^>]*/>|.*?</%b>)|>|\s(?!r="))' % (tag, letters, tag), rows)
     if any(len(cell) == len(b"<%bc>" % prefix) for cell in cells):
         raise ValueError("a cell has no address")
@@ -419,7 +456,7 @@ def _only_columns(rows: bytes, columns: Collection[int], prefix: bytes) -> bytes
 def _texts_beginning(file: zipfile.ZipFile, count: int) -> bytes:
     """Return the XML of the shared strings with at least this many of the first ones."""
     parts: list[bytes] = []
-    with file.open(_TEXTS) as texts:
+    with file.open(_STRINGS_PART) as texts:
         while part := texts.read(MIB // 8):
             if count <= 0 and (end := _TEXT_END.search(part)):
                 return b"".join((*parts, part[: end.end()], b"</%bsst>" % (end[1] or b"")))
@@ -428,7 +465,7 @@ def _texts_beginning(file: zipfile.ZipFile, count: int) -> bytes:
     return b"".join(parts)
 
 
-def _opened(source: Path | io.BytesIO) -> CalamineWorkbook:
+def _open_workbook(source: Path | io.BytesIO) -> CalamineWorkbook:
     import python_calamine  # noqa: PLC0415  for workbooks only: the window starts without it
 
     try:
@@ -442,10 +479,10 @@ def _repacked(source: Path | io.BytesIO) -> io.BytesIO:
     """Return the XML of a workbook in a new archive. Its checksums are verified on the way."""
     copy = io.BytesIO()
     with zipfile.ZipFile(source) as file, zipfile.ZipFile(copy, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as new:
-        members = [one for one in file.infolist() if one.filename.endswith((".xml", ".rels"))]
-        if sum(one.file_size for one in members) > MAX_UNPACKED_BYTES:
+        members = [member for member in file.infolist() if member.filename.endswith((".xml", ".rels"))]
+        if sum(member.file_size for member in members) > MAX_UNPACKED_BYTES:
             raise TooLargeError
-        for name in dict.fromkeys(one.filename for one in members):
+        for name in dict.fromkeys(member.filename for member in members):
             with file.open(name) as part, new.open(name, "w") as written:
                 shutil.copyfileobj(part, written)
     copy.seek(0)
@@ -453,14 +490,14 @@ def _repacked(source: Path | io.BytesIO) -> io.BytesIO:
 
 
 @contextmanager
-def _sentences(title: str) -> Iterator[None]:
-    """Turns whatever a damaged workbook raises into a TableError."""
+def _as_table_errors(title: str) -> Iterator[None]:
+    """Turn whatever a damaged workbook raises into a TableError."""
     again = "Save or export it again."
     try:
         yield
     except TooLargeError as error:
-        what = str(error) or f"its contents are larger than {format_bytes(MAX_UNPACKED_BYTES)}"
-        raise TableError(f"{title} wasn't read because {what}. {TABLE_LIMITS}") from None
+        reason = str(error) or f"its contents are larger than {format_bytes(MAX_UNPACKED_BYTES)}"
+        raise TableError(f"{title} wasn't read because {reason}. {TABLE_LIMITS}") from None
     except (*_DAMAGED, ParseError, DefusedXmlException, RuntimeError, ValueError, KeyError) as error:
         raise TableError(f"{title} is a damaged workbook ({cell_text(str(error), 120)}). {again}") from None
     except OSError as error:
@@ -476,20 +513,22 @@ def _sentences(title: str) -> Iterator[None]:
 
 
 def _members(path: Path) -> dict[str, str]:
-    """The file in the archive for each sheet."""
+    """Return the file in the archive for each sheet."""
     with zipfile.ZipFile(path) as file:
         names = set(file.namelist())
-        if _TEXTS in names and file.getinfo(_TEXTS).file_size > MAX_UNPACKED_BYTES // 8:
+        if _STRINGS_PART in names and file.getinfo(_STRINGS_PART).file_size > MAX_UNPACKED_BYTES // 8:
             raise TooLargeError(f"its strings are larger than {format_bytes(MAX_UNPACKED_BYTES // 8)}")
-        targets = {one.get("Id"): one.get("Target", "") for one in _elements(file, _TARGETS, names)}
-        found = {}
-        for one in _elements(file, _SHEETS, names):
-            id_ = next((value for key, value in one.attrib.items() if key.endswith("}id")), None)
+        targets = {
+            relation.get("Id"): relation.get("Target", "") for relation in _elements(file, _RELATIONS_PART, names)
+        }
+        members = {}
+        for element in _elements(file, _WORKBOOK_PART, names):
+            id_ = next((value for key, value in element.attrib.items() if key.endswith("}id")), None)
             target = targets.get(id_, "")
             member = target.lstrip("/") if target.startswith("/") else f"xl/{target}"
-            if one.tag.rpartition("}")[2] == "sheet" and member in names:
-                found[one.get("name", "")] = member
-        return found
+            if element.tag.rpartition("}")[2] == "sheet" and member in names:
+                members[element.get("name", "")] = member
+        return members
 
 
 def _elements(file: zipfile.ZipFile, member: str, names: set[str]) -> list[Element]:
@@ -506,30 +545,37 @@ class TooLargeError(ValueError):
 def last_cell(file: zipfile.ZipFile, member: str, most_bytes: int) -> tuple[int, int]:
     """Return the last non-empty row and column, counted from 1. Raises TooLargeError."""
     last_row = last_column = 0
-    for text in _whole_rows(file, member, most_bytes):
+    for text in _chunks_of_whole_rows(file, member, most_bytes):
         for place in _last_places(text):
-            last_row, last_column = max(last_row, int(place[2])), max(last_column, _number_of(place[1]))
+            last_row = max(last_row, int(place[2]))
+            last_column = max(last_column, _column_number(place[1]))
     return last_row, last_column
 
 
 def _last_places(text: bytes) -> Iterator[re.Match[bytes]]:
     """Return the places of the cells that may be the farthest of each row that holds anything."""
-    start, has_far = 0, _FAR.search(text) is not None
+    start = 0
+    has_far = _FAR.search(text) is not None
     for end in _ROW_END.finditer(text):
-        first, start = start, end.end()
+        first = start
+        start = end.end()
         if text.find(b"v>", first, start) >= 0 or text.find(b"t>", first, start) >= 0:
             # The last cell of a row is the rightmost one, except in deliberately malformed files.
             is_far = has_far and _FAR.search(text, first, start)
-            yield from _PLACE.finditer(text, first if is_far else text.rfind(b' r="', first, start), start)
+            search_from = first if is_far else text.rfind(b' r="', first, start)
+            yield from _PLACE.finditer(text, search_from, start)
 
 
-def _whole_rows(file: zipfile.ZipFile, member: str, most_bytes: int) -> Iterator[bytes]:
-    unpacked, tail = 0, b""
+def _chunks_of_whole_rows(file: zipfile.ZipFile, member: str, most_bytes: int) -> Iterator[bytes]:
+    """Yield the XML of a sheet in chunks that each end with a row. Raises TooLargeError."""
+    unpacked = 0
+    tail = b""
     with file.open(member) as sheet:
         while part := sheet.read(MIB // 4):
             unpacked += len(part)
             text = tail + part
-            end = max(text.rfind(b"row>") + 4, 0) if b"row>" in part or b"row>" in tail[-4:] + part[:4] else 0
+            has_row_end = b"row>" in part or b"row>" in tail[-4:] + part[:4]
+            end = text.rfind(b"row>") + 4 if has_row_end else 0
             tail = text[end:]
             if unpacked > most_bytes or len(tail) > _LONGEST_ROW:
                 raise TooLargeError
@@ -537,8 +583,8 @@ def _whole_rows(file: zipfile.ZipFile, member: str, most_bytes: int) -> Iterator
                 yield text[:end]
 
 
-def _number_of(column: bytes) -> int:
-    """3 for C, 27 for AA."""
+def _column_number(column: bytes) -> int:
+    """Return the number of a column: 3 for C, 27 for AA."""
     number = 0
     for letter in column:
         number = number * 26 + letter - 64
@@ -552,31 +598,33 @@ class CsvTables:
         self.title = path.name
         files = [path]
         if path.is_dir():
-            files = sorted(one for one in path.iterdir() if one.suffix.lower() == ".csv" and one.is_file())
-        self._files = {one.stem: one for one in files[:_MAX_FILES]}
+            files = sorted(entry for entry in path.iterdir() if entry.suffix.lower() == ".csv" and entry.is_file())
+        self._files = {file.stem: file for file in files[:_MAX_FILES]}
         self.names = tuple(self._files)
 
     def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
         """See Tables.table."""
         file = _CsvFile(self._files[name])
         first = file.first_rows(_FIRST_ROWS) if file.size_bytes > _LONG_BYTES else []
-        is_long = len(first) >= _TITLES
+        is_long = len(first) >= _HEADING_SEARCH_ROWS
         rows = first if is_long else file.all_rows()
         if not rows:
             return None
-        heads = _heading_row(rows, known)
-        below = UnreadRows(file, heads + 1) if is_long else rows[heads + 1 :]
-        return SourceTable(name, rows[heads], below, file.separator, rows[:heads])
+        heading_index = _heading_row(rows, known)
+        below = UnreadRows(file, heading_index + 1) if is_long else rows[heading_index + 1 :]
+        return SourceTable(name, rows[heading_index], below, file.separator, rows[:heading_index])
 
 
 class _CsvFile:
     """A CSV file as a `LongTable`."""
 
     def __init__(self, path: Path) -> None:
-        self._path, self.separator = path, ","
-        with self._sentences(), path.open("rb") as file:
-            self.size_bytes, found = path.stat().st_size, detect_encoding(file.read(4))[0]
-        self._encoding = "latin-1" if found == "utf-8" else found
+        self._path = path
+        self.separator = ","
+        with self._as_table_errors(), path.open("rb") as file:
+            self.size_bytes = path.stat().st_size
+            encoding = detect_encoding(file.read(4))[0]
+        self._encoding = "latin-1" if encoding == "utf-8" else encoding
         """Enough to find the rows. Latin-1 leaves the bytes of UTF-8 and of all code pages as they are."""
         if self.size_bytes > MAX_BYTES:
             raise TableError(
@@ -584,19 +632,19 @@ class _CsvFile:
             )
 
     def has_more_rows(self, count: int) -> bool:
-        with self._sentences(), closing(self._lines()) as lines:
+        with self._as_table_errors(), closing(self._lines()) as lines:
             return any(rows > count for _, rows in lines)
 
     def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
         del columns
         first = []
-        with self._sentences(), closing(self._lines()) as lines:
+        with self._as_table_errors(), closing(self._lines()) as lines:
             for line, rows in lines:
                 first.append(line)
                 if rows > count:
                     break
         try:
-            with self._sentences():
+            with self._as_table_errors():
                 return self._parsed("".join(first).encode(self._encoding))[:count]
         except TableError:
             return []  # reading the whole file reports what is wrong with it
@@ -604,7 +652,7 @@ class _CsvFile:
     def all_rows(self) -> list[list[object]]:
         if self.size_bytes > MAX_ROWS and self.has_more_rows(MAX_ROWS):
             raise too_many_rows(self._path.name)
-        with self._sentences():
+        with self._as_table_errors():
             return self._parsed(self._path.read_bytes())
 
     def _parsed(self, content: bytes) -> list[list[object]]:
@@ -614,17 +662,20 @@ class _CsvFile:
 
     def _lines(self) -> Generator[tuple[str, int]]:
         """Return each line with the number of non-empty rows so far. A quoted cell can have several lines."""
-        rows, is_quoted, is_filled = 0, False, False
+        rows = 0
+        is_quoted = False
+        is_filled = False
         with self._path.open(encoding=self._encoding, errors="replace", newline="") as file:
             for line in file:
                 is_quoted ^= line.count('"') % 2 == 1
                 is_filled = is_filled or _FILLED_LINE.search(line) is not None
                 if not is_quoted:
-                    rows, is_filled = rows + is_filled, False
+                    rows += is_filled
+                    is_filled = False
                 yield line, rows
 
     @contextmanager
-    def _sentences(self) -> Iterator[None]:
+    def _as_table_errors(self) -> Iterator[None]:
         name = self._path.name
         try:
             yield

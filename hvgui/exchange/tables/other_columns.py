@@ -113,12 +113,18 @@ class OtherColumns:
     """Finds the further columns that count, by their headings or by the answers."""
 
     def __init__(self, cells: Cells, questions: TableQuestions, so_far: ReadSoFar) -> None:
-        self._cells, self._questions, self._so_far = cells, questions, so_far
+        self._cells = cells
+        self._questions = questions
+        self._so_far = so_far
         self.uses: dict[int, str] = {}
-        """By column. `memory`, `processors` and `total` (of the disks) count where they are larger, `disk` is a
-        further disk, `multiply` a factor of the processors, `count` a number of VMs, and `number of disks` a check.
-        `more memory` and `more processors` are added, several of `count` add up and `count factor` multiplies
-        them, `growth` is a percentage, and `notes` is text."""
+        """The use of each column that counts:
+
+        - `memory`, `processors`, `total` (of the disks): they count where they are larger.
+        - `more memory`, `more processors`, `disk`: they are added.
+        - `multiply`: a factor of the processors. `growth`: a percentage.
+        - `count`: a number of VMs. Several add up, and `count factor` multiplies them.
+        - `number of disks`: a check. `notes`: text.
+        """
         self.remarks: list[tuple[int, Needs]] = []
         """What the `notes` say, with the row."""
         self._ones: list[int] = []
@@ -133,18 +139,18 @@ class OtherColumns:
         `single_disks` are columns such as `Disk 1`, if another column was taken for their sum.
         """
         single_disks = [place for place in single_disks if self._questions.given(self._cells.label(place)) != "disk"]
-        self._parts_of_disks(single_disks)
+        self._examine_single_disks(single_disks)
         for place in range(len(self._cells.table.headings)):
             if place == used_space:
-                self._disks(place, "used")
+                self._examine_disks(place, "used")
             elif place not in used and place not in single_disks:
-                words = words_of(self._cells.table.headings[place])
-                self._examine(place, words)
+                heading_words = words_of(self._cells.table.headings[place])
+                self._examine(place, heading_words)
                 if place not in self.uses:
-                    self._text(place, words)
-        self._columns_of_ones()
+                    self._examine_notes(place, heading_words)
+        self._examine_columns_of_ones()
 
-    def _columns_of_ones(self) -> None:
+    def _examine_columns_of_ones(self) -> None:
         """A 1 under `Test` makes the VMs more if the row also has a number under `Prod`."""
         columns = {place: self._cells.numbers(place) for place in (*self._counts, *self._ones)}
         sums = [sum(filter(None, numbers)) for numbers in zip(*columns.values(), strict=True)]
@@ -152,178 +158,191 @@ class OtherColumns:
             if rows := [row for row, number in enumerate(columns[place]) if number and sums[row] > 1]:
                 self._ask(place, "a number of such VMs", ("count",), BOTH, rows)
 
-    def _text(self, place: int, words: str) -> None:
+    def _examine_notes(self, place: int, heading_words: str) -> None:
         """Ask once about all texts of a column that speak of larger or more VMs."""
-        if _NO_REMARKS.search(words) and not _REMARKS.search(words):
+        if _NO_REMARKS.search(heading_words) and not _REMARKS.search(heading_words):
             return
-        so_far, texts, found = self._so_far, self._cells.texts(place), dict[int, Needs]()
-        is_one_vm = so_far.has_ids or words.endswith("annotation")
+        so_far = self._so_far
+        texts = self._cells.texts(place)
+        needs_by_row = dict[int, Needs]()
+        is_one_vm = so_far.has_ids or heading_words.endswith("annotation")
         worded = {text for text in set(texts) if not _ONLY_SIZES.fullmatch(text)}
         for row, text in enumerate(texts):
             if text in worded:
-                unlisted = () if is_one_vm else siblings_in(text, self._cells.names[row]) - self._listed_names
-                own = Needs(so_far.vcpus[row], so_far.memory_bytes[row], so_far.disk_bytes[row], 1)
-                if more := needs_beyond(text, own, words, is_one_vm=is_one_vm, unlisted_vms=len(unlisted)):
-                    found[row] = more
-        if not found:
+                unlisted: set[str] = set()
+                if not is_one_vm:
+                    unlisted = siblings_in(text, self._cells.names[row]) - self._listed_names
+                present = Needs(so_far.vcpus[row], so_far.memory_bytes[row], so_far.disk_bytes[row], 1)
+                if more := needs_beyond(text, present, heading_words, is_one_vm=is_one_vm, unlisted_vms=len(unlisted)):
+                    needs_by_row[row] = more
+        if not needs_by_row:
             return
-        label, names = self._cells.label(place), [self._cells.names[row] for row in found]
-        row, first = next(iter(found.items()))
-        others = f" {len(found):,} rows have such notes." if len(found) > 1 else ""
-        asked = (
+        label = self._cells.label(place)
+        names = [self._cells.names[row] for row in needs_by_row]
+        row, first = next(iter(needs_by_row.items()))
+        others = f" {len(needs_by_row):,} rows have such notes." if len(needs_by_row) > 1 else ""
+        sentence = (
             f"Do the notes in '{label}' make the VMs larger or more? For {names[0] or 'one row'}, "
             f"'{' '.join(texts[row].split())[:60]}' would mean {first}.{others}"
         )
-        decides = (
-            *N_MINUS_1 * any(one.count or one.vcpus or one.memory_bytes for one in found.values()),
-            *STORAGE * any(one.count or one.disk_bytes for one in found.values()),
-        )
+        decides: tuple[Verdict, ...] = ()
+        if any(needs.count or needs.vcpus or needs.memory_bytes for needs in needs_by_row.values()):
+            decides += N_MINUS_1
+        if any(needs.count or needs.disk_bytes for needs in needs_by_row.values()):
+            decides += STORAGE
         vms = names if all(names) else ()
-        if self._questions.ask(f"notes in {label}", asked, ("yes", "no"), "no", decides, vms=vms).answer == "yes":
+        if self._questions.ask(f"notes in {label}", sentence, ("yes", "no"), "no", decides, vms=vms).answer == "yes":
             self.uses[place] = "notes"
-            self.remarks += found.items()
+            self.remarks += needs_by_row.items()
 
-    def _may_be_growth(self, place: int, words: str) -> bool:
+    def _may_be_growth(self, place: int, heading_words: str) -> bool:
         """Return whether a column is called growth, or has percentages of nothing that is known here."""
-        if _GROWTH.search(words):
+        if _GROWTH.search(heading_words):
             return not self._cells.has_unit(place)
         texts = [text for text in set(self._cells.texts(place)) if text]
-        return bool(
-            (_PERCENT.search(words) or (texts and all(text.endswith("%") for text in texts)))
-            and not any(one.search(words) for one in (_OTHER_SHARE, MEMORY_WORDS, PROCESSOR_WORDS, DISK_WORDS))
-            and place not in load_columns(self._cells.table.headings)
-        )
+        has_percent_signs = texts and all(text.endswith("%") for text in texts)
+        if not _PERCENT.search(heading_words) and not has_percent_signs:
+            return False
+        known_subjects = (_OTHER_SHARE, MEMORY_WORDS, PROCESSOR_WORDS, DISK_WORDS)
+        if any(pattern.search(heading_words) for pattern in known_subjects):
+            return False
+        return place not in load_columns(self._cells.table.headings)
 
-    def _growth(self, place: int, words: str) -> None:
+    def _examine_growth(self, place: int, heading_words: str) -> None:
         if rows := [row for row, factor in enumerate(growth_factors(self._cells, place)) if factor > 1]:
-            vcpus, memory, disks = what_grows(words)
-            decides = (*N_MINUS_1 * (vcpus or memory), *STORAGE * disks)
+            vcpus, memory, disks = what_grows(heading_words)
+            decides = N_MINUS_1 if vcpus or memory else ()
+            if disks:
+                decides += STORAGE
             self._ask(place, "the growth that the VMs need room for", ("growth",), decides, rows)
 
-    def _parts_of_disks(self, places: Sequence[int]) -> None:
+    def _examine_single_disks(self, places: Sequence[int]) -> None:
         """Single disks that are more than their supposed sum are further disks."""
         sums = map(sum, zip(*(self._cells.likely_bytes(place, DISK) for place in places), strict=True))
-        if any(size > 1.025 * whole for size, whole in zip(sums, self._so_far.disk_bytes, strict=False)):
+        if any(size > 1.025 * total for size, total in zip(sums, self._so_far.disk_bytes, strict=False)):
             for place in places:
                 self._ask(place, "the size of another disk", ("disk",), STORAGE, ())
 
-    def _examine(self, place: int, words: str) -> None:
+    def _examine(self, place: int, heading_words: str) -> None:
         if self._questions.given(self._cells.label(place)) == "disk":
             self._ask(place, "the size of another disk", ("disk",), STORAGE, ())
-        elif _DISK_COUNT.fullmatch(words) and not self._cells.has_unit(place):
+        elif _DISK_COUNT.fullmatch(heading_words) and not self._cells.has_unit(place):
             self.uses[place] = "number of disks"
-        elif _COUNT.fullmatch(words):
-            self._count(place)
-        elif self._may_be_growth(place, words):
-            self._growth(place, words)
-        elif "socket" in words and not re.search("host|numa|maximum", words):
-            self._processors(place, words)
-        elif _NO_SIZE.search(words):
+        elif _COUNT.fullmatch(heading_words):
+            self._examine_count(place)
+        elif self._may_be_growth(place, heading_words):
+            self._examine_growth(place, heading_words)
+        elif "socket" in heading_words and not re.search("host|numa|maximum", heading_words):
+            self._examine_processors(place, heading_words)
+        elif _NO_SIZE.search(heading_words):
             return
-        elif MEMORY_WORDS.search(words):
-            self._memory(place, words)
-        elif PROCESSOR_WORDS.search(words):
-            self._processors(place, words)
-        elif DISK_WORDS.search(words) or is_one_disk(self._cells.table.headings[place]):
-            self._disks(place, words)
+        elif MEMORY_WORDS.search(heading_words):
+            self._examine_memory(place, heading_words)
+        elif PROCESSOR_WORDS.search(heading_words):
+            self._examine_processors(place, heading_words)
+        elif DISK_WORDS.search(heading_words) or is_one_disk(self._cells.table.headings[place]):
+            self._examine_disks(place, heading_words)
         elif self._cells.has_unit(place):
-            self._size(place, words)
-        elif _COUNT_OF_A_PART.search(words) or not _SOMETHING_ELSE.search(words):
-            self._number(place)
+            self._examine_size(place, heading_words)
+        elif _COUNT_OF_A_PART.search(heading_words) or not _SOMETHING_ELSE.search(heading_words):
+            self._examine_number(place)
 
     def _ask(
-        self, place: int, what: str, uses: Sequence[str], decides: tuple[Verdict, ...], rows: Sequence[int]
+        self, place: int, meaning: str, uses: Sequence[str], decides: tuple[Verdict, ...], rows: Sequence[int]
     ) -> None:
-        label, names = self._cells.label(place), [self._cells.names[row] for row in rows]
+        label = self._cells.label(place)
+        names = [self._cells.names[row] for row in rows]
         column = label if label.startswith("column ") else f"the column '{label}'"
-        example = f" For {names[0]}, it has {self._cells.texts(place)[rows[0]]}." if names and names[0] else ""
+        example = ""
+        if names and names[0]:
+            example = f" For {names[0]}, it has {self._cells.texts(place)[rows[0]]}."
         # A row without a name adds to some other VM.
         vms = names if all(names) else ()
         question = self._questions.ask(
-            label, f"Is {column} {what}?{example}", (*uses, UNUSED), UNUSED, decides, vms=vms
+            label, f"Is {column} {meaning}?{example}", (*uses, UNUSED), UNUSED, decides, vms=vms
         )
         if question.answer != UNUSED:
             self.uses[place] = question.answer
         elif not question.is_answered and "disk" in uses:
             self.possible_disks.append(label)
 
-    def _more_memory(self, sizes: Sequence[int], *, is_usage: bool = False) -> list[int]:
+    def _rows_with_more_memory(self, sizes: Sequence[int], *, is_usage: bool = False) -> list[int]:
         """Return the rows in which these sizes exceed the memory. A rounded copy in another unit doesn't."""
         pairs = enumerate(zip(sizes, self._so_far.memory_bytes, strict=True))
-        return [
-            row
-            for row, (size, memory) in pairs
-            if (is_beyond_overhead(size, memory) if is_usage else size > 1.025 * memory)
-        ]
+        if is_usage:
+            return [row for row, (size, memory) in pairs if is_beyond_overhead(size, memory)]
+        return [row for row, (size, memory) in pairs if size > 1.025 * memory]
 
-    def _memory(self, place: int, words: str) -> None:
-        found, so_far = self._cells.likely_sizes(place, MEMORY), self._so_far
-        sizes, is_present, is_usage = list(map(total_bytes, found)), _PRESENT.search(words), _USAGE.search(words)
-        rows = self._more_memory(sizes, is_usage=bool(is_usage and not is_present))
-        if _MAXIMUM.search(words) and not is_usage and not is_present:
+    def _examine_memory(self, place: int, heading_words: str) -> None:
+        cell_sizes = self._cells.likely_sizes(place, MEMORY)
+        so_far = self._so_far
+        sizes = list(map(total_bytes, cell_sizes))
+        is_present = _PRESENT.search(heading_words)
+        is_usage = _USAGE.search(heading_words)
+        rows = self._rows_with_more_memory(sizes, is_usage=bool(is_usage and not is_present))
+        if _MAXIMUM.search(heading_words) and not is_usage and not is_present:
             # Hyper-V has a maximum for every VM, but only Dynamic Memory uses it.
             present = self._present_memory()
             rows = [row for row in rows if (so_far.can_grow[row] and not present[row]) or not so_far.memory_bytes[row]]
-        is_certain = (is_present and any(found)) or (rows and is_usage and self._cells.has_unit(place))
+        shows_higher_usage = rows and is_usage and self._cells.has_unit(place)
+        is_certain = (is_present and any(cell_sizes)) or shows_higher_usage
         if is_certain and any(so_far.memory_bytes):
             if not rows or self._is_confirmed(place, "show memory that the VMs need", "memory in use"):
                 self.uses[place] = "memory in use"
-        elif is_usage or _INSTEAD.search(words) or not any(so_far.memory_bytes):
+        elif is_usage or _INSTEAD.search(heading_words) or not any(so_far.memory_bytes):
             if rows:
                 self._ask(place, "the memory that the VMs need", ("memory",), N_MINUS_1, rows)
         elif any(sizes) and not self._is_copy(place, sizes, so_far.memory_bytes):
-            what, filled = (
-                "the memory that the VMs need, or memory to add",
-                [row for row, size in enumerate(sizes) if size],
-            )
-            self._ask(place, what, ("memory", "more memory"), N_MINUS_1, rows + filled)
+            meaning = "the memory that the VMs need, or memory to add"
+            filled = [row for row, size in enumerate(sizes) if size]
+            self._ask(place, meaning, ("memory", "more memory"), N_MINUS_1, rows + filled)
 
     def _present_memory(self) -> list[bool]:
         """Return for each row whether some column gives the memory that it has at present."""
         headings = map(words_of, self._cells.table.headings)
         places = [
-            at
-            for at, words in enumerate(headings)
-            if MEMORY_WORDS.search(words) and re.search("demand|assigned", words)
+            place
+            for place, heading_words in enumerate(headings)
+            if MEMORY_WORDS.search(heading_words) and re.search("demand|assigned", heading_words)
         ]
         columns = [self._cells.likely_bytes(place, MEMORY) for place in places]
         return [any(column[row] for column in columns) for row in range(len(self._cells.names))]
 
-    def _processors(self, place: int, words: str) -> None:
+    def _examine_processors(self, place: int, heading_words: str) -> None:
         is_per_processor = _PER_PROCESSOR.search(re.sub(r"[\s_-]", "", self._cells.table.headings[place].casefold()))
-        if _NO_PROCESSORS.search(words) and not is_per_processor:
+        if _NO_PROCESSORS.search(heading_words) and not is_per_processor:
             return
         heading = words_of(self._so_far.processors_heading)
         pairs = list(enumerate(zip(self._cells.counts(place), self._so_far.vcpus, strict=True)))
         larger = [row for row, (count, vcpus) in pairs if count > vcpus]
         # `Sockets` next to `Cores` are a factor, as in Proxmox VE. `CPUs` of VMware already include them.
-        is_total = re.search(r"\bv ?cpu|total|virtual|logical|num|count|^cpus$", heading) or (
-            "core" in words and "core" not in heading and not larger
-        )
+        are_cores_included = "core" in heading_words and "core" not in heading and not larger
+        is_total = re.search(r"\bv ?cpu|total|virtual|logical|num|count|^cpus$", heading) or are_cores_included
         may_be_factor = not is_total or is_per_processor or "socket" in heading
         factors = [row for row, (count, vcpus) in pairs if count > 1 and vcpus] if may_be_factor else []
-        if _ADDITIONAL.search(words):
+        if _ADDITIONAL.search(heading_words):
             if filled := [row for row, (count, _) in pairs if count]:
                 self._ask(place, "a number of processors to add", ("more processors",), N_MINUS_1, filled)
-        elif (is_per_processor or _FACTOR.search(words)) and factors:
-            what = f"a factor by which to multiply '{self._so_far.processors_heading}'"
-            self._ask(place, what, ("multiply",), N_MINUS_1, factors)
+        elif (is_per_processor or _FACTOR.search(heading_words)) and factors:
+            meaning = f"a factor by which to multiply '{self._so_far.processors_heading}'"
+            self._ask(place, meaning, ("multiply",), N_MINUS_1, factors)
         elif larger and factors:
-            what = f"the number of processors, or a factor by which to multiply '{self._so_far.processors_heading}'"
-            self._ask(place, what, ("processors", "multiply"), N_MINUS_1, factors + larger)
+            meaning = f"the number of processors, or a factor by which to multiply '{self._so_far.processors_heading}'"
+            self._ask(place, meaning, ("processors", "multiply"), N_MINUS_1, factors + larger)
         elif larger:
             self._ask(place, "the number of virtual processors", ("processors",), N_MINUS_1, larger)
 
-    def _disks(self, place: int, words: str) -> None:
-        heading, so_far = self._cells.table.headings[place], self._so_far
-        is_size = may_be_disk(heading) or is_one_disk(heading) or re.search("size|space|capacity|used", words)
-        if not is_size and not self._cells.has_unit(place) and _SOMETHING_ELSE.search(words):
+    def _examine_disks(self, place: int, heading_words: str) -> None:
+        heading = self._cells.table.headings[place]
+        so_far = self._so_far
+        is_size = may_be_disk(heading) or is_one_disk(heading) or re.search("size|space|capacity|used", heading_words)
+        if not is_size and not self._cells.has_unit(place) and _SOMETHING_ELSE.search(heading_words):
             return
         sizes = self._cells.likely_bytes(place, DISK)
         rows = list(enumerate(zip(sizes, so_far.disk_bytes, so_far.memory_bytes, strict=True)))
         if self._is_copy(place, sizes, so_far.disk_bytes):
             return
-        if _USAGE.search(words) or _WHOLE.search(words) or so_far.is_disk_total:
+        if _USAGE.search(heading_words) or _WHOLE.search(heading_words) or so_far.is_disk_total:
             # These are the same disks as seen from elsewhere. VMware adds a swap file of the memory's size.
             if larger := [row for row, (size, disks, memory) in rows if size > 1.1 * disks + memory + GIB]:
                 self._ask(place, "the size of all disks of a VM together", ("total",), STORAGE, larger)
@@ -332,26 +351,28 @@ class OtherColumns:
 
     def _is_copy(self, place: int, sizes: Sequence[int], used: Sequence[int]) -> bool:
         """Return whether a column repeats the sizes that are used, under the same heading with another unit."""
-        if any(size and abs(size - own) > max(0.025 * own, GIB / 2) for size, own in zip(sizes, used, strict=True)):
+        if any(
+            size and abs(size - used_size) > max(0.025 * used_size, GIB / 2)
+            for size, used_size in zip(sizes, used, strict=True)
+        ):
             return False
         table = self._cells.table
         name = unit_of(table.headings[place])[0]
         if re.fullmatch("(?:v ?)?(?:mem|memory|ram)(?: size)?", words_of(name)):
             return True
-        return any(
-            unit_of(one)[0] == name and table.unit(at) != table.unit(place) for at, one in enumerate(table.headings)
-        )
+        namesakes = [other for other, heading in enumerate(table.headings) if unit_of(heading)[0] == name]
+        return any(table.unit(other) != table.unit(place) for other in namesakes)
 
-    def _size(self, place: int, words: str) -> None:
+    def _examine_size(self, place: int, heading_words: str) -> None:
         """Ask about a size of something unknown."""
         sizes = self._cells.likely_bytes(place, MEMORY)
-        if max(sizes) > 4 * TIB or not self._more_memory(sizes):
-            self._disks(place, words)
+        if max(sizes) > 4 * TIB or not self._rows_with_more_memory(sizes):
+            self._examine_disks(place, heading_words)
         else:
             filled = [row for row, size in enumerate(sizes) if size]
             self._ask(place, "the memory of the VMs, or the size of another disk", ("memory", "disk"), BOTH, filled)
 
-    def _count(self, place: int) -> None:
+    def _examine_count(self, place: int) -> None:
         is_several = max(vm_counts(self._cells.texts(place))) > 1
         self._counts.append(place)
         if not is_several or self._is_confirmed(place, "say how many such VMs there are", "count"):
@@ -359,59 +380,82 @@ class OtherColumns:
             self.uses[place] = "count factor" if self._has_count else "count"
             self._has_count = True
 
-    def _is_confirmed(self, place: int, what: str, use: str) -> bool:
+    def _is_confirmed(self, place: int, claim: str, use: str) -> bool:
         """Return whether a column that makes the VMs larger counts. It does unless the user objects."""
         label = self._cells.label(place)
-        return self._questions.ask(label, f"Does the column '{label}' {what}?", (use, UNUSED), use).answer == use
+        return self._questions.ask(label, f"Does the column '{label}' {claim}?", (use, UNUSED), use).answer == use
 
-    def _number(self, place: int) -> None:
+    def _examine_number(self, place: int) -> None:
         """Ask about plain numbers under a heading that says nothing, if they look like a size or a count."""
-        found, so_far = self._cells.numbers(place), self._so_far
-        rows = [row for row, number in enumerate(found) if number]
-        numbers = [number for number in found if number]
+        by_row = self._cells.numbers(place)
+        so_far = self._so_far
+        rows = [row for row, number in enumerate(by_row) if number]
+        numbers = [number for number in by_row if number]
         if not numbers or 2 * len(numbers) < sum(map(bool, self._cells.texts(place))):
             return
         are_whole = all(number.is_integer() for number in numbers)
         if all(later == earlier + 1 for earlier, later in pairwise(numbers)) and (place == 0 or len(numbers) > 3):
             return  # the rows are numbered
-        sizes, uses = self._cells.likely_bytes(place, MEMORY), list[str]()
+        sizes = self._cells.likely_bytes(place, MEMORY)
+        uses = list[str]()
         is_round = all(size % (256 * MIB) == 0 and size <= 4 * TIB for size in sizes)
         is_even = 5 * sum(size % (2 * GIB) == 0 for size in sizes) >= 4 * len(sizes)
-        if self._more_memory(sizes) and ((is_round and is_even) or not any(so_far.memory_bytes)):
+        if self._rows_with_more_memory(sizes) and ((is_round and is_even) or not any(so_far.memory_bytes)):
             uses.append("memory")
         if are_whole and max(numbers) <= 256 and not any(so_far.vcpus):
             uses.append("processors")
-        most = 0 if so_far.has_ids else _MAX_COUNT_OF_LISTED if so_far.are_rows_single else _MAX_COUNT
-        if are_whole and 1 < max(numbers) <= most:
+        max_count = self._max_count()
+        if are_whole and 1 < max(numbers) <= max_count:
             uses.append("count")
             self._counts.append(place)
-        elif are_whole and max(numbers) <= most and not uses:
+        elif are_whole and max(numbers) <= max_count and not uses:
             self._ones.append(place)
         if uses:
-            words = {"memory": "their memory", "processors": "their processors", "count": "how many there are"}
-            what = f"about the size of the VMs: {', '.join(words[use] for use in uses)}, or a disk"
-            if "count" in uses and any(_COUNT.fullmatch(words_of(one)) for one in self._cells.table.headings):
+            phrases = {"memory": "their memory", "processors": "their processors", "count": "how many there are"}
+            meaning = f"about the size of the VMs: {', '.join(phrases[use] for use in uses)}, or a disk"
+            if "count" in uses and any(_COUNT.fullmatch(words_of(heading)) for heading in self._cells.table.headings):
                 uses.append("count factor")
-            self._ask(place, what, (*uses, "disk"), BOTH, rows)
+            self._ask(place, meaning, (*uses, "disk"), BOTH, rows)
+
+    def _max_count(self) -> int:
+        """Return the largest number that may still say how many VMs a row stands for."""
+        if self._so_far.has_ids:
+            return 0
+        if self._so_far.are_rows_single:
+            return _MAX_COUNT_OF_LISTED
+        return _MAX_COUNT
 
 
-def what_grows(words: str) -> tuple[bool, bool, bool]:
+def what_grows(heading_words: str) -> tuple[bool, bool, bool]:
     """Return whether a column of growth is about the processors, the memory and the disks. By default, all grow."""
-    vcpus, memory, disks = (bool(one.search(words)) for one in (PROCESSOR_WORDS, MEMORY_WORDS, DISK_WORDS))
-    return (vcpus, memory, disks) if vcpus or memory or disks else (True, True, True)
+    vcpus, memory, disks = (
+        bool(pattern.search(heading_words)) for pattern in (PROCESSOR_WORDS, MEMORY_WORDS, DISK_WORDS)
+    )
+    if vcpus or memory or disks:
+        return (vcpus, memory, disks)
+    return (True, True, True)
 
 
 def growth_factors(cells: Cells, place: int) -> list[float]:
     """Return 1.2 for `20`, `20%`, the 0.2 that a workbook stores for it, and 1.2 under a heading such as `Factor`."""
     texts = cells.texts(place)
-    found = (re.findall(r"\d{1,4}(?:[.,]\d+)?", text) if text[:1] != "-" else [] for text in texts)
-    numbers = [max((float(one.replace(",", ".")) for one in own), default=0.0) for own in found]
+    numbers = [_largest_number(text) for text in texts]
     if re.search("fa[ck]tor", words_of(cells.table.headings[place])):
         return [max(1.0, number) for number in numbers]
     are_shares = max(numbers) <= 1 or (max(numbers) <= 3 and any(0 < number < 1 for number in numbers))
-    return [
-        1 + (one if are_shares and "%" not in text else one / 100) for one, text in zip(numbers, texts, strict=True)
-    ]
+    factors = []
+    for number, text in zip(numbers, texts, strict=True):
+        is_share = are_shares and "%" not in text
+        factors.append(1 + (number if is_share else number / 100))
+    return factors
+
+
+def _largest_number(text: str) -> float:
+    """Return the largest number in a cell of growth, or 0 if it has none or is negative."""
+    if text.startswith("-"):
+        return 0.0
+    numbers = re.findall(r"\d{1,4}(?:[.,]\d+)?", text)
+    return max((float(number.replace(",", ".")) for number in numbers), default=0.0)
 
 
 def is_beyond_overhead(used_bytes: int, memory_bytes: int) -> bool:

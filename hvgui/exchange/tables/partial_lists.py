@@ -32,11 +32,11 @@ _MAX_DEPTH = 8
 _LAST_ROWS = 5
 
 
-def why_json_is_partial(whole: Value, listed: Sequence[Value]) -> str:
+def why_json_is_partial(document: Value, listed: Sequence[Value]) -> str:
     """Return why the entries of a file's lists may not be all VMs, as a clause. Empty: nothing suggests it."""
     if texts := [entry for entry in listed if isinstance(entry, str) and entry.strip()]:
         return f"the entry '{cell_text(texts[0], 60)}' has no values"
-    fields = list(_fields_around(whole, {id(entry) for entry in listed}))
+    fields = list(_fields_around(document, {id(entry) for entry in listed}))
     totals = [(as_number(value) or 0, key) for key, value in fields if _TOTAL_KEY.fullmatch(words_of(key))]
     total, total_key = max(totals, default=(0, ""))
     if total > len(listed):
@@ -44,16 +44,18 @@ def why_json_is_partial(whole: Value, listed: Sequence[Value]) -> str:
     if total == len(listed) and "total" in total_key.casefold():
         return ""
     # If several pages were saved together, the first tells what was skipped, and the last what follows.
-    first, last = dict(reversed(fields)), dict(fields)
+    first = dict(reversed(fields))
+    last = dict(fields)
     for key, value in last.items():
-        words = words_of(key)
-        pages_saved = sum(own == key for own, _ in fields) if _PAGES_KEY.fullmatch(words) else 0
-        if (
-            (_NEXT_KEY.fullmatch(words) and value and str(value).casefold() != "false")
-            or (words == "rel" and value == "next")
-            or (pages_saved and (as_number(value) or 0) > pages_saved)
-            or (_SKIPPED_KEY.fullmatch(words) and as_number(first[key]))
-        ):
+        key_words = words_of(key)
+        has_next = _NEXT_KEY.fullmatch(key_words) and value and str(value).casefold() != "false"
+        links_to_next = key_words == "rel" and value == "next"
+        has_skipped = _SKIPPED_KEY.fullmatch(key_words) and as_number(first[key])
+        lacks_pages = False
+        if _PAGES_KEY.fullmatch(key_words):
+            saved_pages = sum(other_key == key for other_key, _ in fields)
+            lacks_pages = (as_number(value) or 0) > saved_pages
+        if has_next or links_to_next or has_skipped or lacks_pages:
             return f"its '{key}' shows that there are other pages"
     return ""
 
@@ -72,7 +74,7 @@ def _fields_around(value: Value, rows: set[int], depth: int = 0) -> Iterator[tup
 
 
 def why_sheet_is_partial(sheet: SourceTable, vm_count: int) -> str:
-    """Return the same for a sheet, by lines such as `1-50 of 400` above and below its rows, which are loaded."""
+    """Return why a loaded sheet may not have all VMs, going by lines such as `1-50 of 400` above and below its rows."""
     rows = list(sheet.rows)
     for row in (*sheet.titles, *rows[-_LAST_ROWS:]):
         texts = [text for text in map(cell_text, row) if text]

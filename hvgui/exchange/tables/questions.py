@@ -53,7 +53,7 @@ class TableQuestions:
     @property
     def asked(self) -> tuple[TableQuestion, ...]:
         """Return the questions, beginning with those that decide the N-1 capacity."""
-        return tuple(sorted(self._asked.values(), key=lambda one: ("n_minus_1" not in one.decides, not one.decides)))
+        return tuple(sorted(self._asked.values(), key=_priority))
 
     def given(self, subject: str) -> str:
         """Return the answer for a subject in lowercase, or an empty text."""
@@ -70,21 +70,26 @@ class TableQuestions:
         vms: Iterable[str] = (),
     ) -> TableQuestion:
         """Return the question with the given answer, or else the assumed one. Raises InvalidAnswerError."""
-        kind, wanted = (tuple(options), assumed), subject
+        kind = (tuple(options), assumed)
+        wanted = subject
+        # Another kind of question needs a subject of its own, or one answer would go to both.
         subject = unique_name(
             lambda number: f"{wanted} #{number}",
-            lambda one: self._kinds.get(one.casefold(), kind) != kind,
+            lambda candidate: self._kinds.get(candidate.casefold(), kind) != kind,
             first=wanted,
         )
         given = self._answers.get(subject.casefold())
-        answer = assumed if given is None else next((one for one in options if _plain(one) == _plain(given)), None)
+        answer: str | None = assumed
+        if given is not None:
+            answer = next((option for option in options if _normalized(option) == _normalized(given)), None)
         if answer is None:
             raise InvalidAnswerError(subject, given or "", options)
         question = TableQuestion(subject, sentence, kind[0], answer, given is not None, decides, tuple(vms))
         if (before := self._asked.get(subject.casefold())) is not None:
             names = (*before.vms, *question.vms) if before.vms and question.vms else ()
             question = replace(before, decides=tuple(dict.fromkeys((*before.decides, *decides))), vms=names)
-        self._asked[subject.casefold()], self._kinds[subject.casefold()] = question, kind
+        self._asked[subject.casefold()] = question
+        self._kinds[subject.casefold()] = kind
         return question
 
     def extend_to(self, names: Mapping[str, Sequence[str]]) -> None:
@@ -94,7 +99,11 @@ class TableQuestions:
             self._asked[subject] = replace(question, vms=(*question.vms, *more))
 
 
-def _plain(answer: str) -> str:
+def _priority(question: TableQuestion) -> tuple[bool, bool]:
+    return "n_minus_1" not in question.decides, not question.decides
+
+
+def _normalized(answer: str) -> str:
     return answer.casefold().replace(" ", "")
 
 
@@ -106,31 +115,34 @@ def some_of(names: Iterable[str]) -> str:
 def with_missing_values(vms: Sequence[ListedVm], questions: TableQuestions) -> tuple[ListedVm, ...]:
     """Ask for the memory and the processors that no column gives, and return the VMs with the answers."""
     if names := _unsettled((vm for vm in vms if not vm.is_memory_known), questions, {"memory", "GB"}):
-        asked = f"The table doesn't give the memory of {some_of(names)}. How much does each need at most?"
-        question = questions.ask(MISSING_MEMORY, asked, _MEMORY_SIZES, "2 GB", N_MINUS_1, vms=names)
+        sentence = f"The table doesn't give the memory of {some_of(names)}. How much does each need at most?"
+        question = questions.ask(MISSING_MEMORY, sentence, _MEMORY_SIZES, "2 GB", N_MINUS_1, vms=names)
         if question.is_answered:
             size = parse_bytes(question.answer)
-            vms = [
-                vm if vm.is_memory_known else replace(vm, memory_bytes=max(size, vm.memory_bytes), is_memory_known=True)
-                for vm in vms
-            ]
+            vms = [_with_memory(vm, size) for vm in vms]
     if names := _unsettled((vm for vm in vms if not vm.are_vcpus_known), questions, {"processors"}):
-        asked = f"The table doesn't give the processors of {some_of(names)}. How many does each have at most?"
-        question = questions.ask("missing processors", asked, _VCPU_COUNTS, "1", N_MINUS_1, vms=names)
+        sentence = f"The table doesn't give the processors of {some_of(names)}. How many does each have at most?"
+        question = questions.ask("missing processors", sentence, _VCPU_COUNTS, "1", N_MINUS_1, vms=names)
         if question.is_answered:
             count = int(question.answer)
             vms = [vm if vm.are_vcpus_known else replace(vm, vcpus=count, are_vcpus_known=True) for vm in vms]
     return tuple(vms)
 
 
+def _with_memory(vm: ListedVm, size_bytes: int) -> ListedVm:
+    if vm.is_memory_known:
+        return vm
+    return replace(vm, memory_bytes=max(size_bytes, vm.memory_bytes), is_memory_known=True)
+
+
 def _unsettled(vms: Iterable[ListedVm], questions: TableQuestions, options: set[str]) -> list[str]:
     """Return the names of the VMs, except those that an open question with one of these options may still settle."""
     waiting = [
-        one
-        for one in questions.asked
-        if not one.is_answered and "n_minus_1" in one.decides and options.intersection(one.options)
+        question
+        for question in questions.asked
+        if not question.is_answered and "n_minus_1" in question.decides and options.intersection(question.options)
     ]
-    if any(not one.vms for one in waiting):
+    if any(not question.vms for question in waiting):
         return []
-    covered = {name for one in waiting for name in one.vms}
+    covered = {name for question in waiting for name in question.vms}
     return [vm.name for vm in vms if not vm.is_template and vm.name not in covered]

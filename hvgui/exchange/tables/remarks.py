@@ -54,11 +54,11 @@ _MEASURE = re.compile(
 """After a number that doesn't count VMs."""
 _SPELLED = {
     word: count
-    for words in (
+    for numerals in (
         "two three four five six seven eight nine ten eleven twelve",
         "zwei drei vier fünf sechs sieben acht neun zehn elf zwölf",
     )
-    for count, word in enumerate(words.split(), 2)
+    for count, word in enumerate(numerals.split(), 2)
 }
 _SPELLED_COUNT = re.compile(rf"\b(?:{'|'.join(_SPELLED)})(?= )")
 _MAX_LENGTH = 2_000
@@ -73,26 +73,34 @@ class Needs(msgspec.Struct, frozen=True, gc=False):
     count: int = 0
 
     def __str__(self) -> str:
-        parts = (
-            self.count and f"{self.count:,} VMs",
-            self.vcpus and f"{self.vcpus:,} processors",
-            self.memory_bytes and f"{format_bytes(self.memory_bytes)} of memory",
-            self.disk_bytes and f"{format_bytes(self.disk_bytes)} of disks",
-        )
-        return " and ".join(part for part in parts if part)
+        parts = []
+        if self.count:
+            parts.append(f"{self.count:,} VMs")
+        if self.vcpus:
+            parts.append(f"{self.vcpus:,} processors")
+        if self.memory_bytes:
+            parts.append(f"{format_bytes(self.memory_bytes)} of memory")
+        if self.disk_bytes:
+            parts.append(f"{format_bytes(self.disk_bytes)} of disks")
+        return " and ".join(parts)
 
 
 def count_in(text: str, *, must_be_marked: bool = False) -> int:
     """Return how many VMs a text may speak of, and at least 1. `must_be_marked`: as in `x12` or `12 servers`."""
     text = _PROCESSORS.sub(";", _SIZE.sub(";", text[:_MAX_LENGTH].casefold()))
     text = _SPELLED_COUNT.sub(lambda word: str(_SPELLED[word[0]]), _START_OF_RANGE.sub("", text))
-    found = list(_MARKED_COUNT.finditer(text))
+    matches = list(_MARKED_COUNT.finditer(text))
     if not must_be_marked:
-        found += _BRACKETED_COUNT.finditer(text)
-        found += (one for one in _COUNT_OF_SOMETHING.finditer(text) if not _MEASURE.match(text, one.end()))
-    # In `Linux 12x` and `Linux (12)`, the number isn't a version.
-    counts = (one for one in found if not one[0][0].isdigit() or one[0][-1] in "x\u00d7" or not _is_label(one))
-    return max([1, *(int(next(filter(None, one.groups()))) for one in counts)])
+        matches += _BRACKETED_COUNT.finditer(text)
+        matches += (match for match in _COUNT_OF_SOMETHING.finditer(text) if not _MEASURE.match(text, match.end()))
+    count = 1
+    for match in matches:
+        # In `Linux 12x` and `Linux (12)`, the number isn't a version.
+        is_bare_number = match[0][0].isdigit() and match[0][-1] not in "x\u00d7"
+        if is_bare_number and _is_label(match):
+            continue
+        count = max(count, int(next(filter(None, match.groups()))))
+    return count
 
 
 def _is_label(number: re.Match[str]) -> bool:
@@ -102,12 +110,12 @@ def _is_label(number: re.Match[str]) -> bool:
 
 def siblings_in(text: str, name: str) -> set[str]:
     """Return the names in a text that differ from a VM's only in their number: `sql02` for `SQL01`, in lowercase."""
-    own = name.casefold().partition(".")[0]
-    stem = own.rstrip("0123456789")
-    if not stem or stem == own:
+    short_name = name.casefold().partition(".")[0]
+    stem = short_name.rstrip("0123456789")
+    if not stem or stem == short_name:
         return set()
-    words = re.findall(r"[\w-]+", text[:_MAX_LENGTH].casefold())
-    return {word for word in words if len(word) == len(own) and word.rstrip("0123456789") == stem}
+    candidates = re.findall(r"[\w-]+", text[:_MAX_LENGTH].casefold())
+    return {word for word in candidates if len(word) == len(short_name) and word.rstrip("0123456789") == stem}
 
 
 def needs_beyond(text: str, own: Needs, heading_words: str, *, is_one_vm: bool, unlisted_vms: int) -> Needs | None:
@@ -120,21 +128,23 @@ def needs_beyond(text: str, own: Needs, heading_words: str, *, is_one_vm: bool, 
         return None
     vcpus = memory = disks = 0
     for clause in _CLAUSES.split(text):
-        for one in _PROCESSORS.finditer(clause):
-            vcpus = max(vcpus, int(one[1] or one[2]) + own.vcpus * bool(_ADDS.search(clause[: one.start()])))
-        for one in _SIZE.finditer(clause):
-            size, adds = _bytes_of(one), bool(_ADDS.search(clause[: one.start()]))
-            kind = _kind_of(clause[one.end() : one.end() + 12], clause[: one.start()], clause, heading_words)
+        for match in _PROCESSORS.finditer(clause):
+            adds = bool(_ADDS.search(clause[: match.start()]))
+            vcpus = max(vcpus, int(match[1] or match[2]) + own.vcpus * adds)
+        for match in _SIZE.finditer(clause):
+            size = _bytes_of(match)
+            adds = bool(_ADDS.search(clause[: match.start()]))
+            kind = _kind_of(clause[match.end() : match.end() + 12], clause[: match.start()], clause, heading_words)
             if kind == "memory" or (not kind and size <= TIB):
                 memory = max(memory, size + own.memory_bytes * adds)
             if kind != "memory":
                 disks = max(disks, size + own.disk_bytes * adds)
     count = max(count_in(text, must_be_marked=is_one_vm), 1 + unlisted_vms)
     more = Needs(
-        vcpus * (vcpus > own.vcpus),
-        memory * (memory > 1.025 * own.memory_bytes),
-        disks * (disks > 1.025 * own.disk_bytes),
-        count * (count > own.count),
+        vcpus if vcpus > own.vcpus else 0,
+        memory if memory > 1.025 * own.memory_bytes else 0,
+        disks if disks > 1.025 * own.disk_bytes else 0,
+        count if count > own.count else 0,
     )
     return None if more == Needs() else more
 
@@ -148,6 +158,8 @@ def _bytes_of(size: re.Match[str]) -> int:
 def _kind_of(*surroundings: str) -> str:
     """Return `memory` or `disk` by the first of these texts that speaks of only one, or an empty text."""
     for text in surroundings:
-        if (is_memory := bool(MEMORY_WORDS.search(text))) != bool(DISK_WORDS.search(text)):
+        is_memory = bool(MEMORY_WORDS.search(text))
+        is_disk = bool(DISK_WORDS.search(text))
+        if is_memory != is_disk:
             return "memory" if is_memory else "disk"
     return ""

@@ -40,7 +40,8 @@ _MODEL_HEADINGS = ("Model", "Hardware", "Modell", "Manufacturer", "Vendor", "Her
 _KIND_HEADINGS = ("Type", "Kind", "Server type", "Class", "Typ")
 _NO_VM_KINDS = ("node", "storage", "pool", "sdn", "network")
 """What Proxmox VE lists among the VMs of a cluster."""
-_HOST_MEMORY_BYTES, _HOST_PROCESSORS = 128 * GIB, 16
+_HOST_MEMORY_BYTES = 128 * GIB
+_HOST_PROCESSORS = 16
 """Estimates: a typical host has at least this much, and a typical VM has less."""
 
 _TIMES = re.compile(
@@ -57,7 +58,9 @@ _RANGE = re.compile(
 def exported_type(table: SourceTable) -> str:
     """Return the type of the objects that Export-Csv has written, or an empty text."""
     first = text_in(table.titles[0], 0) if table.titles else ""
-    return first.removeprefix("#TYPE ").rpartition(".")[2] if first.startswith("#TYPE ") else ""
+    if not first.startswith("#TYPE "):
+        return ""
+    return first.removeprefix("#TYPE ").rpartition(".")[2]
 
 
 def is_export_of_hosts(table: SourceTable) -> bool:
@@ -110,12 +113,16 @@ def why_not_vms(table: SourceTable, name_heading: str, vms: Sequence[ListedVm]) 
 
 
 def _name_of_a_part(table: SourceTable) -> str:
-    """Hyper-V gives adapters, drives and checkpoints a `VMName` beside their `Name`. A VM has the same in both."""
+    """Return a name that shows the rows to be parts of VMs, or an empty text.
+
+    Hyper-V gives adapters, drives and checkpoints a `VMName` beside their `Name`. A VM has the same in both.
+    """
     headings = [heading.casefold() for heading in table.headings]
     if not {"name", "vmname"} <= set(headings):
         return ""
-    own, of_vm = headings.index("name"), headings.index("vmname")
-    pairs = ((text_in(row, own), text_in(row, of_vm)) for row in table.rows)
+    name_column = headings.index("name")
+    vm_column = headings.index("vmname")
+    pairs = ((text_in(row, name_column), text_in(row, vm_column)) for row in table.rows)
     return next((name for name, vm in pairs if name and vm and name.casefold() != vm.casefold()), "")
 
 
@@ -123,14 +130,14 @@ def _sign_of_hosts(table: SourceTable, name_heading: str, vms: Sequence[ListedVm
     if re.fullmatch(_HOST_WORD, words_of(name_heading)):
         return f"their names are under '{name_heading}'"
     for title in (table.name, *(cell_text(cell) for row in table.titles for cell in row)):
-        if _HOST_TITLE.fullmatch(words := words_of(title)) and not re.search(r"\bvms\b|virtual|guest", words):
+        title_words = words_of(title)
+        if _HOST_TITLE.fullmatch(title_words) and not re.search(r"\bvms\b|virtual|guest", title_words):
             return f"it is called '{title}'"
     if 2 * sum(_HOST_NAME.fullmatch(vm.name.casefold()) is not None for vm in vms) > len(vms):
         return f"of names such as {vms[0].name}"
     memory = round(statistics.median(vm.memory_bytes for vm in vms))
-    has_many_cores = (
-        statistics.median(vm.vcpus if vm.are_vcpus_known else _HOST_PROCESSORS for vm in vms) >= _HOST_PROCESSORS
-    )
+    vcpus = [vm.vcpus if vm.are_vcpus_known else _HOST_PROCESSORS for vm in vms]
+    has_many_cores = statistics.median(vcpus) >= _HOST_PROCESSORS
     if memory >= 2 * _HOST_MEMORY_BYTES or (memory >= _HOST_MEMORY_BYTES and has_many_cores):
         return f"a typical row has {format_bytes(memory)} of memory"
     return ""
@@ -151,17 +158,25 @@ def vms_in_name(name: str, *, is_typed: bool) -> int:
         return 1
     if times := _TIMES.search(name):
         return max(1, int(next(filter(None, times.groups()))))
-    return len(names_in(name)) or (count_in(name) if not re.fullmatch(r"[\w.-]*", name, re.ASCII) else 1)
+    if names := names_in(name):
+        return len(names)
+    if re.fullmatch(r"[\w.-]*", name, re.ASCII):
+        return 1
+    return count_in(name)
 
 
 def names_in(name: str) -> list[str]:
     """Return the names in a range such as `RDS01-RDS12` or a list such as `web01/web02`. Empty: it is neither."""
     span = _RANGE.fullmatch(name) if name[-1:].isdigit() or name.endswith("]") else None
-    if span is not None and int(span[2]) < min(int(span[3]), 1_000) and int(span[3]) - int(span[2]) < 1_000:
-        return [f"{span[1]}{number:0{len(span[2])}}" for number in range(int(span[2]), int(span[3]) + 1)]
+    if span is not None:
+        first = int(span[2])
+        last = int(span[3])
+        if first < min(last, 1_000) and last - first < 1_000:
+            digits = len(span[2])
+            return [f"{span[1]}{number:0{digits}}" for number in range(first, last + 1)]
     names = re.split(r" ?[,;&+/] ?| and | und ", name)
-    if len(names) == 1 or not all(re.fullmatch(r"[\w.-]*\d[a-z]?", one) for one in names):
+    if len(names) == 1 or not all(re.fullmatch(r"[\w.-]*\d[a-z]?", part) for part in names):
         return []
     # In `web01/02`, the later names are only numbers.
     stem = names[0].rstrip("0123456789")
-    return [stem + one if one.isdecimal() else one for one in names]
+    return [stem + part if part.isdecimal() else part for part in names]

@@ -82,12 +82,14 @@ class VmRow(msgspec.Struct, gc=False):
         self.disks += other.disks
         self.are_disks_complete &= other.are_disks_complete
         if other.memory_bytes > self.memory_bytes:
-            self.memory_bytes, self.is_memory_known = other.memory_bytes, other.is_memory_known
+            self.memory_bytes = other.memory_bytes
+            self.is_memory_known = other.is_memory_known
         self.vcpus = max(self.vcpus, other.vcpus)
 
     def raise_to(self, needs: Needs) -> None:
         """Take the values that are larger. What the disks lack becomes another disk."""
-        self.vcpus, self.count = max(self.vcpus, needs.vcpus), max(self.count, needs.count)
+        self.vcpus = max(self.vcpus, needs.vcpus)
+        self.count = max(self.count, needs.count)
         self.memory_bytes = max(self.memory_bytes, needs.memory_bytes)
         if needs.disk_bytes > self.disk_bytes:
             self.disks += _disks([needs.disk_bytes - self.disk_bytes], 0)
@@ -103,7 +105,10 @@ class RowReader:
     """Reads the rows of one list, without its totals and separators."""
 
     def __init__(self, title: str, table: SourceTable, places: Places, questions: TableQuestions) -> None:
-        self._title, self._table, self._places, self._questions = title, table, places, questions
+        self._title = title
+        self._table = table
+        self._places = places
+        self._questions = questions
         self.findings = Findings()
         self.uses = {place: meaning.value for meaning, place in places.items()}
         self._totals: list[Sequence[object]] = []
@@ -114,19 +119,20 @@ class RowReader:
         for meaning in (ColumnMeaning.STATE, ColumnMeaning.GENERATION):
             self.texts[meaning] = list(map(without_zero_decimals, self.texts[meaning]))
         ids = self.cells.texts(self.use(id_place(table.headings), "ID"))
-        self.ids = [one if _REAL_ID.fullmatch(one) else "" for one in ids]
-        self._power = next(
-            (at for at, one in enumerate(table.headings) if at not in self.uses and _POWER.fullmatch(one)), None
-        )
-        self._dynamic = self.use(table.place(*_DYNAMIC), "dynamic memory")
+        self.ids = [text if _REAL_ID.fullmatch(text) else "" for text in ids]
+        unused = [(place, heading) for place, heading in enumerate(table.headings) if place not in self.uses]
+        self._power_column = next((place for place, heading in unused if _POWER.fullmatch(heading)), None)
+        self._dynamic_column = self.use(table.place(*_DYNAMIC), "dynamic memory")
         self.possible_disks: list[str] = []
         self._remarks: Sequence[tuple[int, Needs]] = ()
         self._states: dict[str, bool | None] = {}
         self._unknown_states = 0
 
     def use(self, place: int | None, use: str) -> int | None:
-        """Return a column that has no other use, and note this one."""
-        return place if place is not None and self.uses.setdefault(place, use) == use else None
+        """Claim a column for a use. Return it, or None if it's missing or has another use."""
+        if place is not None and self.uses.setdefault(place, use) == use:
+            return place
+        return None
 
     def read(self) -> list[VmRow]:
         """Return what each row says."""
@@ -143,21 +149,22 @@ class RowReader:
         """Return the name in a row. A question mark or a ditto mark next to sizes isn't one."""
         name = text_in(row, self._places[ColumnMeaning.NAME])
         is_mark = not any(map(str.isalnum, name))
-        return (
-            ""
-            if is_mark and text_in(row, self._places.get(ColumnMeaning.MEMORY))[:1].isdigit() and len(name) < 3
-            else name
-        )
+        if is_mark and text_in(row, self._places.get(ColumnMeaning.MEMORY))[:1].isdigit() and len(name) < 3:
+            return ""
+        return name
 
     def _is_vm(self, row: Sequence[object]) -> bool:
-        place, name = self._places[ColumnMeaning.NAME], self._name(row)
+        place = self._places[ColumnMeaning.NAME]
+        name = self._name(row)
         if not name:
             texts = (text_in(row, place) for place in range(len(row)))
             name = next((text for text in texts if any(map(str.isalpha, text)) and is_total(text)), "")
             if not name:
                 return True  # see `_with_names`
         state = text_in(row, self._places.get(ColumnMeaning.STATE))
-        is_heading = name == self._table.headings[place] and sum(text_in(row, at).isdecimal() for at in self.uses) < 2
+        is_heading = (
+            name == self._table.headings[place] and sum(text_in(row, column).isdecimal() for column in self.uses) < 2
+        )
         if is_heading or (is_total(name) and uses_memory(state) is None):
             self.findings.loss(name, "This row is a total or a separator, not a VM. It was left out.")
             self._totals.append(row)
@@ -166,14 +173,15 @@ class RowReader:
 
     def _check_totals(self, rows: Sequence[VmRow]) -> None:
         """A total above the sum of the rows shows that some are missing, or were misread."""
-        place, listed = self._places.get(ColumnMeaning.MEMORY), sum(row.memory_bytes * row.count for row in rows)
+        place = self._places.get(ColumnMeaning.MEMORY)
+        listed = sum(row.memory_bytes * row.count for row in rows)
         total = max((self.cells.bytes_in(row, place) for row in self._totals), default=0)
         if total > 1.025 * listed:
-            asked = (
+            sentence = (
                 f"A total in {self._table.name} gives {format_bytes(total)} of memory, but the VMs have "
                 f"{format_bytes(listed)}. Are all VMs listed?"
             )
-            if self._questions.ask("total", asked, ("yes", "no"), "yes", BOTH).answer == "no":
+            if self._questions.ask("total", sentence, ("yes", "no"), "yes", BOTH).answer == "no":
                 raise TableError(f"{self._title} doesn't list all VMs. Export it again without a filter.")
 
     def _fill_merged_clusters(self) -> None:
@@ -187,12 +195,15 @@ class RowReader:
             self.findings.note(heading, "Each cluster is named once. It was applied to the rows below it, too.")
 
     def _values(self) -> list[VmRow]:
-        cells, places, disk_places = self.cells, self._places, self._disk_places()
+        cells = self.cells
+        places = self._places
+        disk_places = self._disk_places()
         counted = (ColumnMeaning.VCPUS, ColumnMeaning.MEMORY, ColumnMeaning.ASSIGNED, ColumnMeaning.USED)
-        numeric = [*(places[one] for one in counted if one in places), *disk_places]
+        numeric = [*(places[meaning] for meaning in counted if meaning in places), *disk_places]
         cells.expect_numbers(self._title, numeric)
         vcpus = cells.counts(places.get(ColumnMeaning.VCPUS))
-        memory, assigned = (self._sizes(places.get(one), MEMORY) for one in counted[1:3])
+        memory = self._sizes(places.get(ColumnMeaning.MEMORY), MEMORY)
+        assigned = self._sizes(places.get(ColumnMeaning.ASSIGNED), MEMORY)
         disks = self._joined_sizes([self._sizes(place, DISK) for place in disk_places])
         used = cells.sizes(places.get(ColumnMeaning.USED), USED_SPACE)
         further = self._further_columns(vcpus, memory, assigned, disks)
@@ -200,7 +211,7 @@ class RowReader:
             cells.expect_numbers(self._title, [*numeric, *sized])
 
         def columns(use: str) -> list[int]:
-            return [place for place, own in further.items() if own == use]
+            return [place for place, column_use in further.items() if column_use == use]
 
         for place in columns("processors"):
             vcpus = list(map(max, vcpus, cells.counts(place)))
@@ -216,9 +227,10 @@ class RowReader:
         added = self._joined_sizes([self._sizes(place, MEMORY) for place in columns("more memory")])
         rows = []
         for number, name in enumerate(cells.names):
-            own = [assigned[number], *(column[number] for column in needed)]
-            size, is_known = self._memory(number, memory[number], own, [column[number] for column in in_use])
-            size, is_known = size + total_bytes(added[number]), is_known and None not in added[number]
+            alternatives = [assigned[number], *(column[number] for column in needed)]
+            size, is_known = self._memory(number, memory[number], alternatives, [column[number] for column in in_use])
+            size += total_bytes(added[number])
+            is_known = is_known and None not in added[number]
             listed = _disks(list(filter(None, disks[number])), total_bytes(used[number]))
             rows.append(VmRow(number, name, vcpus[number], size, listed, is_known, None not in disks[number]))
         self._count_and_grow(rows, columns("count"), columns("count factor"), columns("growth"))
@@ -245,22 +257,25 @@ class RowReader:
                 row.grow(growth, *grows)
 
     def _sizes(self, place: int | None, kind: SizeKind) -> list[Sizes]:
-        found = self.cells.sizes(place, kind)
-        for name, sizes in zip(self.cells.names, found, strict=True):
+        by_row = self.cells.sizes(place, kind)
+        for name, sizes in zip(self.cells.names, by_row, strict=True):
             if None in sizes and place is not None and name:
                 text = f"The value in the column '{self.cells.label(place)}' isn't a size. It wasn't used."
                 self.findings.assumed(text, name, Level.WARNING)
-        return found
+        return by_row
 
     def _joined_sizes(self, columns: Sequence[Sequence[Sizes]]) -> list[Sizes]:
-        return [sum(cells, ()) for cells in zip(*columns, strict=True)] if columns else [()] * len(self.rows)
+        if columns:
+            return [sum(cells, ()) for cells in zip(*columns, strict=True)]
+        return [()] * len(self.rows)
 
     def _disk_places(self) -> list[int]:
         """Return the selected column, plus the other disks' columns if it holds the size of a single disk."""
-        headings, first = self._table.headings, self._places.get(ColumnMeaning.DISK)
+        headings = self._table.headings
+        first = self._places.get(ColumnMeaning.DISK)
         if first is None:
             return []
-        has_first = any(is_one_disk(one) and re.search(r"(?<!\d)[01](?!\d)", one) for one in headings)
+        has_first = any(is_one_disk(heading) and re.search(r"(?<!\d)[01](?!\d)", heading) for heading in headings)
         has_first = has_first or "c" in map(drive_letter, headings)
         # `Disk` next to `Disk 2` is the first disk, and next to `Disk 1` it's their sum.
         if not is_one_disk(headings[first]) and (has_first or self._is_disk_total()):
@@ -279,24 +294,32 @@ class RowReader:
         self, vcpus: Sequence[int], memory: Sequence[Sizes], assigned: Sequence[Sizes], disks: Sequence[Sizes]
     ) -> dict[int, str]:
         """Return the other columns that count, each with its use."""
-        headings, places = self._table.headings, self._places
+        headings = self._table.headings
+        places = self._places
+        can_grow = [
+            not total_bytes(present) and self._is_dynamic(number) is not False and self.is_on(number) is not False
+            for number, present in enumerate(assigned)
+        ]
         so_far = ReadSoFar(
             vcpus,
-            [max(total_bytes(own), total_bytes(more)) for own, more in zip(memory, assigned, strict=True)],
-            list(map(total_bytes, disks)),
             [
-                not total_bytes(own) and self._is_dynamic(number) is not False and self.is_on(number) is not False
-                for number, own in enumerate(assigned)
+                max(total_bytes(startup), total_bytes(present))
+                for startup, present in zip(memory, assigned, strict=True)
             ],
+            list(map(total_bytes, disks)),
+            can_grow,
             text_in(headings, places.get(ColumnMeaning.VCPUS)),
             self._is_disk_total(),
             self.are_rows_single(),
             self._has_guids(),
         )
         others = OtherColumns(self.cells, self._questions, so_far)
-        unused_disks = [at for at, one in enumerate(headings) if at not in self.uses and is_one_disk(one)]
+        unused_disks = [
+            place for place, heading in enumerate(headings) if place not in self.uses and is_one_disk(heading)
+        ]
         others.examine(self.uses, places.get(ColumnMeaning.USED), unused_disks if ColumnMeaning.DISK in places else ())
-        self.possible_disks, self._remarks = others.possible_disks, others.remarks
+        self.possible_disks = others.possible_disks
+        self._remarks = others.remarks
         self.uses = others.uses | self.uses
         return others.uses
 
@@ -307,39 +330,43 @@ class RowReader:
         return has_address or is_placed or self._has_guids()
 
     def _has_guids(self) -> bool:
-        return any(len(one) >= len("vm-123") for one in self.ids[:1])
+        return any(len(text) >= len("vm-123") for text in self.ids[:1])
 
     def _is_assigned(self) -> bool:
         """Return whether the memory column contains the assigned memory."""
         return "assigned" in text_in(self._table.headings, self._places.get(ColumnMeaning.MEMORY)).lower()
 
     def _is_dynamic(self, number: int) -> bool | None:
-        if self._dynamic is None:
+        if self._dynamic_column is None:
             return None
-        said = text_in(self.rows[number], self._dynamic).casefold()
-        worded = (
-            True if said.startswith(("dyn", "enabled")) else False if said.startswith(("stat", "disabled")) else None
-        )
-        return flag_in(self.rows[number], self._dynamic) if worded is None else worded
+        text = text_in(self.rows[number], self._dynamic_column).casefold()
+        if text.startswith(("dyn", "enabled")):
+            return True
+        if text.startswith(("stat", "disabled")):
+            return False
+        return flag_in(self.rows[number], self._dynamic_column)
 
     def _memory(
         self, number: int, startup: Sizes, others: Sequence[Sizes], in_use: Sequence[Sizes]
     ) -> tuple[int, bool]:
         """Return the largest memory that a row gives, and whether it can be relied on."""
-        name, configured = self.cells.names[number], total_bytes(startup)
-        given, in_use_bytes = max(map(total_bytes, others)), max(map(total_bytes, in_use), default=0)
+        name = self.cells.names[number]
+        configured = total_bytes(startup)
+        given = max(map(total_bytes, others))
+        in_use_bytes = max(map(total_bytes, in_use), default=0)
         size = max(configured, given, in_use_bytes)
         if size > configured > 0:
-            which = "assigned memory" if size == total_bytes(others[0]) else "memory in use" if size > given else ""
+            which = ""
+            if size == total_bytes(others[0]):
+                which = "assigned memory"
+            elif size > given:
+                which = "memory in use"
             if which:
                 self.findings.assumed(f"The VM's {which} was used, because it is more than its startup memory.", name)
         if not (configured or given) or any(None in sizes for sizes in (startup, *others, *in_use)):
             return size, False
-        if (
-            self._is_dynamic(number)
-            and not (given or in_use_bytes or self._is_assigned())
-            and self.is_on(number) is not False
-        ):
+        has_present_size = given or in_use_bytes or self._is_assigned()
+        if self._is_dynamic(number) and not has_present_size and self.is_on(number) is not False:
             text = "The VM uses Dynamic Memory, and only its startup memory is given. Add the column MemoryAssigned."
             self.findings.assumed(text, name, Level.WARNING)
             return size, False
@@ -355,8 +382,8 @@ class RowReader:
         """Proxmox VE lists only the disk that a VM boots from."""
         heading = self._table.headings[disk_places[0]] if len(disk_places) == 1 else ""
         if heading.casefold() == "maxdisk" or heading.upper().startswith("BOOTDISK"):
-            asked = f"The column '{heading}' has only the size of the boot disk. Is that the only disk of each VM?"
-            if self._questions.ask("boot disks", asked, ("yes", "no"), "yes", STORAGE).answer == "no":
+            sentence = f"The column '{heading}' has only the size of the boot disk. Is that the only disk of each VM?"
+            if self._questions.ask("boot disks", sentence, ("yes", "no"), "yes", STORAGE).answer == "no":
                 for row in rows:
                     row.are_disks_complete = False
 
@@ -367,15 +394,13 @@ class RowReader:
         if not longer:
             return
         names = [row.name or _UNNAMED for row in longer]
-        asked = f"The row of {some_of(names)} has more values than there are headings. Are its sizes read correctly?"
-        if (
-            self._questions.ask(
-                "long rows", asked, ("yes", "no"), "yes", BOTH, vms=names if _UNNAMED not in names else ()
-            ).answer
-            == "no"
-        ):
+        sentence = f"The row of {some_of(names)} has more values than there are headings. Are its sizes read correctly?"
+        vms = () if _UNNAMED in names else names
+        if self._questions.ask("long rows", sentence, ("yes", "no"), "yes", BOTH, vms=vms).answer == "no":
             for row in longer:
-                row.vcpus, row.is_memory_known, row.are_disks_complete = 0, False, False
+                row.vcpus = 0
+                row.is_memory_known = False
+                row.are_disks_complete = False
 
     def is_template(self, number: int) -> bool:
         """Return whether a row is a template. A VM that runs isn't one, but may have been made from one."""
@@ -385,7 +410,7 @@ class RowReader:
     def is_on(self, number: int) -> bool | None:
         """Return whether a row's VM uses memory. None: its state is unknown, and no answer explains it."""
         state = self.texts[ColumnMeaning.STATE][number]
-        if self._power is not None and uses_memory(text_in(self.rows[number], self._power)):
+        if self._power_column is not None and uses_memory(text_in(self.rows[number], self._power_column)):
             return True
         if state not in self._states:
             known = uses_memory(state, self._table.headings[self._places[ColumnMeaning.STATE]]) if state else True
@@ -393,16 +418,16 @@ class RowReader:
                 known = None  # these aren't the numbers of Hyper-V or PowerCLI
             if known is None and self._unknown_states < _MAX_STATES_ASKED:
                 self._unknown_states += 1
-                asked = f"Is a VM with the state '{state}' running?"
-                question = self._questions.ask(state, asked, ("running", "off"), "running")
+                sentence = f"Is a VM with the state '{state}' running?"
+                question = self._questions.ask(state, sentence, ("running", "off"), "running")
                 known = question.answer == "running" if question.is_answered else None
             self._states[state] = known
         return self._states[state]
 
 
-def _grown_to(disks: Sizes, whole: Sizes) -> Sizes:
+def _grown_to(disks: Sizes, total: Sizes) -> Sizes:
     """Return the disks with another one for what they lack to be this large together."""
-    missing = total_bytes(whole) - total_bytes(disks)
+    missing = total_bytes(total) - total_bytes(disks)
     return (*disks, missing) if missing > 0 else disks
 
 

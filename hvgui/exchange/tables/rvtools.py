@@ -25,12 +25,12 @@ from hvgui.exchange.tables.table import (
     ListedHost,
     ListedInventory,
     ListedVm,
+    ReadingProgress,
     Rows,
     SheetUse,
     SourceTable,
     TableError,
     Tables,
-    Told,
     VmLimit,
     column_letters,
     flag_in,
@@ -53,11 +53,11 @@ _CLUSTERS = ("Cluster", "Cluster Name")
 _GUIDS = ("VM UUID", "UUID")
 _COUNTED_BY = (_NAMES, ("Powerstate",), _CLUSTERS, _GUIDS, ("Template",), ("SRM Placeholder",))
 """The columns of vInfo that tell whether a row counts toward the limit on VMs."""
-_WHERE = (*_NAMES, "Host", "Cluster", "Datacenter", "Powerstate", "Template")
+_COMMON_HEADINGS = (*_NAMES, "Host", "Cluster", "Datacenter", "Powerstate", "Template")
 _KEYS = ("VM UUID", "VM ID", "Object ID", "MOID", "UUID")
 _SOURCE = ("VI SDK UUID", "VI SDK Server")
 """For files with exports of several vCenters, where IDs such as `vm-12` occur in each."""
-_OF_VINFO = re.compile(
+_STANDARD_VINFO_COLUMN = re.compile(
     r"vinfo(?!.*(?:annotation|notes|tags)).*|(?:boot(?:req|delay|retry|bios)|visdk|osaccording|clusterrule|suspend|network#?\d).*|"
     r"(?:ft|ha|hw)(?:state|role|latency|bandwidth|sec.?latency|restart.*|isolation.*|vmmon.*|version|upgrade.*|target)|"
     r"config(?:status|checksum)|dnsname|(?:connection|guest)state|heartbeat|consolidationneeded|poweron|creationdate|"
@@ -89,12 +89,12 @@ def sheet_names(tables: Tables) -> dict[str, str]:
 
 
 def _sheets_among(names: Iterable[str]) -> dict[str, str]:
-    found: dict[str, str] = {}
+    sheets: dict[str, str] = {}
     for name in names:
         match = _SHEET.fullmatch(name)
         if match is not None:
-            found.setdefault(match[2].lower().removesuffix("s"), name)
-    return found
+            sheets.setdefault(match[2].lower().removesuffix("s"), name)
+    return sheets
 
 
 def exports_in(tables: Tables) -> list[dict[str, str]]:
@@ -119,7 +119,7 @@ def is_rvtools(tables: Tables) -> bool:
 
 
 def read_rvtools(
-    tables: Tables, told: Told = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
+    tables: Tables, on_sheet: ReadingProgress = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
 ) -> ListedInventory:
     """Return the VMs and hosts of all exports, or of the one whose vInfo has that name. Raises TableError."""
     exports = exports_in(tables)
@@ -131,24 +131,25 @@ def read_rvtools(
             findings.doubt(", ".join(others[:5]), "This is another export. To read it too, open the folder.")
     elif len(exports) > 1:
         findings.note(tables.title, f"There are {len(exports)} exports. They were read together.")
-    parts = [_Export(tables, told, sheets, findings, limit).read() for sheets in exports]
+    parts = [_ExportReader(tables, on_sheet, sheets, findings, limit).read() for sheets in exports]
     # An export that is present twice, or was made on two days, must not duplicate anything.
     vms: list[ListedVm] = []
     custom_cells: list[dict[str, object]] = []
     for part in parts:
         known = {_identity(vm): place for place, vm in enumerate(vms)}
         for vm, cells in zip(part.vms, part.custom_cells, strict=True):
-            if _identity(vm) in known:
+            place = known.get(_identity(vm))
+            if place is not None:
                 findings.assumed("The VM is in several exports. It was counted once.", vm.name, Level.WARNING)
-                vms[known[_identity(vm)]] = larger_of(vms[known[_identity(vm)]], vm)
-                custom_cells[known[_identity(vm)]] |= cells
+                vms[place] = larger_of(vms[place], vm)
+                custom_cells[place] |= cells
             else:
                 vms.append(vm)
                 custom_cells.append(cells)
     hosts = {host.name.casefold(): host for part in parts for host in part.hosts}
-    datastores = [
-        datastore for at, part in enumerate(parts) for datastore in part.datastores if not _is_in(datastore, parts[:at])
-    ]
+    datastores: list[ListedDatastore] = []
+    for index, part in enumerate(parts):
+        datastores += [datastore for datastore in part.datastores if not _is_in(datastore, parts[:index])]
     columns = [column for part in parts for column in part.columns]
     read = {column.sheet for column in columns}
     return ListedInventory(
@@ -201,7 +202,7 @@ class _Machine(msgspec.Struct):
     info: dict[str, str]
     vcpus: int = 0
     memory_mib: float = 0.0
-    whole_mib: float = 0.0
+    provisioned_mib: float = 0.0
     used_mib: float = 0.0
     is_on: bool = True
     is_template: bool = False
@@ -212,13 +213,21 @@ class _Machine(msgspec.Struct):
     custom_cells: dict[str, object] = {}
 
 
-class _Export:
+class _ExportReader:
     def __init__(
-        self, tables: Tables, told: Told, sheets: dict[str, str], findings: Findings, limit: VmLimit | None
+        self,
+        tables: Tables,
+        on_sheet: ReadingProgress,
+        sheets: dict[str, str],
+        findings: Findings,
+        limit: VmLimit | None,
     ) -> None:
-        self._tables, self._told, self._sheets = tables, told, sheets
-        self._findings, self._limit = findings, limit
-        self._read: list[SourceTable] = []
+        self._tables = tables
+        self._on_sheet = on_sheet
+        self._sheets = sheets
+        self._findings = findings
+        self._limit = limit
+        self._read_tables: list[SourceTable] = []
         self._machines: list[_Machine] = []
         self._by_key: dict[str, _Machine] = {}
 
@@ -238,7 +247,7 @@ class _Export:
         vms = tuple(note_implausible(self._listed(machine), self._findings) for machine in self._machines)
         columns = tuple(
             ColumnUse(table.name, heading, "used" if place in table.used else "")
-            for table in self._read
+            for table in self._read_tables
             for place, heading in enumerate(table.headings)
             if heading
         )
@@ -253,8 +262,8 @@ class _Export:
         """Return a sheet, with the names of its numeric columns."""
         if sheet not in self._sheets:
             return None
-        self._told(self._sheets[sheet])
-        known = (*_WHERE, *_KEYS, *numbers)
+        self._on_sheet(self._sheets[sheet])
+        known = (*_COMMON_HEADINGS, *_KEYS, *numbers)
         table = self._tables.table(self._sheets[sheet], (*known, *(sheet + name for name in known)))
         if table is not None:
             table.know_without(sheet)
@@ -262,7 +271,7 @@ class _Export:
                 self._check_size(table)
             places = [table.place(name) for name in numbers]
             table.expect_numbers(*places, are_whole=all((table.unit(place) or 1) <= MIB for place in places))
-            self._read.append(table)
+            self._read_tables.append(table)
         return table
 
     def _check_size(self, info: SourceTable) -> None:
@@ -278,16 +287,20 @@ class _Export:
         if table is None or names is None:
             raise TableError(f"{self._tables.title}: vInfo has no column 'VM'. Export all sheets with RVTools again.")
         texts = _text_columns(table)
-        power, template = table.use("Powerstate"), table.use("Template")
+        power = table.use("Powerstate")
+        template = table.use("Template")
         placeholder = table.use("SRM Placeholder")
-        vcpus, memory = table.use(*_VCPUS), table.use("Memory", "Size MiB", "Memory Size")
-        whole, used = table.use("Provisioned", "Total disk capacity"), table.use("In Use")
+        vcpus = table.use(*_VCPUS)
+        memory = table.use("Memory", "Size MiB", "Memory Size")
+        provisioned = table.use("Provisioned", "Total disk capacity")
+        used = table.use("In Use")
         networks = [table.use(f"Network #{number}", f"Network {number}") for number in range(1, 9)]
         keys = self._keys(table)
         custom = _custom_columns(table)
         count_vms = None if self._limit is None else _vm_counter(table, self._limit)
         for row in table.rows:
-            name, state = text_in(row, names), text_in(row, power)
+            name = text_in(row, names)
+            state = text_in(row, power)
             is_on = uses_memory(state, "Powerstate")
             if not name:
                 continue
@@ -300,26 +313,28 @@ class _Export:
             if is_on is None and state:
                 self._warn(f"The state '{state}' is unknown. The VM was treated as running.", name)
             is_template = flag_in(row, template)
-            if is_template is None and (said := text_in(row, template)):
-                self._warn(f"Template is '{said}', which is unknown. It was treated as a VM.", name)
+            if is_template is None and (template_text := text_in(row, template)):
+                self._warn(f"Template is '{template_text}', which is unknown. It was treated as a VM.", name)
             machine = _Machine(
                 name,
                 {key: text_in(row, place) for key, place in texts.items()},
                 vcpus=int(table.number(row, vcpus) or 0),
                 memory_mib=_mib(table, row, memory),
-                whole_mib=_mib(table, row, whole),
+                provisioned_mib=_mib(table, row, provisioned),
                 used_mib=_mib(table, row, used),
                 is_on=is_on is not False,
                 is_template=bool(is_template),
                 networks=[network for place in networks if (network := text_in(row, place))],
                 custom_cells={
-                    heading: row[at] for at, heading in custom if at < len(row) and row[at] not in ("", None)
+                    heading: row[place]
+                    for place, heading in custom
+                    if place < len(row) and row[place] not in ("", None)
                 },
             )
             self._machines.append(machine)
             if count_vms is not None:
                 count_vms((row,))
-            for key in (*keys(row), _named(name)):
+            for key in (*keys(row), _name_key(name)):
                 self._by_key.setdefault(key, machine)
             if len(self._machines) > MAX_VMS:
                 raise too_many_rows(self._tables.title)
@@ -336,17 +351,18 @@ class _Export:
 
         def keys(row: Sequence[object]) -> list[str]:
             ids = [text for place in places if (text := text_in(row, place))]
-            where = text_in(row, source)
-            return [*(f"{identifier} of {where}" for identifier in ids if where), *ids]
+            server = text_in(row, source)
+            return [*(f"{identifier} of {server}" for identifier in ids if server), *ids]
 
         return keys
 
-    def _of_vms(self, table: SourceTable) -> Iterator[tuple[_Machine, Sequence[object]]]:
+    def _rows_with_vms(self, table: SourceTable) -> Iterator[tuple[_Machine, Sequence[object]]]:
         """Return the rows of a sheet, each with its VM."""
-        names, keys = table.use(*_NAMES), self._keys(table)
+        names = table.use(*_NAMES)
+        keys = self._keys(table)
         for row in table.rows:
             machine = next((self._by_key[key] for key in keys(row) if key in self._by_key), None)
-            machine = machine or self._by_key.get(_named(text_in(row, names)))
+            machine = machine or self._by_key.get(_name_key(text_in(row, names)))
             if machine is not None:
                 yield machine, row
 
@@ -354,10 +370,12 @@ class _Export:
         table = self._table("vcpu", "CPUs", "Max", "Overall")
         if table is None:
             return
-        count, most, overall = table.use(*_VCPUS), table.use("Max"), table.use("Overall")
-        for machine, row in self._of_vms(table):
+        count = table.use(*_VCPUS)
+        maximum = table.use("Max")
+        overall = table.use("Overall")
+        for machine, row in self._rows_with_vms(table):
             machine.vcpus = machine.vcpus or int(table.number(row, count) or 0)
-            megahertz = table.number(row, most) or 0.0
+            megahertz = table.number(row, maximum) or 0.0
             if megahertz > 0 and machine.is_on:
                 machine.busy = min(1.0, max(0.0, (table.number(row, overall) or 0.0) / megahertz))
 
@@ -365,8 +383,9 @@ class _Export:
         table = self._table("vmemory", "Size", "Active", "Consumed")
         if table is None:
             return
-        size, active = table.use("Size"), table.use("Active")
-        for machine, row in self._of_vms(table):
+        size = table.use("Size")
+        active = table.use("Active")
+        for machine, row in self._rows_with_vms(table):
             machine.memory_mib = machine.memory_mib or _mib(table, row, size)
             machine.active_mib = _mib(table, row, active) or None
 
@@ -376,8 +395,9 @@ class _Export:
         table = self._table("vdisk", "Capacity")
         if table is None:
             return
-        size, thin = table.use("Capacity"), table.use("Thin", "Thin Provisioned")
-        for machine, row in self._of_vms(table):
+        size = table.use("Capacity")
+        thin = table.use("Thin", "Thin Provisioned")
+        for machine, row in self._rows_with_vms(table):
             capacity = table.size(row, size, MIB)
             if capacity > 0 and len(machine.disks) < MAX_DISKS_PER_VM:
                 machine.disks.append(ListedDisk(capacity, 0, flag_in(row, thin) is not False))
@@ -390,7 +410,7 @@ class _Export:
             return
         consumed = table.use("Consumed")
         unknown = {id(machine) for machine in self._machines if not machine.used_mib}
-        for machine, row in self._of_vms(table):
+        for machine, row in self._rows_with_vms(table):
             if id(machine) in unknown:
                 machine.used_mib += _mib(table, row, consumed)
 
@@ -400,7 +420,7 @@ class _Export:
             return
         network = table.use("Network", "Port Group")
         seen: set[int] = set()
-        for machine, row in self._of_vms(table):
+        for machine, row in self._rows_with_vms(table):
             if id(machine) not in seen:
                 seen.add(id(machine))
                 machine.networks = []
@@ -442,7 +462,7 @@ class _Export:
         """Return the disks from vDisk with their shares of the used space, or else one with the size from vInfo."""
         used = _bytes(machine.used_mib)
         if not machine.disks:
-            size = _bytes(max(machine.whole_mib, machine.used_mib))
+            size = _bytes(max(machine.provisioned_mib, machine.used_mib))
             if not size:
                 self._findings.assumed("The VM's disks aren't specified. It was imported without disks.", machine.name)
                 return ()
@@ -450,14 +470,13 @@ class _Export:
                 "The VM's disks aren't listed. One disk with the size in vInfo was assumed.", machine.name
             )
             return (ListedDisk(size, min(used, size)),)
-        whole = sum(disk.size_bytes for disk in machine.disks)
-        share = min(1.0, used / whole)
-        return tuple(
-            ListedDisk(
-                disk.size_bytes, round(disk.size_bytes * share) if disk.is_thin else disk.size_bytes, disk.is_thin
-            )
-            for disk in machine.disks
-        )
+        total_bytes = sum(disk.size_bytes for disk in machine.disks)
+        share = min(1.0, used / total_bytes)
+        disks = []
+        for disk in machine.disks:
+            used_bytes = round(disk.size_bytes * share) if disk.is_thin else disk.size_bytes
+            disks.append(ListedDisk(disk.size_bytes, used_bytes, disk.is_thin))
+        return tuple(disks)
 
     # Hosts and datastores
 
@@ -480,20 +499,23 @@ class _Export:
         table = self._table("vcluster", "NumHosts", "NumCpuCores", "TotalMemory")
         if table is None:
             return
-        names, hosts = table.use("Name", "Cluster"), table.use("NumHosts", "# Hosts")
-        cores, memory = table.use("NumCpuCores"), table.use("TotalMemory")
+        names = table.use("Name", "Cluster")
+        hosts = table.use("NumHosts", "# Hosts")
+        cores = table.use("NumCpuCores")
+        memory = table.use("TotalMemory")
         for row in table.rows:
-            name, count = text_in(row, names), min(4_096, int(table.number(row, hosts) or 0))
+            name = text_in(row, names)
+            count = min(4_096, int(table.number(row, hosts) or 0))
             size = _bytes(table.number(row, memory))
             if not name or not count or not size:
                 continue
-            each = max(1, int((table.number(row, cores) or count) / count))
+            cores_per_host = max(1, int((table.number(row, cores) or count) / count))
             self._findings.doubt(
                 name,
                 "The export has no vHost sheet. The hosts were assumed to be identical, with the totals in vCluster.",
             )
             for number in range(1, count + 1):
-                yield ListedHost(f"{name}-{number:02d}", name, "", 1, each, 1, size // count)
+                yield ListedHost(f"{name}-{number:02d}", name, "", 1, cores_per_host, 1, size // count)
 
 
 def _bytes(mib: float | None) -> int:
@@ -518,7 +540,7 @@ def _custom_columns(table: SourceTable) -> list[tuple[int, str]]:
     return [
         (place, heading or f"column {column_letters(place)}")
         for place, heading in enumerate(table.headings)
-        if place not in table.used and not _OF_VINFO.fullmatch(heading_key(unit_of(heading)[0]))
+        if place not in table.used and not _STANDARD_VINFO_COLUMN.fullmatch(heading_key(unit_of(heading)[0]))
     ]
 
 
@@ -527,7 +549,7 @@ def _mib(table: SourceTable, row: Sequence[object], place: int | None) -> float:
     return table.size(row, place, MIB) / MIB
 
 
-def _named(name: str) -> str:
+def _name_key(name: str) -> str:
     """Return a key for a VM's name that can't collide with an ID."""
     return f"name {name.casefold()}" if name else ""
 
@@ -540,12 +562,15 @@ def is_host_sheet(name: str) -> bool:
 def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
     """Return the hosts of a sheet, each once. Raises AmbiguousNumberError."""
     names = table.use("Host", "Host Name", "Name", "Node", "Computer Name")
-    cluster, model = table.use("Cluster", "Cluster Name"), table.use("CPU Model", "CPU Description", "Processor")
+    cluster = table.use("Cluster", "Cluster Name")
+    model = table.use("CPU Model", "CPU Description", "Processor")
     sockets = table.use("# CPU", "CPU Sockets", "Sockets", "NumCpu", "CPUs")
     cores = table.use("Cores per CPU", "Cores per Socket")
-    all_cores, threads = table.use("# Cores", "CPU Cores", "NumCpuCores", "Cores"), table.use("HT Active")
+    all_cores = table.use("# Cores", "CPU Cores", "NumCpuCores", "Cores")
+    threads = table.use("HT Active")
     memory = table.use("# Memory", "Memory", "Memory Size", "Memory Capacity", "Total Memory", "RAM")
-    maker, server = table.use("Vendor", "Manufacturer"), table.use("Model")
+    maker = table.use("Vendor", "Manufacturer")
+    server = table.use("Model")
     table.expect_numbers(sockets, cores, all_cores, memory, are_whole=table.unit(memory) in (None, 1, KIB, MIB))
     known: set[str] = set()
     for row in table.rows:
@@ -560,18 +585,18 @@ def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
             findings.assumed("The host's memory isn't specified. It was left out.", name, Level.ERROR)
             continue
         if number and table.unit(memory) is None and unit != MIB:
-            said = format_bytes(unit).removeprefix("1 ")
-            findings.assumed(f"The memory of the host has no unit. {said} was assumed.", name)
+            unit_name = format_bytes(unit).removeprefix("1 ")
+            findings.assumed(f"The memory of the host has no unit. {unit_name} was assumed.", name)
         count = int(table.number(row, sockets) or 1) or 1
-        each = int(table.number(row, cores) or (table.number(row, all_cores) or 0) / count)
-        if not each:
+        cores_per_socket = int(table.number(row, cores) or (table.number(row, all_cores) or 0) / count)
+        if not cores_per_socket:
             findings.assumed("The host's cores aren't specified. 1 per socket was assumed.", name, Level.WARNING)
         yield ListedHost(
             name,
             text_in(row, cluster),
             " ".join(_TRADE_MARKS.sub("", text_in(row, model)).split()),
             min(count, 64),
-            min(each or 1, 1024),
+            min(cores_per_socket or 1, 1024),
             2 if flag_in(row, threads) else 1,
             size,
             text_in(row, maker),
@@ -586,12 +611,15 @@ def _memory_unit(number: float) -> int:
 
 def datastores_in(table: SourceTable, findings: Findings) -> Iterator[ListedDatastore]:
     """Return the datastores of a sheet that can be accessed. Raises AmbiguousNumberError."""
-    names, capacity = table.use("Name", "Datastore", "Datastore Name"), table.use("Capacity")
-    accessible, hosts = table.use("Accessible"), table.use("Hosts", "Host Names")
+    names = table.use("Name", "Datastore", "Datastore Name")
+    capacity = table.use("Capacity")
+    accessible = table.use("Accessible")
+    hosts = table.use("Hosts", "Host Names")
     count = table.use("# Hosts", "Number of Hosts")
     table.expect_numbers(capacity, are_whole=table.unit(capacity) in (None, 1, KIB, MIB))
     for row in table.rows:
-        name, size = text_in(row, names), table.size(row, capacity, MIB)
+        name = text_in(row, names)
+        size = table.size(row, capacity, MIB)
         if not size or is_total(name) or (names is not None and not name):
             continue
         if flag_in(row, accessible) is False:

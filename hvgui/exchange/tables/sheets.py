@@ -65,14 +65,19 @@ def lists_in(table: SourceTable) -> list[SourceTable]:
     if any(map(_has_sizes, above)):
         first = first_full_row([list(map(cell_text, row)) for row in above])
         blocks += _blocks(above[first], above[first + 1 :])
-    lists = [one for block in blocks for one in _side_by_side(*_with_all_headings(*block))]
-    found = [table.part(f"{table.name}, list {at}", *one) for at, one in enumerate(lists, 1)]
-    found[0].name, found[0].titles = table.name, table.titles
-    return found
+    lists: list[SourceTable] = []
+    for block in blocks:
+        for headings, list_rows in _side_by_side(*_with_all_headings(*block)):
+            lists.append(table.part(f"{table.name}, list {len(lists) + 1}", headings, list_rows))
+    lists[0].name = table.name
+    lists[0].titles = table.titles
+    return lists
 
 
 def _is_number(cell: object) -> bool:
-    return _NUMBER.fullmatch(cell.strip()) is not None if isinstance(cell, str) else type(cell) in (int, float)
+    if isinstance(cell, str):
+        return _NUMBER.fullmatch(cell.strip()) is not None
+    return type(cell) in (int, float)
 
 
 def _has_sizes(row: _Cells) -> bool:
@@ -85,17 +90,24 @@ def _blocks(headings: _Cells, rows: Sequence[_Cells]) -> list[tuple[_Cells, list
     """Split rows where other headings follow, since their columns may have another order or other units."""
     blocks: list[tuple[_Cells, list[_Cells]]] = [(headings, [])]
     for row in rows:
-        if not any(map(_is_number, row)):
-            texts = list(map(cell_text, row))
-            columns = guess_columns(texts) if sum(map(bool, texts)) > 1 else {}
-            is_heading = len(columns) > 1 and (ColumnMeaning.MEMORY in columns or ColumnMeaning.VCPUS in columns)
-            if is_heading and texts != list(map(cell_text, blocks[-1][0])):
-                if blocks[-1][1] and sum(bool(cell_text(cell)) for cell in blocks[-1][1][-1]) == 1:
-                    blocks[-1][1].pop()  # the title of the next list
-                blocks.append((row, []))
-                continue
-        blocks[-1][1].append(row)
+        block_headings, block_rows = blocks[-1]
+        if not _is_heading_row(row) or list(map(cell_text, row)) == list(map(cell_text, block_headings)):
+            block_rows.append(row)
+            continue
+        if block_rows and sum(bool(cell_text(cell)) for cell in block_rows[-1]) == 1:
+            block_rows.pop()  # The title of the next list.
+        blocks.append((row, []))
     return blocks
+
+
+def _is_heading_row(row: _Cells) -> bool:
+    if any(map(_is_number, row)):
+        return False
+    texts = list(map(cell_text, row))
+    if sum(map(bool, texts)) < 2:
+        return False
+    columns = guess_columns(texts)
+    return len(columns) > 1 and (ColumnMeaning.MEMORY in columns or ColumnMeaning.VCPUS in columns)
 
 
 def _with_all_headings(headings: _Cells, rows: list[_Cells]) -> tuple[_Cells, list[_Cells]]:
@@ -105,12 +117,14 @@ def _with_all_headings(headings: _Cells, rows: list[_Cells]) -> tuple[_Cells, li
     second = list(map(cell_text, rows[0])) if rows else []
     if any(map(_is_number, second)) or not any(unit_of(f"size {text}")[1] for text in second):
         return headings, rows
-    joined, above = [], ""
+    joined = []
+    above = ""
     for place in range(max(len(headings), len(second))):
-        own, below = text_in(headings, place), text_in(second, place)
-        above = own or above  # a heading can span several columns
-        adds = unit_of(f"size {below}")[1] or (below and not own)
-        joined.append(f"{unit_of(above)[0]} {below}".strip() if adds else own)
+        upper = text_in(headings, place)
+        below = text_in(second, place)
+        above = upper or above  # a heading can span several columns
+        adds = unit_of(f"size {below}")[1] or (below and not upper)
+        joined.append(f"{unit_of(above)[0]} {below}".strip() if adds else upper)
     return joined, rows[1:]
 
 
@@ -132,10 +146,12 @@ class SheetReader:
 
     def __init__(self, title: str, questions: TableQuestions, known: ListedInventory) -> None:
         """`known`: what was read already, such as the hosts or an RVTools export."""
-        self._title, self._questions, self._known = title, questions, known
+        self._title = title
+        self._questions = questions
+        self._known = known
         self._vms = list(known.vms)
         self._findings = Findings()
-        self._of_lists: list[Finding] = []
+        self._findings_of_lists: list[Finding] = []
         self._columns: list[ColumnUse] = []
         self._possible_disks: list[str] = []
         self._sheets: list[SheetUse] = []
@@ -145,7 +161,11 @@ class SheetReader:
         """Return all VMs. `columns` are those of `main`, which is among the `sheets`. Raises TableError."""
         self._has_several_sheets = len(sheets) > 1
         guessed = {} if main is None else guess_columns(main.headings)
-        chosen = {one: columns.get(one, "") for one in ColumnMeaning if columns.get(one) != guessed.get(one)}
+        chosen = {
+            meaning: columns.get(meaning, "")
+            for meaning in ColumnMeaning
+            if columns.get(meaning) != guessed.get(meaning)
+        }
         rest: list[tuple[SourceTable, Mapped]] = []
         for export in self._known.sheets:
             if self._is_left_out(export.name):
@@ -154,19 +174,19 @@ class SheetReader:
                 self._sheets.append(export)
         for sheet in sheets:
             for table in lists_in(sheet):
-                own = _columns_of(table, sheet, chosen)
+                table_columns = _columns_of(table, sheet, chosen)
                 is_main = sheet is main and table.name == sheet.name
-                has_loads = ColumnMeaning.MEMORY not in own and load_columns(table.headings)
+                has_loads = ColumnMeaning.MEMORY not in table_columns and load_columns(table.headings)
                 is_alike = main is not None and table.headings == main.headings
-                is_list = is_main or is_alike or (is_list_of_vms(own) and not has_loads and not host_heading(table))
+                looks_like_list = is_list_of_vms(table_columns) and not has_loads and not host_heading(table)
                 if table.name != sheet.name and self._questions.given(sheet_subject(sheet.name)) == UNUSED:
                     continue
-                if is_list:
-                    self._read_list(table, own, is_main=is_main)
+                if is_main or is_alike or looks_like_list:
+                    self._read_list(table, table_columns, is_main=is_main)
                 else:
-                    rest.append((table, own))
-        for table, own in rest:
-            self._read_other(table, own)
+                    rest.append((table, table_columns))
+        for table, table_columns in rest:
+            self._read_other(table, table_columns)
         for sheet in sheets:
             self._ask_if_complete(sheet)
         return self._inventory()
@@ -174,8 +194,8 @@ class SheetReader:
     def _ask_if_complete(self, sheet: SourceTable) -> None:
         is_read = any(use.name == sheet.name and use.is_read for use in self._sheets)
         if is_read and (why := why_sheet_is_partial(sheet, len(self._vms))):
-            asked = f"Does {self._title} list all VMs? Some may be missing, because {why}."
-            if self._questions.ask("all listed", asked, ("yes", "no"), "yes", BOTH).answer == "no":
+            sentence = f"Does {self._title} list all VMs? Some may be missing, because {why}."
+            if self._questions.ask("all listed", sentence, ("yes", "no"), "yes", BOTH).answer == "no":
                 raise TableError(f"{self._title} doesn't list all VMs. Export it again with all pages and no filter.")
 
     def _inventory(self) -> ListedInventory:
@@ -185,21 +205,22 @@ class SheetReader:
             raise too_many_rows(self._title)
         if not any(vm.disks for vm in self._vms) and not self._known.vms:
             self._findings.doubt(self._title, "The table contains no disk sizes. The VMs were read without disks.")
-        vms, known = with_missing_values(self._vms, self._questions), self._known
+        vms = with_missing_values(self._vms, self._questions)
+        known = self._known
         # What one list lacks, another one or an answer may have given.
         settled = set()
         if all(vm.is_memory_known for vm in vms):
             settled.add(MEMORY_ASSUMED)
         if all(vm.are_vcpus_known for vm in vms):
             settled.add(PROCESSORS_ASSUMED)
-        findings = (*known.findings, *self._of_lists, *self._findings.gathered())
+        findings = (*known.findings, *self._findings_of_lists, *self._findings.gathered())
         findings = tuple(finding for finding in findings if finding.code not in settled)
-        seen = {one.sheet for one in self._columns}
+        seen = {column.sheet for column in self._columns}
         return replace(
             known,
             vms=vms,
-            findings=tuple(sorted(dict.fromkeys(findings), key=lambda one: -one.severity)),
-            columns=(*self._columns, *(one for one in known.columns if one.sheet not in seen)),
+            findings=tuple(sorted(dict.fromkeys(findings), key=lambda finding: -finding.severity)),
+            columns=(*self._columns, *(column for column in known.columns if column.sheet not in seen)),
             questions=self._questions.asked,
             possible_disks=tuple(self._possible_disks),
             sheets=tuple(self._sheets),
@@ -217,8 +238,8 @@ class SheetReader:
             return
         listed = read_rows(self._title, table, columns, self._questions)
         if is_main and (why := why_not_vms(table, columns[ColumnMeaning.NAME], listed.vms)):
-            asked = f"Are the rows of {table.name} VMs? They may be hosts or something else, because {why}."
-            question = self._questions.ask("rows", asked, ("vms", "hosts"), "vms", BOTH)
+            sentence = f"Are the rows of {table.name} VMs? They may be hosts or something else, because {why}."
+            question = self._questions.ask("rows", sentence, ("vms", "hosts"), "vms", BOTH)
             if question.answer == "hosts":
                 raise hosts_instead_of_vms(self._title)
             if not question.is_answered:
@@ -231,19 +252,20 @@ class SheetReader:
 
     def _is_selected(self, name: str, why: str, assumed: str) -> bool:
         """Return whether a sheet is to be read. If it isn't, note that. `why`: what makes it a question."""
-        asked = f"Does the sheet '{name}' list VMs that count? {why}".strip()
-        question = self._questions.ask(sheet_subject(name), asked, SHEET_OPTIONS, assumed, BOTH if why else ())
+        sentence = f"Does the sheet '{name}' list VMs that count? {why}".strip()
+        question = self._questions.ask(sheet_subject(name), sentence, SHEET_OPTIONS, assumed, BOTH if why else ())
         if question.answer == UNUSED:
             self._sheets.append(SheetUse(name, is_read=False))
             self._columns.append(ColumnUse(name, ""))
         return question.answer == READ
 
     def _add(self, table: SourceTable, listed: ListedInventory) -> None:
-        self._of_lists += listed.findings
+        self._findings_of_lists += listed.findings
         self._columns += listed.columns
         self._possible_disks += listed.possible_disks
         self._sheets.append(SheetUse(table.name, is_read=True, vms=len(listed.vms)))
-        earlier, pairs = self._by_name(), list[tuple[int, ListedVm]]()
+        earlier = self._by_name()
+        pairs = list[tuple[int, ListedVm]]()
         for vm in listed.vms:
             namesakes = earlier.get(vm.name.casefold(), [])
             place = next((place for place in namesakes if _may_be_same(self._vms[place], vm)), None)
@@ -253,13 +275,14 @@ class SheetReader:
                 namesakes.remove(place)
                 pairs.append((place, vm))
         differing = {place: vm.name for place, vm in pairs if _differ(self._vms[place], vm)}
-        asked = f"{some_of(differing.values())}: several sheets have the name with different sizes. Is it one VM?"
-        subject, options = "same name on several sheets", ("one", "several")
-        if (
-            not differing
-            or self._questions.ask(subject, asked, options, "one", BOTH, vms=differing.values()).answer == "one"
-        ):
-            differing = {}
+        if differing:
+            sentence = (
+                f"{some_of(differing.values())}: several sheets have the name with different sizes. Is it one VM?"
+            )
+            subject = "same name on several sheets"
+            question = self._questions.ask(subject, sentence, ("one", "several"), "one", BOTH, vms=differing.values())
+            if question.answer == "one":
+                differing = {}
         for place, vm in pairs:
             if place in differing:
                 self._vms.append(vm)
@@ -270,17 +293,19 @@ class SheetReader:
                 )
 
     def _by_name(self) -> dict[str, list[int]]:
-        found: dict[str, list[int]] = {}
+        places: dict[str, list[int]] = {}
         for place, vm in enumerate(self._vms):
-            found.setdefault(vm.name.casefold(), []).append(place)
-        return found
+            places.setdefault(vm.name.casefold(), []).append(place)
+        return places
 
     def _read_other(self, table: SourceTable, columns: Mapped) -> None:
         """Read a sheet that isn't clearly a list of VMs."""
-        place = table.place(columns[ColumnMeaning.NAME]) if ColumnMeaning.NAME in columns else _first_text(table)
-        rows, known = list(table.rows), self._by_name()
+        name_heading = columns.get(ColumnMeaning.NAME)
+        place = _first_text_column(table) if name_heading is None else table.place(name_heading)
+        rows = list(table.rows)
+        known = self._by_name()
         names = [text_in(row, place) for row in rows]
-        hosts = {one.casefold() for one in (*(vm.host for vm in self._vms), *(host.name for host in self._known.hosts))}
+        hosts = {vm.host.casefold() for vm in self._vms} | {host.name.casefold() for host in self._known.hosts}
         strangers = [name for name in names if name and name.casefold() not in known and name.casefold() not in hosts]
         strangers = [name for name in strangers if not is_total(name)]
         is_about_vms = any(name.casefold() in known for name in names)
@@ -290,23 +315,25 @@ class SheetReader:
             return
         if is_about_vms and ColumnMeaning.DISK in columns and ColumnMeaning.NAME in columns and answer != UNUSED:
             self._add_disks(table, columns)
-        if (
-            place is not None
-            and strangers
-            and (answer == READ or _may_list_vms(table, columns, is_about_vms=is_about_vms))
-        ):
+        is_worth_asking = strangers and (answer == READ or _may_list_vms(table, columns, is_about_vms=is_about_vms))
+        if place is not None and is_worth_asking:
             if self._is_selected(table.name, f"It names {some_of(strangers)}, which no other sheet does.", UNUSED):
-                headings = [one or ("Name" if at == place else "") for at, one in enumerate(table.headings)]
-                named = table.part(table.name, headings, rows)
-                own = {one: heading for one, heading in columns.items() if heading != headings[place]}
-                self._add(
-                    named, read_rows(self._title, named, own | {ColumnMeaning.NAME: headings[place]}, self._questions)
-                )
-        elif all(one.sheet != table.name for one in self._columns):
+                self._add_as_list(table, rows, columns, place)
+        elif all(column.sheet != table.name for column in self._columns):
             self._columns.append(ColumnUse(table.name, ""))
 
+    def _add_as_list(self, table: SourceTable, rows: Sequence[_Cells], columns: Mapped, name_place: int) -> None:
+        """Read a sheet as a list of VMs whose names are in this column."""
+        headings = list(table.headings)
+        name_heading = headings[name_place] = headings[name_place] or "Name"
+        named = table.part(table.name, headings, rows)
+        named_columns = {meaning: heading for meaning, heading in columns.items() if heading != name_heading}
+        named_columns[ColumnMeaning.NAME] = name_heading
+        self._add(named, read_rows(self._title, named, named_columns, self._questions))
+
     def _add_loads(self, table: SourceTable, rows: Sequence[_Cells], names: Sequence[str]) -> None:
-        known, uses = self._by_name(), load_columns(table.headings)
+        known = self._by_name()
+        uses = load_columns(table.headings)
         table.expect_numbers(*uses)
         for name, loads in zip(names, read_loads(Cells(table, rows, names, self._questions, Findings())), strict=True):
             for place in known.get(name.casefold(), ()):
@@ -318,28 +345,28 @@ class SheetReader:
                 self._vms[place] = loads.applied_to(vm)
         for place, heading in enumerate(table.headings):
             if heading:
-                self._columns.append(ColumnUse(table.name, heading, load_title(*uses[place]) if place in uses else ""))
+                used_as = load_title(*uses[place]) if place in uses else ""
+                self._columns.append(ColumnUse(table.name, heading, used_as))
 
     def _add_disks(self, table: SourceTable, columns: Mapped) -> None:
         """Take the disks of VMs that have none. Where they are larger than those of the VM's own row, ask."""
-        known, larger = self._by_name(), dict[int, ListedVm]()
+        known = self._by_name()
+        larger = dict[int, ListedVm]()
         listed = read_rows(self._title, table, columns, self._questions)
         is_used = False
         for vm in listed.vms:
             for place in known.get(vm.name.casefold(), ()):
-                own = self._vms[place]
-                if not own.disks:
-                    self._vms[place] = replace(own, disks=vm.disks, are_disks_complete=vm.are_disks_complete)
+                listed_before = self._vms[place]
+                if not listed_before.disks:
+                    self._vms[place] = replace(listed_before, disks=vm.disks, are_disks_complete=vm.are_disks_complete)
                     is_used = True
-                elif vm.disk_bytes > 1.1 * own.disk_bytes + GIB:
+                elif vm.disk_bytes > 1.1 * listed_before.disk_bytes + GIB:
                     larger[place] = vm
         if larger:
             names = [vm.name for vm in larger.values()]
-            asked = f"The sheet '{table.name}' gives larger disks for {some_of(names)}. Do these count?"
-            if (
-                self._questions.ask(f"disks of {table.name}", asked, ("yes", "no"), "no", STORAGE, vms=names).answer
-                == "yes"
-            ):
+            sentence = f"The sheet '{table.name}' gives larger disks for {some_of(names)}. Do these count?"
+            question = self._questions.ask(f"disks of {table.name}", sentence, ("yes", "no"), "no", STORAGE, vms=names)
+            if question.answer == "yes":
                 is_used = True
                 for place, vm in larger.items():
                     self._vms[place] = replace(self._vms[place], disks=vm.disks)
@@ -361,20 +388,31 @@ def _columns_of(table: SourceTable, sheet: SourceTable, chosen: Mapped) -> Mappe
     """Return the guessed columns of a list, with the user's choices where it has their headings."""
     # A second row of headings may have been joined with the one that the user saw.
     renamed = dict(zip(sheet.headings, table.headings, strict=False)) if table.name == sheet.name else {}
-    own: dict[ColumnMeaning, str] = {}
+    columns: dict[ColumnMeaning, str] = {}
     for meaning, heading in chosen.items():
-        place = table.place(heading) if heading else None
-        if heading in renamed or heading in table.headings or place is not None or not heading:
-            own[meaning] = heading and renamed.get(heading, heading if place is None else table.headings[place])
-    guessed = {one: heading for one, heading in guess_columns(table.headings).items() if heading not in own.values()}
-    return {meaning: heading for meaning, heading in (guessed | own).items() if heading}
+        if not heading:
+            columns[meaning] = ""  # The user has chosen no column.
+        elif heading in renamed:
+            columns[meaning] = renamed[heading]
+        elif (place := table.place(heading)) is not None:
+            columns[meaning] = table.headings[place]
+        elif heading in table.headings:
+            columns[meaning] = heading
+    guessed = {
+        meaning: heading
+        for meaning, heading in guess_columns(table.headings).items()
+        if heading not in columns.values()
+    }
+    return {meaning: heading for meaning, heading in (guessed | columns).items() if heading}
 
 
-def _first_text(table: SourceTable) -> int | None:
+def _first_text_column(table: SourceTable) -> int | None:
     """Return the first column that holds mostly words."""
     rows = list(table.rows)[:_SAMPLE_ROWS]
     for place in range(len(table.headings)):
-        if 2 * sum(bool(text) and not _is_number(text) for row in rows if (text := text_in(row, place))) > len(rows):
+        texts = [text_in(row, place) for row in rows]
+        word_count = sum(not _is_number(text) for text in texts if text)
+        if 2 * word_count > len(rows):
             return place
     return None
 
@@ -383,13 +421,15 @@ def _may_be_same(first: ListedVm, second: ListedVm) -> bool:
     if first.guid and first.guid.casefold() == second.guid.casefold():
         return first.cluster == second.cluster or len(first.guid) >= len("0" * 32)
     pairs = ((first.guid, second.guid), (first.host, second.host), (first.cluster, second.cluster))
-    return not any(mine and other and mine.casefold() != other.casefold() for mine, other in pairs)
+    return not any(
+        of_first and of_second and of_first.casefold() != of_second.casefold() for of_first, of_second in pairs
+    )
 
 
 def _differ(first: ListedVm, second: ListedVm) -> bool:
     """Return whether two rows without a common ID give different sizes."""
     if first.guid and second.guid:
         return False
-    return (first.is_memory_known and second.is_memory_known and first.memory_bytes != second.memory_bytes) or (
-        first.are_vcpus_known and second.are_vcpus_known and first.vcpus != second.vcpus
-    )
+    if first.is_memory_known and second.is_memory_known and first.memory_bytes != second.memory_bytes:
+        return True
+    return first.are_vcpus_known and second.are_vcpus_known and first.vcpus != second.vcpus

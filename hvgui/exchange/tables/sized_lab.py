@@ -39,7 +39,8 @@ from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
 
 _PLACES_PER_CONTROLLER = 64
 _MAX_LIMITS_NAMED = 20
-_PEAK_SHARE, _PEAK_SECONDS = 0.05, 300.0
+_PEAK_SHARE = 0.05
+_PEAK_SECONDS = 300.0
 """Estimates: for what share of the time a VM is at its measured peak, and for how long at a time."""
 _NAMESPACE = uuid.UUID("2f9f1b0a-64c1-4d67-9a35-5a5e0d2a3c10")
 """VMs without an ID get one derived from this namespace, their position and their name."""
@@ -64,14 +65,14 @@ def build_sized_lab(listed: ListedInventory, plan: SizingPlan, sizing: Sizing | 
         findings.note("limits", sentence)
     if len(excesses) > _MAX_LIMITS_NAMED:
         findings.note("limits", f"{len(excesses) - _MAX_LIMITS_NAMED:,} more platform limits are exceeded.")
-    found = (*findings.gathered(), *listed.findings)
-    return SizedLab(record, tuple(sorted(found, key=lambda one: -one.severity)))
+    all_findings = (*findings.gathered(), *listed.findings)
+    return SizedLab(record, tuple(sorted(all_findings, key=lambda finding: -finding.severity)))
 
 
 def _with_measured(load: Load, vm: ListedVm) -> Load:
     """Return a load with the curves that the table has measurements for."""
     measured = {"cpu": vm.cpu_load, "memory": vm.memory_load, "disk_iops": vm.iops_load}
-    curves = {name: _curve(one) for name, one in measured.items() if one is not None}
+    curves = {name: _curve(values) for name, values in measured.items() if values is not None}
     return msgspec.structs.replace(load, **curves) if curves else load
 
 
@@ -86,7 +87,8 @@ def _curve(load: MeasuredLoad) -> LoadCurve:
 
 class _PlannedCluster:
     def __init__(self, plan: SizingPlan, sizing: Sizing, findings: Findings) -> None:
-        self._sizing, self._findings = sizing, findings
+        self._sizing = sizing
+        self._findings = findings
         self._cluster = ClusterBuilder(empty_cluster(sizing, plan))
         self._platform = self._cluster.platform
         self._guids: set[str] = set()
@@ -122,9 +124,11 @@ class _PlannedCluster:
             "networks",
             f"Three networks with {speed} were assumed: client access, live migration and cluster communication.",
         )
-        record, replace = self._cluster.record(), msgspec.structs.replace
-        estimated, assumed = self._sizing.is_use_estimated, self._sizing.is_storage_assumed
-        volumes = (replace(one, is_use_estimated=estimated, is_size_assumed=assumed) for one in record.volumes)
+        record = self._cluster.record()
+        replace = msgspec.structs.replace
+        estimated = self._sizing.is_use_estimated
+        assumed = self._sizing.is_storage_assumed
+        volumes = (replace(volume, is_use_estimated=estimated, is_size_assumed=assumed) for volume in record.volumes)
         gaps = FactGaps(self._gaps(), is_recorded=True)
         return replace(record, volumes=tuple(volumes), gaps=gaps)
 
@@ -175,17 +179,21 @@ class _PlannedCluster:
 
     def _guest(self, vm: ListedVm, *, runs: bool) -> tuple[GuestMemory, Load]:
         """Return the guest. Similar VMs share one memory description, which keeps a large cluster small."""
-        busy = round(vm.busy_share, 2) if vm.busy_share is not None and runs else -1.0
-        used = round(vm.used_memory_bytes / vm.memory_bytes, 1) if vm.used_memory_bytes and runs else 0.0
+        busy = -1.0  # Unknown.
         if vm.cpu_load is not None:
             busy = round(vm.cpu_load.average, 2)
+        elif runs and vm.busy_share is not None:
+            busy = round(vm.busy_share, 2)
+        used = 0.0
         if vm.memory_load is not None:
             used = round(vm.memory_load.average, 1)
+        elif runs and vm.used_memory_bytes:
+            used = round(vm.used_memory_bytes / vm.memory_bytes, 1)
         key = (vm.memory_bytes, busy, used)
         if key not in self._memory:
-            known = KnownGuest(
-                vm.memory_bytes, round(used * vm.memory_bytes) or None, busy if busy >= 0 else None, running=runs
-            )
+            demand_bytes = round(used * vm.memory_bytes) or None
+            cpu_share = busy if busy >= 0 else None
+            known = KnownGuest(vm.memory_bytes, demand_bytes, cpu_share, running=runs)
             settings = MemorySettings(vm.memory_bytes)
             memory = GuestMemory(settings, assumed_regions(known), assumed_cold_zero_share(known))
             self._memory[key] = memory, assumed_load(known)
@@ -213,9 +221,13 @@ class _PlannedCluster:
         folder = f"C:\\ClusterStorage\\Volume{number + 1}\\{name} {place + 1}"
         disks = []
         for row, disk in enumerate(vm.disks):
-            file = f"{name}{'' if row == 0 else f'-{row + 1}'}.{self._platform.disk_extension}"
-            on_ide = generation == 1 and row == 0
-            scsi = row - (generation == 1)
+            stem = name if row == 0 else f"{name}-{row + 1}"
+            file = f"{stem}.{self._platform.disk_extension}"
+            if generation == 1 and row == 0:
+                slot = (Controller.IDE, 0, 0)
+            else:
+                scsi_index = row - 1 if generation == 1 else row
+                slot = (Controller.SCSI, *divmod(scsi_index, _PLACES_PER_CONTROLLER))
             disks.append(
                 VirtualDisk(
                     file,
@@ -223,9 +235,7 @@ class _PlannedCluster:
                     DiskKind.DYNAMIC if disk.is_thin else DiskKind.FIXED,
                     disk.used_bytes,
                     f"{folder}\\{file}",
-                    Controller.IDE if on_ide else Controller.SCSI,
-                    0 if on_ide else scsi // _PLACES_PER_CONTROLLER,
-                    0 if on_ide else scsi % _PLACES_PER_CONTROLLER,
+                    *slot,
                     volume=VolumeId(number),
                 )
             )
@@ -233,7 +243,7 @@ class _PlannedCluster:
 
     def _add_storage(self) -> None:
         """Split the capacity into equal volumes, none smaller than its contents."""
-        each = self._sizing.storage_bytes // len(self._emptiest)
+        volume_bytes = self._sizing.storage_bytes // len(self._emptiest)
         if not self._sizing.fits_storage:
             self._findings.doubt(
                 "storage", "The disks can grow to more than the capacity of the storage. Volumes may fill up."
@@ -242,7 +252,7 @@ class _PlannedCluster:
         contents = sizes if self._sizing.fits_storage else files
         rows = range(len(self._emptiest))
         if self._sizing.pool is None:
-            self._cluster.add_default_storage(max(each, contents[row], 64 * GIB) for row in rows)
+            self._cluster.add_default_storage(max(volume_bytes, contents[row], 64 * GIB) for row in rows)
         else:
             self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
 
@@ -253,7 +263,8 @@ class _PlannedCluster:
             text = "The pool can't even hold the disks as they are today. Its volumes are larger than the drives allow."
             self._findings.loss("storage", text)
         for row, (size, used) in enumerate(zip(contents, files, strict=True)):
-            name, node = f"Volume{row + 1}", NodeId(row % len(self._sizing.nodes))
+            name = f"Volume{row + 1}"
+            node = NodeId(row % len(self._sizing.nodes))
             size_bytes = max(GIB, size + max(0, rest // len(contents) - 1))
             self._cluster.add_volume(name, lun_name_of(name), size_bytes, node, used_bytes=used)
         self._cluster.add_pool(pool.record.drives, pool.resiliency)

@@ -39,7 +39,7 @@ from hvgui.exchange.tables.sizing_plan import (
     with_fewest_nodes,
 )
 from hvgui.exchange.tables.sizing_result import NodeLoss, ProcessorLoad, Proposal, Sizing
-from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
+from hvgui.exchange.tables.table import ListedDatastore, ListedInventory, ListedVm, MeasuredLoad
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 _MEMORY_STEP = 2 * MIB
@@ -61,8 +61,11 @@ def calculate_sizing(listed: ListedInventory, plan: SizingPlan) -> Sizing:
         raise ValueError(problem)
     nodes = planned_nodes(listed, plan)
     pool = None if plan.pool is None else planned_pool(plan.pool, len(nodes))
-    storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan) if pool is None else pool.usable_bytes
-    sizing = _sized_on(nodes, _moving(listed, plan), plan, storage_bytes)
+    if pool is not None:
+        storage_bytes: int | None = pool.usable_bytes
+    else:
+        storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan)
+    sizing = _sized_on(nodes, _moving_vms(listed, plan), plan, storage_bytes)
     names = {vm.name for vm in sizing.vms}
     questions = tuple(
         question
@@ -83,31 +86,36 @@ def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
     problem = plan_problem(listed, plan)
     if problem:
         raise ValueError(problem)
-    nodes, vms = planned_nodes(listed, plan), _moving(listed, plan)
+    nodes = planned_nodes(listed, plan)
+    vms = _moving_vms(listed, plan)
     kinds = Counter((node.memory_bytes, node.cores) for node in nodes)
     node = max(nodes, key=lambda node: (kinds[node.memory_bytes, node.cores], -node.memory_bytes))
-    needs, room = _needs(vms, plan), _room((node,), plan)[0]
+    needs = _needs(vms, plan)
+    room = _capacities((node,), plan)[0]
     too_large = tuple(vms[place].name for place in np.flatnonzero((needs > room).any(axis=1)))
-    most = PROFILES[plan.profile].limits.nodes
+    max_nodes = PROFILES[plan.profile].limits.nodes
     if too_large:
         return Proposal(node, None, too_large)
     # The totals give a lower bound. Search upward from there in growing steps, then bisect.
-    too_few, step = max(1, int(np.ceil((needs.sum(axis=0) / np.maximum(room, 1e-9))[:_LOGICAL].max()))), 1
-    enough = most + 1
+    too_few = max(1, int(np.ceil((needs.sum(axis=0) / np.maximum(room, 1e-9))[:_LOGICAL].max())))
+    step = 1
+    enough = max_nodes + 1
     while too_few + 1 < enough:
-        count = min(too_few + step, most) if enough > most else (too_few + enough) // 2
+        count = min(too_few + step, max_nodes) if enough > max_nodes else (too_few + enough) // 2
         if _has_spare_node((node,) * count, vms, plan):
             enough = count
         else:
-            too_few, step = count, step * 2
+            too_few = count
+            step *= 2
     if plan.pool is not None:
         return _with_pool(node, enough, vms, plan, plan.pool)
-    return Proposal(node, enough if enough <= most else None)
+    return Proposal(node, enough if enough <= max_nodes else None)
 
 
 def _with_pool(node: PlannedNode, fewest: int, vms: tuple[ListedVm, ...], plan: SizingPlan, new: NewPool) -> Proposal:
     """Try every number of nodes from `fewest` on: a third node adds no usable capacity if it adds a third copy."""
-    needed, lacks_storage = sum(vm.disk_bytes for vm in vms), False
+    needed = sum(vm.disk_bytes for vm in vms)
+    lacks_storage = False
     for count in range(max(2, fewest), MAX_POOL_NODES + 1):
         if any(pool_problems(plan, new, count)):
             continue
@@ -121,13 +129,14 @@ def _with_pool(node: PlannedNode, fewest: int, vms: tuple[ListedVm, ...], plan: 
 
 def _assessed(sizing: Sizing, plan: SizingPlan) -> Sizing:
     """Return the sizing with the VMs that stay offline when a node of the planned cluster fails."""
-    cluster, losses = _bare_cluster(sizing, plan), {loss.node: loss for loss in sizing.losses}
+    cluster = _bare_cluster(sizing, plan)
+    losses = {loss.node: loss for loss in sizing.losses}
     spare = SpareCapacity(cluster)
     for node in cluster.nodes:
         if node not in losses and spare.without((node,)).answer != "yes":
-            found = spare.in_detail((node,))
-            if found.offline:
-                losses[node] = NodeLoss(node, tuple(sorted(found.offline)))
+            detail = spare.in_detail((node,))
+            if detail.offline:
+                losses[node] = NodeLoss(node, tuple(sorted(detail.offline)))
     return msgspec.structs.replace(sizing, losses=tuple(losses[node] for node in sorted(losses)))
 
 
@@ -164,8 +173,10 @@ def _bare_cluster(sizing: Sizing, plan: SizingPlan) -> Cluster:
 
 def empty_cluster(sizing: Sizing, plan: SizingPlan) -> ClusterRecord:
     """Return the planned cluster without its VMs and volumes."""
-    profile, nodes = PROFILES[plan.profile], node_records(sizing.nodes)
-    record = default_cluster(plan.cluster, _DOMAIN, profile, nodes, len(sizing.vms), _POOL_LINK if plan.pool else _LINK)
+    profile = PROFILES[plan.profile]
+    nodes = node_records(sizing.nodes)
+    link_speed = _POOL_LINK if plan.pool else _LINK
+    record = default_cluster(plan.cluster, _DOMAIN, profile, nodes, len(sizing.vms), link_speed)
     if plan.pool is not None:
         # With a witness, every resiliency and the pool's quorum survive the loss of a node.
         quorum = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=WITNESS_SHARE)
@@ -173,33 +184,37 @@ def empty_cluster(sizing: Sizing, plan: SizingPlan) -> ClusterRecord:
     return msgspec.structs.replace(record, quorum=QuorumSettings(default_quorum(len(nodes), profile)))
 
 
-def _moving(listed: ListedInventory, plan: SizingPlan) -> tuple[ListedVm, ...]:
+def _moving_vms(listed: ListedInventory, plan: SizingPlan) -> tuple[ListedVm, ...]:
     return tuple(_grown(listed.vms[place], plan.growth) for place in chosen_vms(listed, plan))
 
 
 def _sized_on(
     nodes: tuple[PlannedNode, ...], vms: tuple[ListedVm, ...], plan: SizingPlan, storage_bytes: int | None
 ) -> Sizing:
-    needs, whole = _needs(vms, plan), _room(nodes, plan)
-    room = whole.copy()
-    owners = _placed(range(len(vms)), needs, room, whole)
+    needs = _needs(vms, plan)
+    capacity = _capacities(nodes, plan)
+    room = capacity.copy()
+    owners = _placed(range(len(vms)), needs, room, capacity)
     needed = sum(vm.disk_bytes for vm in vms)
     return Sizing(
         nodes,
         vms,
         tuple(owners[place] for place in range(len(vms))),
-        tuple(_losses(owners, needs, room, whole)),
+        tuple(_losses(owners, needs, room, capacity)),
         needed if storage_bytes is None else storage_bytes,
         needed,
         sum(disk.used_bytes for vm in vms for disk in vm.disks),
-        float(whole[:, 1].sum()) / plan.growth,
+        float(capacity[:, 1].sum()) / plan.growth,
         is_storage_assumed=storage_bytes is None,
         processor_load=_processor_load(nodes, vms, plan),
     )
 
 
 def _processor_load(nodes: Sequence[PlannedNode], vms: Sequence[ListedVm], plan: SizingPlan) -> ProcessorLoad | None:
-    """A busy virtual processor counts as one logical processor, as in the lab, however fast the new ones are."""
+    """Return the measured load on the processors that the largest node's failure leaves.
+
+    A busy virtual processor counts as one logical processor, as in the lab, however fast the new ones are.
+    """
     logical = sorted(node.processor.logical for node in nodes)
     measured: list[tuple[int, MeasuredLoad]] = [
         (vm.vcpus, vm.cpu_load) for vm in vms if vm.cpu_load and not vm.is_template
@@ -207,10 +222,8 @@ def _processor_load(nodes: Sequence[PlannedNode], vms: Sequence[ListedVm], plan:
     if not measured or len(nodes) < 2:
         return None
     factor = plan.growth / sum(logical[:-1])
-    average, peak = (
-        sum(vcpus * load.average for vcpus, load in measured),
-        sum(vcpus * load.peak for vcpus, load in measured),
-    )
+    average = sum(vcpus * load.average for vcpus, load in measured)
+    peak = sum(vcpus * load.peak for vcpus, load in measured)
     return ProcessorLoad(len(measured), average * factor, peak * factor)
 
 
@@ -219,21 +232,20 @@ def _storage_of_today(listed: ListedInventory, plan: SizingPlan) -> int | None:
     if plan.new_nodes is not None:
         return None
     if not listed.datastores:
-        return (plan.clusters is None and listed.storage_bytes) or None
+        if plan.clusters is not None:
+            return None
+        return listed.storage_bytes or None
     if plan.clusters is not None and not any(datastore.hosts for datastore in listed.datastores):
         return None
     names = {_short_name(host.name) for host in chosen_hosts(listed, plan)}
-    least = min(2, len(names))
-    return sum(
-        datastore.capacity_bytes
-        for datastore in listed.datastores
-        if (
-            len(names.intersection(map(_short_name, datastore.hosts)))
-            if datastore.hosts
-            else datastore.host_count or least
-        )
-        >= least
-    )
+    min_hosts = min(2, len(names))
+
+    def is_shared(datastore: ListedDatastore) -> bool:
+        if datastore.hosts:
+            return len(names.intersection(map(_short_name, datastore.hosts))) >= min_hosts
+        return not datastore.host_count or datastore.host_count >= min_hosts
+
+    return sum(datastore.capacity_bytes for datastore in listed.datastores if is_shared(datastore))
 
 
 def _short_name(host: str) -> str:
@@ -256,26 +268,29 @@ def _grown(vm: ListedVm, factor: float) -> ListedVm:
 
 
 def _needs(vms: Sequence[ListedVm], plan: SizingPlan) -> _Numbers:
-    """A row for each VM: memory, share of the cores, one of the VMs that a node can run, and logical processors. A
-    template needs nothing."""
+    """Return a row for each VM: its memory, its share of the cores, 1 for the count of VMs, and its logical processors.
+
+    A template needs nothing.
+    """
     factor = plan.growth
     rows = [(0, 0, 0, 0) if vm.is_template else (vm.memory_bytes, vm.vcpus * factor, 1, vm.vcpus) for vm in vms]
     return np.array(rows, dtype=np.float64).reshape(-1, 4)
 
 
-def _room(nodes: Sequence[PlannedNode], plan: SizingPlan) -> _Numbers:
+def _capacities(nodes: Sequence[PlannedNode], plan: SizingPlan) -> _Numbers:
     """Return a row for each node, with its capacity for each column of `_needs`."""
-    ratio, most = plan.vcpus_per_core or np.inf, PROFILES[plan.profile].limits.running_vms_per_node
+    ratio = plan.vcpus_per_core or np.inf
+    most = PROFILES[plan.profile].limits.running_vms_per_node
     rows = [(node.memory_for_vms_bytes, node.cores * ratio, most, node.processor.logical) for node in nodes]
     return np.array(rows, dtype=np.float64)
 
 
-def _placed(vms: Iterable[int], needs: _Numbers, room: _Numbers, whole: _Numbers) -> dict[int, int | None]:
+def _placed(vms: Iterable[int], needs: _Numbers, room: _Numbers, capacity: _Numbers) -> dict[int, int | None]:
     """Place the largest VMs first, each on the node with the most left of its scarcer resource. Updates `room`."""
     owners: dict[int, int | None] = {}
     # Without a processor limit, the share is the same on every node.
-    compared = 1 if np.isinf(whole[:, 1]).all() else 2
-    share = np.maximum(whole[:, :compared], 1.0)
+    compared = 1 if np.isinf(capacity[:, 1]).all() else 2
+    share = np.maximum(capacity[:, :compared], 1.0)
     for vm in sorted(vms, key=lambda place: (-needs[place, 0], place)):
         left = room - needs[vm]
         lowest = (left[:, :compared] / share).min(axis=1)
@@ -291,14 +306,14 @@ def _placed(vms: Iterable[int], needs: _Numbers, room: _Numbers, whole: _Numbers
     return owners
 
 
-def _losses(owners: dict[int, int | None], needs: _Numbers, room: _Numbers, whole: _Numbers) -> Iterable[NodeLoss]:
+def _losses(owners: dict[int, int | None], needs: _Numbers, room: _Numbers, capacity: _Numbers) -> Iterable[NodeLoss]:
     """Return the failures after which VMs would only fit by exceeding the planned overcommitment.
 
     The cluster knows nothing of that limit. What it does after a failure is left to `_assessed`.
     """
-    if np.isinf(whole[:, _CORES]).all():
+    if np.isinf(capacity[:, _CORES]).all():
         return
-    by_node: list[list[int]] = [[] for _ in whole]
+    by_node: list[list[int]] = [[] for _ in capacity]
     for vm, node in owners.items():
         if node is not None and needs[vm, 0]:
             by_node[node].append(vm)
@@ -308,8 +323,8 @@ def _losses(owners: dict[int, int | None], needs: _Numbers, room: _Numbers, whol
     for node, vms in enumerate(by_node):
         left = room.copy()
         left[node] = -np.inf
-        lost = sorted(vm for vm, other in _placed(vms, needs, left.copy(), whole).items() if other is None)
-        if lost and None in _placed(vms, by_cores, left, whole).values():
+        lost = sorted(vm for vm, other in _placed(vms, needs, left.copy(), capacity).items() if other is None)
+        if lost and None in _placed(vms, by_cores, left, capacity).values():
             yield NodeLoss(node, tuple(lost))
 
 

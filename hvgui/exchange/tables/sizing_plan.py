@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES
-from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Resiliency, StoragePool
+from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Drive, Resiliency, StoragePool
 from hvgui.cluster.records.vms import is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES
@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.hardware import assumed_features, processor_vendor
 from hvgui.exchange.building.lab_plan import MAX_DRIVES
-from hvgui.exchange.tables.table import ListedHost, ListedInventory
+from hvgui.exchange.tables.table import ListedHost, ListedInventory, ListedVm
 
 MAX_GROWTH_PERCENT = 1_000.0
 POOL_RESILIENCIES = tuple(resiliency for resiliency in Resiliency if resiliency is not Resiliency.FOUR_COPIES)
@@ -70,11 +70,15 @@ class PlannedPool(msgspec.Struct, frozen=True):
 
 def planned_pool(new: NewPool, nodes: int) -> PlannedPool:
     """Return the pool on this many nodes, which must be enough for its resiliency."""
-    drives = (pool_capacity.node_drives(NodeId(row), new.drives, new.drive_bytes) for row in range(nodes))
-    pool = StoragePool(drives=tuple(drive for own in drives for drive in own))
-    resiliency, found = new.resiliency or pool_capacity.usual_resiliency(nodes), pool_capacity.capacity(pool)
+    drives: list[Drive] = []
+    for row in range(nodes):
+        drives += pool_capacity.node_drives(NodeId(row), new.drives, new.drive_bytes)
+    pool = StoragePool(drives=tuple(drives))
+    resiliency = new.resiliency or pool_capacity.usual_resiliency(nodes)
+    sizes = pool_capacity.capacity(pool)
     usable = pool_capacity.usable_bytes(pool, resiliency, with_reserve=not new.keeps_reserve)
-    return PlannedPool(pool, resiliency, found.raw_bytes, found.reserve_bytes * new.keeps_reserve, usable)
+    reserve_bytes = sizes.reserve_bytes if new.keeps_reserve else 0
+    return PlannedPool(pool, resiliency, sizes.raw_bytes, reserve_bytes, usable)
 
 
 class SizingPlan(msgspec.Struct, frozen=True):
@@ -124,7 +128,9 @@ class PlannedNode(msgspec.Struct, frozen=True):
     def reserve_bytes(self) -> int:
         """Return the memory that the parent partition keeps: as it was given, or else by the published formula."""
         given = self.given_reserve_bytes
-        return default_host_reserve_bytes(self.memory_bytes) if given is None else given
+        if given is None:
+            return default_host_reserve_bytes(self.memory_bytes)
+        return given
 
     @property
     def memory_for_vms_bytes(self) -> int:
@@ -139,13 +145,15 @@ class PlannedNode(msgspec.Struct, frozen=True):
 
 def chosen_vms(listed: ListedInventory, plan: SizingPlan) -> list[int]:
     """Return the indexes of the VMs that move."""
-    return [
-        place
-        for place, vm in enumerate(listed.vms)
-        if place not in plan.left_out
-        and (plan.clusters is None or vm.cluster in plan.clusters)
-        and (plan.with_templates if vm.is_template else vm.is_on or plan.with_off)
-    ]
+    return [place for place, vm in enumerate(listed.vms) if place not in plan.left_out and _is_included(vm, plan)]
+
+
+def _is_included(vm: ListedVm, plan: SizingPlan) -> bool:
+    if plan.clusters is not None and vm.cluster not in plan.clusters:
+        return False
+    if vm.is_template:
+        return plan.with_templates
+    return vm.is_on or plan.with_off
 
 
 def plan_problem(listed: ListedInventory, plan: SizingPlan) -> str:
@@ -154,7 +162,8 @@ def plan_problem(listed: ListedInventory, plan: SizingPlan) -> str:
 
 
 def _problems(listed: ListedInventory, plan: SizingPlan) -> Iterator[str]:
-    profile, new = PROFILES.get(plan.profile), plan.new_nodes
+    profile = PROFILES.get(plan.profile)
+    new = plan.new_nodes
     if profile is None:
         yield f"There is no release '{plan.profile[:40]}'. Select one of: {', '.join(PROFILES)}."
         return
@@ -179,7 +188,8 @@ def _problems(listed: ListedInventory, plan: SizingPlan) -> Iterator[str]:
                 f"The processor '{new.processor[:40]}' isn't in the catalog or can't run VMs. Select another processor."
             )
         if not 1 <= new.sockets <= 8 or not MIN_NODE_BYTES <= new.memory_bytes <= profile.limits.host_memory_bytes:
-            least, most = format_bytes(MIN_NODE_BYTES), format_bytes(profile.limits.host_memory_bytes)
+            least = format_bytes(MIN_NODE_BYTES)
+            most = format_bytes(profile.limits.host_memory_bytes)
             yield f"A node with Windows Server {profile.title} has 1 to 8 sockets and {least} to {most} of memory."
     if not 1 <= count <= profile.limits.nodes:
         yield f"A cluster on Windows Server {profile.title} has 1 to {profile.limits.nodes} nodes, not {count:,}."
@@ -196,9 +206,10 @@ def _growth_problems(plan: SizingPlan) -> Iterator[str]:
 
 
 def _reserve_problems(listed: ListedInventory, plan: SizingPlan) -> Iterator[str]:
-    sizes = [
-        server.memory_bytes for server in (chosen_hosts(listed, plan) if plan.new_nodes is None else (plan.new_nodes,))
-    ]
+    if plan.new_nodes is None:
+        sizes = [host.memory_bytes for host in chosen_hosts(listed, plan)]
+    else:
+        sizes = [plan.new_nodes.memory_bytes]
     if plan.host_reserve_bytes is not None and sizes and not 0 <= plan.host_reserve_bytes < min(sizes):
         yield f"Enter less memory for the host than a node has, which is {format_bytes(min(sizes))}."
 
@@ -215,11 +226,11 @@ def pool_problems(plan: SizingPlan, new: NewPool, nodes: int) -> Iterator[str]:
         yield f"Enter 2 to {MAX_DRIVES} drives per node, not {new.drives:,}."
     if not 10**11 <= new.drive_bytes <= 2 * 10**14:
         yield "Enter a drive size between 100 GB and 200 TB."
-    of_node, of_pool = pool_capacity.max_raw_bytes(profile)
-    if new.drives * new.drive_bytes > min(of_node, of_pool // nodes):
+    node_limit, pool_limit = pool_capacity.max_raw_bytes(profile)
+    if new.drives * new.drive_bytes > min(node_limit, pool_limit // nodes):
         yield (
-            f"On Windows Server {profile.title}, a node has up to {of_node // 10**12} TB of drives and a pool up to "
-            f"{of_pool // 10**15} PB. Use fewer or smaller drives."
+            f"On Windows Server {profile.title}, a node has up to {node_limit // 10**12} TB of drives and a pool up to "
+            f"{pool_limit // 10**15} PB. Use fewer or smaller drives."
         )
     if new.resiliency is not None and (why := pool_capacity.why_not_on(profile, [("", "")] * nodes, new.resiliency)):
         yield why
@@ -267,7 +278,9 @@ def _node_names(hosts: Sequence[ListedHost]) -> list[str]:
     """Return host names without the domain. Hosts with an address for a name, or with duplicate names, get numbers."""
     short = [host.name.partition(".")[0] for host in hosts]
     usable = len({name.casefold() for name in short}) == len(short) and not any(name.isdigit() for name in short)
-    return short if usable else [f"HOST{number}" for number in range(1, len(hosts) + 1)]
+    if usable:
+        return short
+    return [f"HOST{number}" for number in range(1, len(hosts) + 1)]
 
 
 def _processor(host: ListedHost) -> Processor:

@@ -41,8 +41,9 @@ class ProcessorLoad(msgspec.Struct, frozen=True):
     def sentence(self) -> str:
         """Return the load for a verdict."""
         peaks = f", and {self.peak:.0%} if all peaks coincide" if self.peak > self.average else ""
+        noun = "VM" if self.vms == 1 else "VMs"
         return (
-            f"After the failure of a node, the measured load of {self.vms:,} {'VM' if self.vms == 1 else 'VMs'} takes "
+            f"After the failure of a node, the measured load of {self.vms:,} {noun} takes "
             f"{self.average:.0%} of the processors on average{peaks}."
         )
 
@@ -92,8 +93,10 @@ class Sizing(msgspec.Struct, frozen=True):
     def reserve_assumption(self) -> str:
         """Return a sentence on the memory that the nodes are assumed to keep for themselves. Empty: it was given."""
         sizes = sorted({node.reserve_bytes for node in self.nodes if node.given_reserve_bytes is None})
-        span = " to ".join(dict.fromkeys(map(format_bytes, (*sizes[:1], *sizes[-1:]))))
-        return f"Each node is assumed to keep {span} for the host: {HOST_RESERVE_FORMULA}." if sizes else ""
+        if not sizes:
+            return ""
+        span = " to ".join(dict.fromkeys([format_bytes(sizes[0]), format_bytes(sizes[-1])]))
+        return f"Each node is assumed to keep {span} for the host: {HOST_RESERVE_FORMULA}."
 
     @property
     def needed_memory_bytes(self) -> int:
@@ -165,12 +168,18 @@ class Sizing(msgspec.Struct, frozen=True):
         if name := next((vm.name for vm in self.vms if vm.disks and not vm.are_disks_complete), ""):
             return f"the table doesn't give the size of all disks of {name}"
         count = self.without_disks
-        return f"the table contains no disk size for {count:,} {'VM' if count == 1 else 'VMs'}" if count else ""
+        if count:
+            return f"the table contains no disk size for {count:,} {'VM' if count == 1 else 'VMs'}"
+        return ""
 
     @property
     def enough_storage(self) -> Literal["yes", "no", "unknown"]:
         """Return the verdict on the storage. It is separate from N-1, since a failed node doesn't change it."""
-        return "no" if not self.fits_storage else "unknown" if self.storage_doubt else "yes"
+        if not self.fits_storage:
+            return "no"
+        if self.storage_doubt:
+            return "unknown"
+        return "yes"
 
     @property
     def fits(self) -> bool:
@@ -192,20 +201,23 @@ class Sizing(msgspec.Struct, frozen=True):
         """Return whether all VMs restart after any one node fails (N-1). The window, the text and JSON all use this."""
         if not self.has_spare_node:
             return "no"
-        return "unknown" if self.unknown or self.question_on("n_minus_1") else "yes"
+        if self.unknown or self.question_on("n_minus_1"):
+            return "unknown"
+        return "yes"
 
     @property
     def overloads(self) -> tuple[Statement, ...]:
         """Nodes that the assessment of the planned cluster calls low on memory even without a failure."""
         used: Counter[int | None] = Counter()
         for vm, owner in zip(self.vms, self.owners, strict=True):
-            used[owner] += 0 if vm.is_template else vm.memory_bytes
+            if not vm.is_template:
+                used[owner] += vm.memory_bytes
         limit = LoadWatch().memory_limit
-        found = (
+        statements = (
             memory_overload(node.name, used[row], node.memory_for_vms_bytes, limit)
             for row, node in enumerate(self.nodes)
         )
-        return tuple(statement for statement in found if statement is not None)
+        return tuple(statement for statement in statements if statement is not None)
 
     @property
     def survives_one(self) -> bool:
@@ -213,11 +225,14 @@ class Sizing(msgspec.Struct, frozen=True):
         return self.n_minus_1 == "yes"
 
     def applied_to(self, assessment: Assessment) -> Assessment:
-        """Return the assessment of the planned cluster with the verdict on the storage, and with no better N-1 capacity
-        than the sizing has, which also counts VMs that are off and the overcommitment."""
+        """Return the assessment of the planned cluster with the sizing's verdict on the storage.
+
+        Its N-1 capacity gets no better than the sizing's, which also counts VMs that are off and the overcommitment.
+        """
         if not self.fits_storage:
-            needed, there = format_bytes(self.needed_storage_bytes), format_bytes(self.storage_bytes)
-            text = f"The storage has {there}, and the disks may grow to {needed}."
+            needed = format_bytes(self.needed_storage_bytes)
+            available = format_bytes(self.storage_bytes)
+            text = f"The storage has {available}, and the disks may grow to {needed}."
             small = Statement(Aspect.SPACE, Rating.WARNING, "The storage is too small", text)
             assessment = with_statements(assessment, (small,))
         elif self.storage_doubt:
@@ -228,14 +243,13 @@ class Sizing(msgspec.Struct, frozen=True):
         if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
             return assessment
         if self.n_minus_1 == "unknown":
-            value, title, why = (
-                VerdictValue.UNKNOWN,
-                "N-1 capacity is unknown",
-                "the memory of some VMs isn't specified",
-            )
-            why = why if self.unknown else "a question about the table is open"
+            value = VerdictValue.UNKNOWN
+            title = "N-1 capacity is unknown"
+            why = "the memory of some VMs isn't specified" if self.unknown else "a question about the table is open"
         else:
-            value, title, why = VerdictValue.NO, "No N-1 capacity", "the nodes can't host all VMs of the plan"
+            value = VerdictValue.NO
+            title = "No N-1 capacity"
+            why = "the nodes can't host all VMs of the plan"
         stated = StatedVerdict(value, value.rating, title, title, f"{title}: {why}.", judged=len(self.nodes))
         rest = msgspec.structs.replace(
             assessment.without(Aspect.N_MINUS_1), n_minus_1=value.answer, node_failure=stated

@@ -27,8 +27,11 @@ class ListSummary(msgspec.Struct, frozen=True):
     @property
     def totals(self) -> str:
         """Return `4 VMs (3 running) with 10 virtual processors, 160 GB of memory and 1.3 TB of disks`."""
-        vms = _counted(self.vms, "VM") + ("" if self.running == self.vms else f" ({self.running:,} running)")
-        memory, disks = format_bytes(self.memory_bytes), _disks(self.disk_bytes)
+        vms = _counted(self.vms, "VM")
+        if self.running != self.vms:
+            vms += f" ({self.running:,} running)"
+        memory = format_bytes(self.memory_bytes)
+        disks = _disks(self.disk_bytes)
         return f"{vms} with {_counted(self.vcpus, 'virtual processor')}, {memory} of memory and {disks}"
 
 
@@ -55,8 +58,10 @@ def describe_vm(vm: ListedVm) -> str:
 
 
 def _disks(size_bytes: int) -> str:
-    return f"{format_bytes(size_bytes)} of disks" if size_bytes else "no disk sizes"
+    if size_bytes:
+        return f"{format_bytes(size_bytes)} of disks"
+    return "no disk sizes"
 
 
-def _counted(count: int, what: str) -> str:
-    return f"{count:,} {what}{'' if count == 1 else 's'}"
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"

@@ -16,12 +16,12 @@ from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.files.csv_files import NumberStyle, heading_key
 from hvgui.exchange.findings import Finding, Findings
 
-Told = Callable[[str], None]
+ReadingProgress = Callable[[str], None]
 """Called periodically with what is being read. It can stop the reading by raising an exception."""
 LONGEST_TEXT = 256
 MAX_BYTES = 2**50
 """Maximum for a size in a table: more than any VM has."""
-_MOST = 2.0**60
+_MAX_NUMBER = 2.0**60
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]+")
 MAX_VMS = 100_000
 """Maximum VMs per table. A subset of them can be selected."""
@@ -147,7 +147,8 @@ class SourceTable:
         titles: Sequence[Sequence[object]] = (),
     ) -> None:
         """`titles`: the rows above the headings."""
-        self.name, self.titles = name, titles
+        self.name = name
+        self.titles = titles
         self.headings = tuple(cell_text(heading) for heading in headings)
         self._rows = rows
         self._separator = separator
@@ -164,7 +165,8 @@ class SourceTable:
     def rows(self) -> Rows:
         """Return the rows below the headings. Raises TableError."""
         if isinstance(self._rows, UnreadRows):
-            rows, first = self._rows.table.all_rows(), self._rows.first
+            rows = self._rows.table.all_rows()
+            first = self._rows.first
             self._rows = rows[first:] if isinstance(rows, list) else islice(rows, first, None)
         return self._rows
 
@@ -207,7 +209,9 @@ class SourceTable:
         if not limit.chooses_all:
             # A single cluster rarely has too many VMs, so the length is the more likely reason to refuse.
             self.check_length(title, max_rows)
-        table, first, wanted = self._rows.table, self._rows.first, _SAMPLE_ROWS
+        table = self._rows.table
+        first = self._rows.first
+        wanted = _SAMPLE_ROWS
         if not table.has_more_rows(limit.max_vms):
             return
         places = {place for place in columns if place is not None}
@@ -220,10 +224,11 @@ class SourceTable:
 
     def know_without(self, prefix: str) -> None:
         """Let headings also be found without their unit, and without a prefix such as `vInfo`."""
-        forms = [(one, unit_of(one)[0]) for one in self.headings]
-        for which in (0, 1):
-            for place, form in enumerate(forms):
-                self._places.setdefault(heading_key(form[which]).removeprefix(prefix), place)
+        # Headings as they are written win over those that only match without their unit.
+        without_units = [unit_of(heading)[0] for heading in self.headings]
+        for headings in (self.headings, without_units):
+            for place, heading in enumerate(headings):
+                self._places.setdefault(heading_key(heading).removeprefix(prefix), place)
 
     def place(self, *names: str) -> int | None:
         """Return the column of the first of these headings that exists, in any spelling."""
@@ -259,9 +264,9 @@ class SourceTable:
 
     def size_of(self, cell: object, unit: int) -> int | None:
         """Return the bytes of `24,576 MB`, or of a number in a unit. None: no size. Raises AmbiguousNumberError."""
-        written = _WITH_UNIT.fullmatch(cell) if isinstance(cell, str) and not cell.isdecimal() else None
-        if written is not None:
-            cell, unit = written[1], _unit_called(written[2])
+        if isinstance(cell, str) and not cell.isdecimal() and (written := _WITH_UNIT.fullmatch(cell)):
+            cell = written[1]
+            unit = _unit_called(written[2])
         number = self.number((cell,), 0)
         return None if number is None else min(MAX_BYTES, round(number * unit))
 
@@ -271,7 +276,7 @@ class SourceTable:
         Raises AmbiguousNumberError.
         """
         value = self._number(row, place)
-        return value if value is not None and 0 <= value < _MOST else None
+        return value if value is not None and 0 <= value < _MAX_NUMBER else None
 
     def _number(self, row: Sequence[object], place: int | None) -> float | None:
         cell = row[place] if place is not None and place < len(row) else None
@@ -293,9 +298,10 @@ class SourceTable:
 
 def _unrounded(digit: str, decimals: str, exponent: int) -> float:
     """Return what a spreadsheet has saved as `1.71799E+11`: the bytes of whole GB or MB, if they round to it."""
-    number, error = float(f"{digit}.{decimals}e{exponent}"), 10.0 ** (exponent - max(2, len(decimals))) / 2
-    whole = (round(number / unit) * unit for unit in (GIB, MIB))
-    return next((float(size) for size in whole if size and abs(size - number) <= error), number)
+    number = float(f"{digit}.{decimals}e{exponent}")
+    error = 10.0 ** (exponent - max(2, len(decimals))) / 2
+    round_sizes = (round(number / unit) * unit for unit in (GIB, MIB))
+    return next((float(size) for size in round_sizes if size and abs(size - number) <= error), number)
 
 
 class VmLimit:
@@ -303,9 +309,12 @@ class VmLimit:
 
     def __init__(self, profile: Profile, is_chosen: Callable[[str], bool] | None, *, with_off: bool) -> None:
         """`is_chosen`: whether the VMs of the cluster with this name are. None: those of all clusters."""
-        self._profile, self._is_chosen, self._with_off = profile, is_chosen, with_off
+        self._profile = profile
+        self._is_chosen = is_chosen
+        self._with_off = with_off
         self._seen: set[Hashable] = set()
-        self.max_vms, self.chooses_all = profile.limits.vms, is_chosen is None
+        self.max_vms = profile.limits.vms
+        self.chooses_all = is_chosen is None
 
     @property
     def counted(self) -> int:
@@ -334,7 +343,7 @@ def unit_of(heading: str) -> tuple[str, int | None]:
     """Return a heading without its unit, and the unit in bytes; None where it names none."""
     narrow = unicodedata.normalize("NFKC", heading).translate(_ASIAN_BRACKETS).strip()
     match = _UNIT.fullmatch(narrow) or _GLUED_UNIT.fullmatch(narrow)
-    parts = [one for one in match.groups() if one] if match is not None else []
+    parts = [group for group in match.groups() if group] if match is not None else []
     if len(parts) != 2 or not parts[0].strip():
         return heading, None
     return parts[0].strip(" _([/-").removesuffix("In"), _unit_called(parts[1])
@@ -356,10 +365,14 @@ def uses_memory(state: str, heading: str = "") -> bool | None:
         return None  # the status of anything, such as a backup
     if key.isdecimal():
         return _POWER_NUMBERS.get(heading_key(heading), {}).get(key)
+    if key in _POWER:
+        return _POWER[key]
     parts = (_AROUND_A_STATE.sub("", heading_key(part)) for part in _STATE_PARTS.split(state))
     first, *details = [_POWER.get(part) for part in parts if part] or [None]
     # `Stopped (deallocated)` is off, but `Off (starts at night)` may need its memory.
-    return _POWER.get(key, first if first or all(detail is False for detail in details) else None)
+    if first or all(detail is False for detail in details):
+        return first
+    return None
 
 
 def without_zero_decimals(text: str) -> str:
@@ -371,8 +384,10 @@ def cell_text(cell: object, longest: int = LONGEST_TEXT) -> str:
     """Return a cell as one line of text; whole numbers without decimals."""
     if isinstance(cell, str) and cell.isprintable() and len(cell) <= longest:
         return cell.strip()
-    if cell is None or isinstance(cell, bool):
-        return "" if cell is None else str(cell)
+    if cell is None:
+        return ""
+    if isinstance(cell, bool):
+        return str(cell)
     if isinstance(cell, float) and cell.is_integer():
         cell = int(cell)
     return _CONTROL.sub(" ", str(cell)[: 2 * longest]).strip()[:longest]
@@ -380,12 +395,15 @@ def cell_text(cell: object, longest: int = LONGEST_TEXT) -> str:
 
 def column_letters(place: int) -> str:
     """Return C for the column with index 2, and AA for 26."""
-    return (column_letters(place // 26 - 1) if place >= 26 else "") + chr(ord("A") + place % 26)
+    higher_letters = column_letters(place // 26 - 1) if place >= 26 else ""
+    return higher_letters + chr(ord("A") + place % 26)
 
 
 def text_in(row: Sequence[object], place: int | None) -> str:
     """Return a row's text in a column; empty where there is none."""
-    return cell_text(row[place]) if place is not None and place < len(row) else ""
+    if place is not None and place < len(row):
+        return cell_text(row[place])
+    return ""
 
 
 def flag_in(row: Sequence[object], place: int | None) -> bool | None:
