@@ -28,10 +28,10 @@ def convert(
     if kind is VhdType.DIFFERENCING:
         raise VhdError("a disk can only be converted to a fixed or a dynamic disk")
     with open_image(source) as image:
-        _not_into_itself(image, target)
+        _refuse_target_in_chain(image, target)
         with new_file(target, overwrite=overwrite) as file:
             writer = new_disk_writer(file, target, kind, image.size_bytes, sector_bytes=image.sector_bytes)
-            _pour(image, writer, watch)
+            _copy_data(image, writer, watch)
             writer.finish()
 
 
@@ -47,9 +47,9 @@ def compact(path: Path, *, watch: Watch = ignore_progress) -> int:
         before = image.file_bytes
         writer = same_disk_writer(file, image, path, image.parent)
         if image.parent is None:
-            _pour(image, writer, watch)
+            _copy_data(image, writer, watch)
         else:
-            _pour_own(image, writer, watch)
+            _copy_own_sectors(image, writer, watch)
         writer.finish()
     return before - path.stat().st_size
 
@@ -64,7 +64,7 @@ def expand(path: Path, size_bytes: int, *, watch: Watch = ignore_progress) -> No
                 f"can't expand {path.name}: it already has {image.size_bytes:,} bytes, and the new size must be larger"
             )
         writer = same_disk_writer(file, image, path, size_bytes=size_bytes)
-        _pour(image, writer, watch)
+        _copy_data(image, writer, watch)
         writer.finish()
 
 
@@ -77,34 +77,34 @@ def merge(path: Path, target: Path | None = None, *, watch: Watch = ignore_progr
         if image.parent is None:
             raise VhdError(f"can't merge {path.name} because it isn't a differencing disk")
         if target is not None:
-            _not_into_itself(image, target)
+            _refuse_target_in_chain(image, target)
             with new_file(target, overwrite=overwrite) as file:
                 writer = new_disk_writer(
                     file, target, VhdType.DYNAMIC, image.size_bytes, sector_bytes=image.sector_bytes
                 )
-                _pour(image, writer, watch)
+                _copy_data(image, writer, watch)
                 writer.finish()
             return target
-        place = image.parent.path
-    _into_parent(path, place, watch)
-    return place
+        parent_path = image.parent.path
+    _merge_into_parent(path, parent_path, watch)
+    return parent_path
 
 
-def _into_parent(child: Path, place: Path, watch: Watch) -> None:
+def _merge_into_parent(child: Path, parent_path: Path, watch: Watch) -> None:
     """Replace the parent with a copy that includes the child's sectors.
 
     The parent keeps its identity, so the content of its other children would change.
     """
-    with new_file(place, overwrite=True) as file, open_image(child) as image:
+    with new_file(parent_path, overwrite=True) as file, open_image(child) as image:
         parent = image.parent
         if parent is None:
             raise AssertionError("a differencing disk has a parent")
-        writer = same_disk_writer(file, parent, place, parent.parent, content_id=image.content_id)
+        writer = same_disk_writer(file, parent, parent_path, parent.parent, content_id=image.content_id)
         if parent.parent is not None:
-            _pour_own(parent, writer, ignore_progress)
-            _pour_own(image, writer, watch)
+            _copy_own_sectors(parent, writer, ignore_progress)
+            _copy_own_sectors(image, writer, watch)
         else:
-            _pour(image, writer, watch)
+            _copy_data(image, writer, watch)
         writer.finish()
 
 
@@ -117,44 +117,44 @@ def reconnect(path: Path, parent: Path) -> None:
             raise VhdError(f"{parent.name} isn't the parent of {path.name}")
         if image.size_bytes != child.size_bytes:
             raise VhdError(f"{parent.name} and {path.name} have different sizes")
-        if path.resolve() in {one.path.resolve() for one in image.chain}:
+        if path.resolve() in {link.path.resolve() for link in image.chain}:
             raise VhdError(f"can't reconnect {path.name} to {parent.name} because the disk chain would become circular")
         writer = same_disk_writer(file, child, path, image)
-        _pour_own(child, writer, ignore_progress)
+        _copy_own_sectors(child, writer, ignore_progress)
         writer.finish()
 
 
-def _not_into_itself(image: Image, target: Path) -> None:
-    if target.resolve() in {one.path.resolve() for one in image.chain}:
+def _refuse_target_in_chain(image: Image, target: Path) -> None:
+    if target.resolve() in {link.path.resolve() for link in image.chain}:
         raise VhdError(f"{target.name} belongs to the disk chain of the source. Select another file name")
 
 
-def _pour(image: Image, writer: Writer, watch: Watch) -> None:
+def _copy_data(image: Image, writer: Writer, watch: Watch) -> None:
     """Copy all nonzero data that the guest sees."""
     for offset, length in image.data_ranges():
         watch(offset, image.size_bytes)
         data = image.read(offset, length)
-        for start, end in _not_zero(data):
+        for start, end in _nonzero_ranges(data):
             writer.write(offset + start, data[start:end])
     watch(image.size_bytes, image.size_bytes)
 
 
-def _not_zero(data: bytes) -> list[tuple[int, int]]:
+def _nonzero_ranges(data: bytes) -> list[tuple[int, int]]:
     """Return the ranges of a chunk that contain nonzero data, in steps of `_GRAIN`."""
     view = np.frombuffer(data, dtype=np.uint8)
     starts = np.arange(0, len(view), _GRAIN)
     full = np.add.reduceat(view != 0, starts) > 0
-    found: list[tuple[int, int]] = []
+    ranges: list[tuple[int, int]] = []
     for start in starts[full].tolist():
         end = min(start + _GRAIN, len(view))
-        if found and found[-1][1] == start:
-            found[-1] = (found[-1][0], end)
+        if ranges and ranges[-1][1] == start:
+            ranges[-1] = (ranges[-1][0], end)
         else:
-            found.append((start, end))
-    return found
+            ranges.append((start, end))
+    return ranges
 
 
-def _pour_own(image: Image, writer: Writer, watch: Watch) -> None:
+def _copy_own_sectors(image: Image, writer: Writer, watch: Watch) -> None:
     """Copy the sectors that the image stores itself. Zeros are included, because they hide the parent's data."""
     for offset, length in image.own_ranges():
         watch(offset, image.size_bytes)

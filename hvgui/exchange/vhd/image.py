@@ -63,17 +63,17 @@ def open_image(path: Path, *, within: Path | None = None) -> Image:
     Raises VhdError, which names the file, if it isn't a VHD or VHDX or is damaged, if a parent is missing or is a
     different disk, or if the chain has a cycle.
     """
-    return _opened(path, within, (), MAX_TABLE_BYTES)
+    return _open_chain(path, within, (), MAX_TABLE_BYTES)
 
 
 def open_without_parents(path: Path) -> Image:
     """Open a disk without its parents. A differencing disk then contains only its own changes."""
-    file = _file(path, _allowed(path, None))
+    file = _file(path, _resolve_within(path, None))
     try:
         return _image(path, file)
     except VhdError as error:
         file.close()
-        raise _named(path, error) from None
+        raise _with_file_name(path, error) from None
     except BaseException:
         file.close()
         raise
@@ -102,11 +102,13 @@ def read_footer(file: BinaryIO) -> Footer:
 
 
 def _image(path: Path, file: BinaryIO) -> Image:
-    return VhdxImage(path, file) if is_vhdx(file) else VhdImage(path, file, read_footer(file))
+    if is_vhdx(file):
+        return VhdxImage(path, file)
+    return VhdImage(path, file, read_footer(file))
 
 
-def _opened(path: Path, within: Path | None, children: tuple[Path, ...], table_bytes: int) -> Image:
-    real = _allowed(path, within)
+def _open_chain(path: Path, within: Path | None, children: tuple[Path, ...], table_bytes: int) -> Image:
+    real = _resolve_within(path, within)
     if real in children:
         raise VhdError(f"{path.name} has a circular disk chain")
     if len(children) >= DEEPEST:
@@ -118,10 +120,10 @@ def _opened(path: Path, within: Path | None, children: tuple[Path, ...], table_b
         if left < 0:
             raise VhdError("the block tables of its disk chain are too large")
         if image.kind is VhdType.DIFFERENCING:
-            image.parent = _parent(image, within, (*children, real), left)
+            image.parent = _open_parent(image, within, (*children, real), left)
     except VhdError as error:
         file.close()
-        raise _named(path, error) from None
+        raise _with_file_name(path, error) from None
     except BaseException:
         file.close()
         raise
@@ -137,12 +139,14 @@ def _file(path: Path, real: Path) -> BinaryIO:
         raise VhdError(f"{path} can't be read: {(error.strerror or str(error)).lower()}") from None
 
 
-def _named(path: Path, error: VhdError) -> VhdError:
+def _with_file_name(path: Path, error: VhdError) -> VhdError:
     text = str(error)
-    return error if path.name in text else VhdError(f"{path.name} can't be used: {text}")
+    if path.name in text:
+        return error
+    return VhdError(f"{path.name} can't be used: {text}")
 
 
-def _allowed(path: Path, within: Path | None) -> Path:
+def _resolve_within(path: Path, within: Path | None) -> Path:
     try:
         real = path.resolve()
     except (OSError, RuntimeError, ValueError):
@@ -152,7 +156,7 @@ def _allowed(path: Path, within: Path | None) -> Path:
     return real
 
 
-def _parent(child: Image, within: Path | None, children: tuple[Path, ...], table_bytes: int) -> Image:
+def _open_parent(child: Image, within: Path | None, children: tuple[Path, ...], table_bytes: int) -> Image:
     seen: list[Path] = []
     outside: VhdError | None = None
     other: Path | None = None
@@ -161,24 +165,24 @@ def _parent(child: Image, within: Path | None, children: tuple[Path, ...], table
         if _is_missing(path):
             continue
         try:
-            _allowed(path, within)
+            _resolve_within(path, within)
         except VhdError as error:  # a matching file in the folder may come later
             outside = outside or error
             continue
-        parent = _opened(path, within, children, table_bytes)
+        parent = _open_chain(path, within, children, table_bytes)
         if parent.content_id in child.parent_ids:
             return parent
         parent.close()
         other = path
     if other is not None:
-        raise VhdError(_another(child, other))
+        raise VhdError(_wrong_parent_message(child, other))
     if outside is not None:
         raise outside
-    looked = f" (looked for {', '.join(str(path) for path in seen[:3])})" if seen else ""
-    raise VhdError(f"its parent {file_name_of(child.parent_name or 'disk')} is missing{looked}")
+    searched = f" (looked for {', '.join(str(path) for path in seen[:3])})" if seen else ""
+    raise VhdError(f"its parent {file_name_of(child.parent_name or 'disk')} is missing{searched}")
 
 
-def _another(child: Image, other: Path) -> str:
+def _wrong_parent_message(child: Image, other: Path) -> str:
     wanted = child.parent_ids[0] if child.parent_ids else "that it refers to"
     return f"its parent must be the disk {wanted}, but {other.name} is a different disk or has been modified"
 
@@ -258,7 +262,7 @@ class Image(ABC):
         return bytes(out)
 
     def data_ranges(self) -> Iterator[tuple[int, int]]:
-        """Offset and length of every range that may contain nonzero data, in order, by block."""
+        """Yield the offset and length of every block that may contain nonzero data, in order."""
         for offset in range(0, self.size_bytes, BLOCK_BYTES):
             length = min(BLOCK_BYTES, self.size_bytes - offset)
             if self.may_hold(offset, length):
@@ -266,8 +270,10 @@ class Image(ABC):
 
     def fill_from_parent(self, out: memoryview, offset: int) -> None:
         """Copy the parent's data into a zeroed buffer."""
-        reach = min(len(out), self.parent.size_bytes - offset) if self.parent is not None else 0
-        if self.parent is not None and reach > 0:
+        if self.parent is None:
+            return
+        reach = min(len(out), self.parent.size_bytes - offset)
+        if reach > 0:
             self.parent.fill(out[:reach], offset)
 
     def parent_may_hold(self, offset: int, length: int) -> bool:
@@ -286,7 +292,7 @@ class Image(ABC):
 
     @abstractmethod
     def own_ranges(self) -> Iterator[tuple[int, int]]:
-        """Offset and length of the data that a differencing disk stores itself, zeros included, in ordered chunks."""
+        """Yield the offset and length of the data that a differencing disk stores itself, zeros included, in order."""
 
     @abstractmethod
     def allocated_blocks(self) -> int:
@@ -305,15 +311,19 @@ class VhdImage(Image):
 
     def __init__(self, path: Path, file: BinaryIO, footer: Footer) -> None:
         super().__init__(path, file)
-        self.footer, self.kind, self.size_bytes = footer, footer.kind, footer.size_bytes
+        self.footer = footer
+        self.kind = footer.kind
+        self.size_bytes = footer.size_bytes
         self.unique_id = self.content_id = footer.unique_id
         self.header: Header | None = None
         self.table: NDArray[np.uint32] = np.empty(0, dtype=np.uint32)
         self._bits: tuple[int, Bits] | None = None
         if footer.kind is not VhdType.FIXED:
             self.header = self._read_table()
-            self.block_bytes, self.table_bytes = self.header.block_bytes, self.table.nbytes
-            self.parent_ids, self.parent_name = (self.header.parent_id,), self.header.parent_name
+            self.block_bytes = self.header.block_bytes
+            self.table_bytes = self.table.nbytes
+            self.parent_ids = (self.header.parent_id,)
+            self.parent_name = self.header.parent_name
 
     def fill(self, out: memoryview, offset: int) -> None:
         if self.header is None:
@@ -331,12 +341,14 @@ class VhdImage(Image):
     def may_hold(self, offset: int, length: int) -> bool:
         if self.header is None:
             return has_data(self._file.fileno(), offset, length)
-        first, last = offset // self.block_bytes, (offset + length - 1) // self.block_bytes
+        first = offset // self.block_bytes
+        last = (offset + length - 1) // self.block_bytes
         return bool((self.table[first : last + 1] != UNUSED).any()) or self.parent_may_hold(offset, length)
 
     def own_ranges(self) -> Iterator[tuple[int, int]]:
         for block in np.flatnonzero(self.table != UNUSED).tolist():
-            bits, base = self.own_sectors(block), block * self.block_bytes
+            bits = self.own_sectors(block)
+            base = block * self.block_bytes
             if bits is None or not bits.any():
                 continue
             usable = min(len(bits), (self.size_bytes - base) // SECTOR_BYTES)
@@ -356,13 +368,13 @@ class VhdImage(Image):
         if self.header is None or self.table[block] == UNUSED:
             return None
         if self._bits is None or self._bits[0] != block:
-            raw = self._at(int(self.table[block]) * SECTOR_BYTES, self.header.bitmap_bytes)
+            raw = self._read_at(int(self.table[block]) * SECTOR_BYTES, self.header.bitmap_bytes)
             bits = np.unpackbits(np.frombuffer(raw, dtype=np.uint8)).astype(np.bool_)
             self._bits = (block, bits[: self.header.block_bytes // SECTOR_BYTES])
         return self._bits[1]
 
     def _read_table(self) -> Header:
-        raw = self._at(self.footer.data_offset, vhd_format.HEADER_BYTES)
+        raw = self._read_at(self.footer.data_offset, vhd_format.HEADER_BYTES)
         if not vhd_format.is_header_intact(raw):
             raise VhdError("the checksum of its header doesn't match")
         header = vhd_format.decode_header(raw)
@@ -371,11 +383,11 @@ class VhdImage(Image):
             raise VhdError(f"its block table has {header.entries:,} entries, but {needed:,} are required")
         if header.table_offset + 4 * needed > self.file_bytes:
             raise VhdError("its block table is beyond the end of the file")
-        table = np.frombuffer(self._at(header.table_offset, 4 * needed), dtype=">u4")
+        table = np.frombuffer(self._read_at(header.table_offset, 4 * needed), dtype=">u4")
         self.table = table.astype(np.uint32)
         return header
 
-    def _at(self, place: int, length: int) -> bytes:
+    def _read_at(self, place: int, length: int) -> bytes:
         if place + length > self.file_bytes:
             raise VhdError(f"it is truncated: it has {self.file_bytes:,} bytes, but refers to byte {place:,}")
         self._file.seek(place)
@@ -385,23 +397,25 @@ class VhdImage(Image):
         return raw
 
     def _fill_block(self, out: memoryview, block: int, within: int) -> None:
-        bits, header = self.own_sectors(block), self.header
+        bits = self.own_sectors(block)
+        header = self.header
         base = block * self.block_bytes
         if bits is None or header is None:
             self.fill_from_parent(out, base + within)
             return
         data = int(self.table[block]) * SECTOR_BYTES + header.bitmap_bytes
-        for here, start, end in sector_runs(bits, SECTOR_BYTES, within, within + len(out)):
+        for is_own, start, end in sector_runs(bits, SECTOR_BYTES, within, within + len(out)):
             piece = out[start - within : end - within]
-            if here:
-                piece[:] = self._at(data + start, end - start)
+            if is_own:
+                piece[:] = self._read_at(data + start, end - start)
             else:
                 self.fill_from_parent(piece, base + start)
 
 
 def sector_runs(bits: Bits, sector_bytes: int, start: int, end: int) -> Iterator[tuple[bool, int, int]]:
-    """Byte ranges within a block whose sectors are either all present or all absent."""
-    first, last = start // sector_bytes, -(-end // sector_bytes)
+    """Yield the byte ranges of a block whose sectors are all present or all absent, each after which of the two."""
+    first = start // sector_bytes
+    last = -(-end // sector_bytes)
     part = bits[first:last]
     edges = [0, *(np.flatnonzero(part[1:] != part[:-1]) + 1).tolist(), len(part)]
     for low, high in pairwise(edges):
@@ -417,23 +431,27 @@ class VhdxImage(Image):
     def __init__(self, path: Path, file: BinaryIO) -> None:
         super().__init__(path, file)
         self._log = ReplayedLog()
-        self.header = newest_header(self._at)
-        self._log = replay_log(self.header, self.file_bytes, self._at)
-        self.regions = first_regions(self._at)
-        self.parameters = read_parameters(self._at, self.regions)
-        self.creator = self._at(8, 512).decode("utf-16-le", errors="replace").split("\0", 1)[0]
+        self.header = newest_header(self._read_at)
+        self._log = replay_log(self.header, self.file_bytes, self._read_at)
+        self.regions = first_regions(self._read_at)
+        self.parameters = read_parameters(self._read_at, self.regions)
+        self.creator = self._read_at(8, 512).decode("utf-16-le", errors="replace").split("\0", 1)[0]
         self._describe(self.header, self.parameters)
         self.states, self.places, self.bitmaps = self._read_table(self.regions[vhdx_format.BLOCK_TABLE])
         self.table_bytes = self.states.nbytes + self.places.nbytes + self.bitmaps.nbytes
         self._bits: tuple[int, Bits] | None = None
 
-    def _describe(self, header: VhdxHeader, told: VhdxParameters) -> None:
-        self.kind = VhdType.FIXED if told.keeps_blocks else VhdType.DYNAMIC
-        self.unique_id, self.content_id = told.disk_id, header.content_id
-        self.size_bytes, self.sector_bytes, self.block_bytes = told.size_bytes, told.sector_bytes, told.block_bytes
-        if told.has_parent:
+    def _describe(self, header: VhdxHeader, parameters: VhdxParameters) -> None:
+        self.kind = VhdType.FIXED if parameters.keeps_blocks else VhdType.DYNAMIC
+        self.unique_id = parameters.disk_id
+        self.content_id = header.content_id
+        self.size_bytes = parameters.size_bytes
+        self.sector_bytes = parameters.sector_bytes
+        self.block_bytes = parameters.block_bytes
+        if parameters.has_parent:
             self.kind = VhdType.DIFFERENCING
-            self.parent_ids = tuple(one for key in _LINKS if (one := vhdx_format.parse_guid(told.locator.get(key, ""))))
+            links = (vhdx_format.parse_guid(parameters.locator.get(key, "")) for key in _LINKS)
+            self.parent_ids = tuple(filter(None, links))
             self.parent_name = next(self.parent_paths(), "")
 
     @property
@@ -450,7 +468,8 @@ class VhdxImage(Image):
             done += part
 
     def may_hold(self, offset: int, length: int) -> bool:
-        first, last = offset // self.block_bytes, (offset + length - 1) // self.block_bytes
+        first = offset // self.block_bytes
+        last = (offset + length - 1) // self.block_bytes
         states = self.states[first : last + 1]
         if bool((states == vhdx_format.PARTIAL).any()):
             return True
@@ -475,11 +494,13 @@ class VhdxImage(Image):
         for block in np.flatnonzero(self.states != vhdx_format.ABSENT).tolist():
             base = block * self.block_bytes
             end = min(self.block_bytes, self.size_bytes - base)
-            bits = self._own_sectors(block) if self.states[block] == vhdx_format.PARTIAL else None
-            stretches = [(True, 0, end)] if bits is None else sector_runs(bits, self.sector_bytes, 0, end)
-            for here, low, high in stretches:
-                for start in range(low, high if here else low, BLOCK_BYTES):
-                    yield base + start, min(BLOCK_BYTES, high - start)
+            runs = [(True, 0, end)]
+            if self.states[block] == vhdx_format.PARTIAL:
+                runs = list(sector_runs(self._own_sectors(block), self.sector_bytes, 0, end))
+            for is_own, low, high in runs:
+                if is_own:
+                    for start in range(low, high, BLOCK_BYTES):
+                        yield base + start, min(BLOCK_BYTES, high - start)
 
     def allocated_blocks(self) -> int:
         held = (self.states == vhdx_format.PRESENT) | (self.states == vhdx_format.PARTIAL)
@@ -492,18 +513,20 @@ class VhdxImage(Image):
 
     def _read_table(self, region: Region) -> tuple[NDArray[np.uint8], NDArray[np.uint64], NDArray[np.uint64]]:
         """Read the states and offsets of the blocks, and the entries of their sector bitmaps."""
-        told = self.parameters
-        if 8 * told.entries > region.length:
-            raise VhdError(f"its block table has {region.length // 8:,} entries, but {told.entries:,} are required")
-        if 8 * told.entries > MAX_VHDX_TABLE_BYTES:
+        parameters = self.parameters
+        if 8 * parameters.entries > region.length:
+            raise VhdError(
+                f"its block table has {region.length // 8:,} entries, but {parameters.entries:,} are required"
+            )
+        if 8 * parameters.entries > MAX_VHDX_TABLE_BYTES:
             raise VhdError("its block table is too large")
-        table = np.frombuffer(self._at(region.offset, 8 * told.entries), dtype="<u8").astype(np.uint64)
+        table = np.frombuffer(self._read_at(region.offset, 8 * parameters.entries), dtype="<u8").astype(np.uint64)
         numbers = np.arange(len(table))
-        is_bitmap = numbers % (told.blocks_a_bitmap + 1) == told.blocks_a_bitmap
-        blocks = table[~is_bitmap][: told.blocks]
+        is_bitmap = numbers % (parameters.blocks_a_bitmap + 1) == parameters.blocks_a_bitmap
+        blocks = table[~is_bitmap][: parameters.blocks]
         return (blocks & _STATE).astype(np.uint8), (blocks >> np.uint64(20)) * np.uint64(MIB), table[is_bitmap]
 
-    def _at(self, place: int, length: int) -> bytes:
+    def _read_at(self, place: int, length: int) -> bytes:
         out = bytearray(length)
         self._read_into(memoryview(out), place)
         return bytes(out)
@@ -524,21 +547,22 @@ class VhdxImage(Image):
             if entry & 7 != vhdx_format.PRESENT:
                 raise VhdError(f"the sector bitmap of its block {block:,} is missing")
             sectors = self.block_bytes // self.sector_bytes
-            raw = self._at((entry >> 20) * MIB + number * sectors // 8, sectors // 8)
+            raw = self._read_at((entry >> 20) * MIB + number * sectors // 8, sectors // 8)
             self._bits = block, np.unpackbits(np.frombuffer(raw, dtype=np.uint8), bitorder="little").astype(np.bool_)
         return self._bits[1]
 
     def _fill_block(self, out: memoryview, block: int, within: int) -> None:
-        state, place = int(self.states[block]), int(self.places[block])
+        state = int(self.states[block])
+        place = int(self.places[block])
         if state == vhdx_format.PRESENT:
             self._read_into(out, place + within)
         elif state == vhdx_format.ABSENT:
             self.fill_from_parent(out, block * self.block_bytes + within)
         elif state == vhdx_format.PARTIAL:
             bits = self._own_sectors(block)
-            for here, start, end in sector_runs(bits, self.sector_bytes, within, within + len(out)):
+            for is_own, start, end in sector_runs(bits, self.sector_bytes, within, within + len(out)):
                 piece = out[start - within : end - within]
-                if here:
+                if is_own:
                     self._read_into(piece, place + start)
                 else:
                     self.fill_from_parent(piece, block * self.block_bytes + start)
@@ -546,7 +570,8 @@ class VhdxImage(Image):
     def _has_data(self, block: int, offset: int, length: int) -> bool:
         """Return whether a block's part of a range contains data rather than a hole."""
         base = block * self.block_bytes
-        start, end = max(offset, base), min(offset + length, base + self.block_bytes)
+        start = max(offset, base)
+        end = min(offset + length, base + self.block_bytes)
         place = int(self.places[block]) + start - base
         return bool(self._log.changes) or has_data(self._file.fileno(), place, end - start)
 
@@ -589,15 +614,17 @@ def describe_disk(path: Path) -> DiskDescription:
         parents: tuple[str, ...] = ()
         if differencing:
             try:
-                with open_image(path) as whole:
-                    parents = tuple(str(one.path) for one in whole.chain[1:])
+                with open_image(path) as with_parents:
+                    parents = tuple(str(parent.path) for parent in with_parents.chain[1:])
             except VhdError as error:
                 missing = str(error)
         return _described(image, parents, missing)
 
 
 def _described(image: Image, parents: tuple[str, ...], missing: str) -> DiskDescription:
-    created, creator, geometry = "", "", (0, 0, 0)
+    created = ""
+    creator = ""
+    geometry = (0, 0, 0)
     if isinstance(image, VhdImage):
         footer = image.footer
         moment = datetime.fromtimestamp(footer.created_seconds + vhd_format.EPOCH_SECONDS, UTC)

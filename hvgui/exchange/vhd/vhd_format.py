@@ -28,13 +28,15 @@ NO_OFFSET = 0xFFFF_FFFF_FFFF_FFFF
 VERSION = 0x0001_0000
 EPOCH_SECONDS = 946_684_800
 """The format counts seconds from 2000-01-01 UTC."""
-RELATIVE, ABSOLUTE = b"W2ru", b"W2ku"
+RELATIVE = b"W2ru"
+ABSOLUTE = b"W2ku"
 """Kinds of locators that Windows writes: UTF-16LE paths."""
 
 _FOOTER = struct.Struct(">8sIIQI4sI4sQQHBBII16sB427x")
 _HEADER = struct.Struct(">8sQQIIII16sII512s192s256x")
 _LOCATOR = struct.Struct(">4sIIIQ")
-_FOOTER_CHECKSUM, _HEADER_CHECKSUM = slice(64, 68), slice(36, 40)
+_FOOTER_CHECKSUM = slice(64, 68)
+_HEADER_CHECKSUM = slice(36, 40)
 LOCATORS = 8
 
 LONGEST_BYTES = 64 * 1024
@@ -72,7 +74,7 @@ class Footer(msgspec.Struct, frozen=True):
     is_saved: bool = False
 
     def encoded(self) -> bytes:
-        """The 512 bytes."""
+        """Return the footer's 512 bytes."""
         cylinders, heads, sectors = geometry(self.size_bytes)
         raw = _FOOTER.pack(
             b"conectix",
@@ -118,9 +120,10 @@ class Header(msgspec.Struct, frozen=True):
     locators: tuple[Locator, ...] = ()
 
     def encoded(self) -> bytes:
-        """The 1,024 bytes."""
+        """Return the header's 1,024 bytes."""
         locators = b"".join(
-            _LOCATOR.pack(one.code, one.space_sectors, one.length_bytes, 0, one.offset) for one in self.locators
+            _LOCATOR.pack(locator.code, locator.space_sectors, locator.length_bytes, 0, locator.offset)
+            for locator in self.locators
         )
         raw = _HEADER.pack(
             b"cxsparse",
@@ -150,7 +153,7 @@ class Header(msgspec.Struct, frozen=True):
 
 
 def with_checksum(raw: bytes, place: slice) -> bytes:
-    """A structure with its checksum in place: the one's complement of the sum of its bytes, without the checksum."""
+    """Return a structure with its checksum: the one's complement of the sum of its other bytes."""
     blank = raw[: place.start] + b"\0\0\0\0" + raw[place.stop :]
     return blank[: place.start] + (~sum(blank) & 0xFFFF_FFFF).to_bytes(4, "big") + blank[place.stop :]
 
@@ -217,16 +220,21 @@ def decode_header(raw: bytes) -> Header:
 
 
 def geometry(size_bytes: int) -> tuple[int, int, int]:
-    """Cylinders, heads and sectors per track for a size, by the algorithm of the specification's appendix."""
+    """Return the cylinders, heads and sectors per track for a size, by the algorithm in the specification."""
     total = min(size_bytes // SECTOR_BYTES, 65_535 * 16 * 255)
     if total >= 65_535 * 16 * 63:
         return total // 255 // 16, 16, 255
-    sectors, tracks = 17, total // 17
+    sectors = 17
+    tracks = total // 17
     heads = max(4, (tracks + 1023) // 1024)
     if tracks >= heads * 1024 or heads > 16:
-        sectors, heads, tracks = 31, 16, total // 31
+        sectors = 31
+        heads = 16
+        tracks = total // 31
     if tracks >= heads * 1024:
-        sectors, heads, tracks = 63, 16, total // 63
+        sectors = 63
+        heads = 16
+        tracks = total // 63
     return tracks // heads, heads, sectors
 
 
@@ -244,29 +252,33 @@ def check_size(size_bytes: int) -> None:
 
 
 def parent_candidates(child: Path, texts: Iterable[str], name: str, within: Path | None = None) -> Iterator[Path]:
-    """The paths to search for the parent, without duplicates.
+    """Yield the paths to search for the parent, without duplicates.
 
     First come the paths stored in the child, then the bare name next to the child and, with `within`, in the folders of
     an export.
     """
-    told = [text for text in texts if text]
-    names = dict.fromkeys(file_name_of(text) for text in (name, *told) if text)
+    stored_paths = [text for text in texts if text]
+    names = dict.fromkeys(file_name_of(text) for text in (name, *stored_paths) if text)
     yielded: set[Path] = set()
-    for place in _places(child, told, tuple(names), within):
+    for place in _search_paths(child, stored_paths, tuple(names), within):
         if place not in yielded:
             yielded.add(place)
             yield place
 
 
-def _places(child: Path, told: Sequence[str], names: Sequence[str], within: Path | None) -> Iterator[Path]:
-    yield from (_path_of(child, text) for text in told if within is None or not _is_on_a_server(text))
-    folders = [child.parent, *(() if within is None else (within / one for one in _FOLDERS))]
-    yield from (_in_any_letters(folder, name) for folder in folders for name in names)
+def _search_paths(
+    child: Path, stored_paths: Sequence[str], names: Sequence[str], within: Path | None
+) -> Iterator[Path]:
+    yield from (_path_of(child, text) for text in stored_paths if within is None or not _is_on_a_server(text))
+    folders = [child.parent]
+    if within is not None:
+        folders += [within / name for name in _FOLDERS]
+    yield from (_find_ignoring_case(folder, name) for folder in folders for name in names)
 
 
 def locator_paths(file: BinaryIO, header: Header) -> Iterator[str]:
-    """The paths in a VHD's locators, the relative one first."""
-    texts = [(one.code, locator_text(file, one)) for one in header.locators]
+    """Yield the paths in a VHD's locators, the relative one first."""
+    texts = [(locator.code, locator_text(file, locator)) for locator in header.locators]
     for wanted in (RELATIVE, ABSOLUTE):
         yield from (text for code, text in texts if code == wanted and text)
 
@@ -303,7 +315,7 @@ def _is_on_a_server(text: str) -> bool:
     return text.replace("\\", "/").startswith("//")
 
 
-def _in_any_letters(folder: Path, name: str) -> Path:
+def _find_ignoring_case(folder: Path, name: str) -> Path:
     """Find a file by name, ignoring case as Windows does."""
     path = folder / name
     try:
@@ -329,7 +341,9 @@ def path_texts(child: Path, parent: Path) -> tuple[str, str]:
         relative = os.path.relpath(parent.resolve(), child.resolve().parent).replace("/", "\\")
     except ValueError:  # another drive
         relative = parent.name
-    return relative if relative.startswith(".") else f".\\{relative}", str(parent.resolve())
+    if not relative.startswith("."):
+        relative = f".\\{relative}"
+    return relative, str(parent.resolve())
 
 
 def locators_for(
@@ -339,11 +353,15 @@ def locators_for(
 
     A portable disk has only the relative one.
     """
-    found, raw = [], b""
-    texts = tuple(zip((RELATIVE, ABSOLUTE), path_texts(child, parent), strict=True))
-    for code, text in texts[:1] if portable else texts:
-        words = text.encode("utf-16-le")
-        space = -(-len(words) // SECTOR_BYTES)
-        found.append(Locator(code, space, len(words), offset + len(raw)))
-        raw += words.ljust(space * SECTOR_BYTES, b"\0")
-    return tuple(found), raw
+    relative, absolute = path_texts(child, parent)
+    paths = {RELATIVE: relative}
+    if not portable:
+        paths[ABSOLUTE] = absolute
+    locators = []
+    raw = b""
+    for code, text in paths.items():
+        encoded = text.encode("utf-16-le")
+        sectors = -(-len(encoded) // SECTOR_BYTES)
+        locators.append(Locator(code, sectors, len(encoded), offset + len(raw)))
+        raw += encoded.ljust(sectors * SECTOR_BYTES, b"\0")
+    return tuple(locators), raw

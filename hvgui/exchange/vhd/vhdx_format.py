@@ -15,12 +15,15 @@ from hvgui.cluster.values.units import KIB, MIB, TIB
 from hvgui.exchange.vhd.errors import VhdError
 
 SIGNATURE = b"vhdxfile"
-HEADERS_AT, HEADER_BYTES = (64 * KIB, 128 * KIB), 4 * KIB
-REGIONS_AT, REGIONS_BYTES = (192 * KIB, 256 * KIB), 64 * KIB
+HEADERS_AT = (64 * KIB, 128 * KIB)
+HEADER_BYTES = 4 * KIB
+REGIONS_AT = (192 * KIB, 256 * KIB)
+REGIONS_BYTES = 64 * KIB
 FIRST_BYTES = MIB
 """The size of the header section, which no other structure may use."""
 MAX_BYTES = 64 * TIB
-MIN_BLOCK, MAX_BLOCK = MIB, 256 * MIB
+MIN_BLOCK = MIB
+MAX_BLOCK = 256 * MIB
 SECTORS_IN_A_BITMAP = 2**23
 BITMAP_BYTES = MIB
 METADATA_TABLE_BYTES = 64 * KIB
@@ -41,7 +44,12 @@ _FLAGS = {FILE_PARAMETERS: 4, PARENT_LOCATOR: 4}
 """Items belong to the virtual disk (2) unless they are here; all are required (4)."""
 
 # States of a block in the block table.
-ABSENT, UNDEFINED, ZERO, UNMAPPED, PRESENT, PARTIAL = 0, 1, 2, 3, 6, 7
+ABSENT = 0
+UNDEFINED = 1
+ZERO = 2
+UNMAPPED = 3
+PRESENT = 6
+PARTIAL = 7
 STATES = frozenset((ABSENT, UNDEFINED, ZERO, UNMAPPED, PRESENT, PARTIAL))
 
 _HEADER = struct.Struct("<4sIQ16s16s16sHHIQ")
@@ -51,7 +59,8 @@ _METADATA = struct.Struct("<8s2xH20x")
 _ITEM = struct.Struct("<16sIII4x")
 _LOCATOR = struct.Struct("<16s2xH")
 _PAIR = struct.Struct("<IIHH")
-_MAX_REGIONS, _MAX_ITEMS = 2_047, 2_047
+_MAX_REGIONS = 2_047
+_MAX_ITEMS = 2_047
 
 _REGIONS_KNOWN = (BLOCK_TABLE, METADATA)
 
@@ -88,7 +97,7 @@ class VhdxHeader(msgspec.Struct, frozen=True):
     log_offset: int = FIRST_BYTES
 
     def encoded(self) -> bytes:
-        """The 4,096 bytes."""
+        """Return the header's 4,096 bytes."""
         ids = (self.file_id.bytes_le, self.content_id.bytes_le, self.log_id.bytes_le)
         raw = _HEADER.pack(b"head", 0, self.sequence, *ids, 0, 1, self.log_bytes, self.log_offset)
         return with_crc32c(raw.ljust(HEADER_BYTES, b"\0"))
@@ -130,15 +139,13 @@ class VhdxParameters(msgspec.Struct, frozen=True):
     def entries(self) -> int:
         """How many entries the block table needs."""
         bitmaps = -(-self.blocks // self.blocks_a_bitmap)
-        return (
-            bitmaps * (self.blocks_a_bitmap + 1)
-            if self.has_parent
-            else self.blocks + (self.blocks - 1) // (self.blocks_a_bitmap)
-        )
+        if self.has_parent:
+            return bitmaps * (self.blocks_a_bitmap + 1)
+        return self.blocks + (self.blocks - 1) // (self.blocks_a_bitmap)
 
 
 def with_crc32c(raw: bytes) -> bytes:
-    """A structure with its checksum in place."""
+    """Return a structure with its checksum in place."""
     blank = raw[:4] + bytes(4) + raw[8:]
     return blank[:4] + struct.pack("<I", crc32c(blank)) + blank[8:]
 
@@ -170,8 +177,8 @@ def decode_vhdx_header(raw: bytes) -> VhdxHeader:
 def encode_region_table(regions: Mapping[uuid.UUID, Region]) -> bytes:
     """Encode the 64 KB region table, which locates the block table and the metadata."""
     raw = _REGIONS.pack(b"regi", 0, len(regions))
-    for identity, one in regions.items():
-        raw += _REGION.pack(identity.bytes_le, one.offset, one.length, one.is_required)
+    for identity, region in regions.items():
+        raw += _REGION.pack(identity.bytes_le, region.offset, region.length, region.is_required)
     return with_crc32c(raw.ljust(REGIONS_BYTES, b"\0"))
 
 
@@ -184,19 +191,17 @@ def decode_regions(raw: bytes) -> dict[uuid.UUID, Region]:
     count = _REGIONS.unpack_from(raw)[2]
     if count > _MAX_REGIONS:
         raise VhdError(f"its region table has an invalid number of regions ({count:,})")
-    found = {}
+    regions = {}
     for number in range(count):
         identity, offset, length, required = _REGION.unpack_from(raw, _REGIONS.size + number * _REGION.size)
-        found[uuid.UUID(bytes_le=identity)] = Region(offset, length, bool(required & 1))
-    for known in (BLOCK_TABLE, METADATA):
-        if known not in found:
-            raise VhdError(
-                f"its region table has no entry for the {'block table' if known == BLOCK_TABLE else 'metadata'}"
-            )
-    unknown = next((one for one, region in found.items() if region.is_required and one not in _REGIONS_KNOWN), None)
+        regions[uuid.UUID(bytes_le=identity)] = Region(offset, length, bool(required & 1))
+    for required_id, name in ((BLOCK_TABLE, "block table"), (METADATA, "metadata")):
+        if required_id not in regions:
+            raise VhdError(f"its region table has no entry for the {name}")
+    unknown = next((key for key, region in regions.items() if region.is_required and key not in _REGIONS_KNOWN), None)
     if unknown is not None:
         raise VhdError(f"it requires support for the unknown region {unknown}")
-    return found
+    return regions
 
 
 def encode_metadata(parameters: VhdxParameters) -> bytes:
@@ -212,23 +217,26 @@ def encode_metadata(parameters: VhdxParameters) -> bytes:
     }
     if parameters.has_parent:
         items[PARENT_LOCATOR] = _locator(parameters.locator)
-    table, behind = _METADATA.pack(b"metadata", len(items)), b""
+    table = _METADATA.pack(b"metadata", len(items))
+    contents = b""
     for identity, item in items.items():
-        place = METADATA_TABLE_BYTES + len(behind)
+        place = METADATA_TABLE_BYTES + len(contents)
         table += _ITEM.pack(identity.bytes_le, place, len(item), _FLAGS.get(identity, 6))
-        behind += item
-    return table.ljust(METADATA_TABLE_BYTES, b"\0") + behind
+        contents += item
+    return table.ljust(METADATA_TABLE_BYTES, b"\0") + contents
 
 
 def _locator(pairs: Mapping[str, str]) -> bytes:
     place = _LOCATOR.size + len(pairs) * _PAIR.size
-    table, behind = _LOCATOR.pack(VHDX_PARENT.bytes_le, len(pairs)), b""
+    table = _LOCATOR.pack(VHDX_PARENT.bytes_le, len(pairs))
+    contents = b""
     for key, value in pairs.items():
-        key_raw, value_raw = key.encode("utf-16-le"), value.encode("utf-16-le", errors="replace")
-        start = place + len(behind)
+        key_raw = key.encode("utf-16-le")
+        value_raw = value.encode("utf-16-le", errors="replace")
+        start = place + len(contents)
         table += _PAIR.pack(start, start + len(key_raw), len(key_raw), len(value_raw))
-        behind += key_raw + value_raw
-    return table + behind
+        contents += key_raw + value_raw
+    return table + contents
 
 
 def decode_metadata(raw: bytes) -> VhdxParameters:
@@ -253,10 +261,10 @@ def decode_metadata(raw: bytes) -> VhdxParameters:
 
 def _parameters(items: dict[uuid.UUID, bytes]) -> VhdxParameters:
     lengths = {FILE_PARAMETERS: 8, DISK_SIZE: 8, DISK_ID: 16, LOGICAL_SECTOR: 4, PHYSICAL_SECTOR: 4}
-    if any(len(items.get(one, b"")) < length for one, length in lengths.items()):
+    if any(len(items.get(key, b"")) < length for key, length in lengths.items()):
         raise VhdError("its metadata is incomplete")
     block_bytes, flags = struct.unpack_from("<II", items[FILE_PARAMETERS])
-    found = VhdxParameters(
+    parameters = VhdxParameters(
         size_bytes=struct.unpack_from("<Q", items[DISK_SIZE])[0],
         block_bytes=block_bytes,
         disk_id=uuid.UUID(bytes_le=items[DISK_ID][:16]),
@@ -266,29 +274,30 @@ def _parameters(items: dict[uuid.UUID, bytes]) -> VhdxParameters:
         physical_sector_bytes=struct.unpack_from("<I", items[PHYSICAL_SECTOR])[0],
         locator=decode_locator(items.get(PARENT_LOCATOR, b"")) if flags & 2 else {},
     )
-    if found.sector_bytes not in (512, 4096):
-        raise VhdError(f"its sector size is {found.sector_bytes:,} bytes, which isn't 512 or 4,096")
+    if parameters.sector_bytes not in (512, 4096):
+        raise VhdError(f"its sector size is {parameters.sector_bytes:,} bytes, which isn't 512 or 4,096")
     if not MIN_BLOCK <= block_bytes <= MAX_BLOCK or block_bytes & (block_bytes - 1):
         raise VhdError(f"its block size is {block_bytes:,} bytes, which isn't a power of two between 1 MB and 256 MB")
-    check_vhdx_size(found.size_bytes, found.sector_bytes)
-    return found
+    check_vhdx_size(parameters.size_bytes, parameters.sector_bytes)
+    return parameters
 
 
 def decode_locator(raw: bytes) -> dict[str, str]:
     """Decode the parent locator. Raises VhdError with a sentence fragment."""
     if len(raw) < _LOCATOR.size or raw[:16] != VHDX_PARENT.bytes_le:
         raise VhdError("it has a parent, but doesn't say which one")
-    count, found = _LOCATOR.unpack_from(raw)[1], {}
+    count = _LOCATOR.unpack_from(raw)[1]
     if _LOCATOR.size + count * _PAIR.size > len(raw):
         raise VhdError("the information about its parent is truncated")
+
+    def text_at(offset: int, length: int) -> str:
+        return raw[offset : offset + length].decode("utf-16-le", errors="replace").rstrip("\0")
+
+    pairs = {}
     for number in range(count):
         key_at, value_at, key_length, value_length = _PAIR.unpack_from(raw, _LOCATOR.size + number * _PAIR.size)
-        key, value = (
-            raw[at : at + length].decode("utf-16-le", errors="replace").rstrip("\0")
-            for at, length in ((key_at, key_length), (value_at, value_length))
-        )
-        found[key] = value
-    return found
+        pairs[text_at(key_at, key_length)] = text_at(value_at, value_length)
+    return pairs
 
 
 def parse_guid(text: str) -> uuid.UUID | None:
@@ -308,63 +317,64 @@ def check_vhdx_size(size_bytes: int, sector_bytes: int = 512) -> None:
 
 
 def crc32c(data: bytes) -> int:
-    """The checksum of a structure. Its length must be a multiple of 64 bytes."""
+    """Return the checksum of a structure. Its length must be a multiple of 64 bytes."""
     lanes = np.frombuffer(data, dtype=np.uint8).reshape(-1, _LANE_BYTES)
-    table = _table()
+    table = _crc_table()
     states = np.zeros(len(lanes), dtype=np.uint32)
     for column in np.ascontiguousarray(lanes.T):
         states = table[(states ^ column) & 0xFF] ^ (states >> np.uint32(8))
     low, second, third, high = _past_a_lane()
-    whole = 0xFFFF_FFFF
+    crc = 0xFFFF_FFFF
     for state in states.tolist():
-        moved = low[whole & 0xFF] ^ second[whole >> 8 & 0xFF] ^ third[whole >> 16 & 0xFF] ^ high[whole >> 24]
-        whole = moved ^ state
-    return whole ^ 0xFFFF_FFFF
+        moved = low[crc & 0xFF] ^ second[crc >> 8 & 0xFF] ^ third[crc >> 16 & 0xFF] ^ high[crc >> 24]
+        crc = moved ^ state
+    return crc ^ 0xFFFF_FFFF
 
 
 @cache
-def _table() -> _Words:
-    made = np.arange(256, dtype=np.uint32)
+def _crc_table() -> _Words:
+    table = np.arange(256, dtype=np.uint32)
     for _ in range(8):
-        made = (made >> np.uint32(1)) ^ np.where(made & 1, np.uint32(_POLYNOMIAL), np.uint32(0)).astype(np.uint32)
-    return made
+        table = (table >> np.uint32(1)) ^ np.where(table & 1, np.uint32(_POLYNOMIAL), np.uint32(0)).astype(np.uint32)
+    return table
 
 
 @cache
 def _past_a_lane() -> tuple[list[int], ...]:
     """Return how each byte of the CRC state changes after a lane of zeros."""
-    table, found = _table(), []
+    table = _crc_table()
+    tables = []
     for shift in (0, 8, 16, 24):
         states = np.arange(256, dtype=np.uint32) << np.uint32(shift)
         for _ in range(_LANE_BYTES):
             states = table[states & 0xFF] ^ (states >> np.uint32(8))
-        found.append(states.tolist())
-    return tuple(found)
+        tables.append(states.tolist())
+    return tuple(tables)
 
 
 def newest_header(read: Read) -> VhdxHeader:
     """Return the intact header with the higher sequence number. Raises VhdError if neither is intact."""
-    found: list[VhdxHeader] = []
-    wrong: VhdError | None = None
+    headers: list[VhdxHeader] = []
+    first_error: VhdError | None = None
     for place in HEADERS_AT:
         try:
-            found.append(decode_vhdx_header(read(place, HEADER_BYTES)))
+            headers.append(decode_vhdx_header(read(place, HEADER_BYTES)))
         except VhdError as error:
-            wrong = wrong or error
-    if not found:
-        raise wrong or VhdError("it has no header")
-    return max(found, key=lambda one: one.sequence)
+            first_error = first_error or error
+    if not headers:
+        raise first_error or VhdError("it has no header")
+    return max(headers, key=lambda header: header.sequence)
 
 
 def first_regions(read: Read) -> dict[uuid.UUID, Region]:
     """Return the file's regions from the first intact region table."""
-    wrong: VhdError | None = None
+    first_error: VhdError | None = None
     for place in REGIONS_AT:
         try:
             return decode_regions(read(place, REGIONS_BYTES))
         except VhdError as error:
-            wrong = wrong or error
-    raise wrong or VhdError("it has no region table")
+            first_error = first_error or error
+    raise first_error or VhdError("it has no region table")
 
 
 def read_parameters(read: Read, regions: dict[uuid.UUID, Region]) -> VhdxParameters:
@@ -397,10 +407,10 @@ class ReplayedLog:
 
     def __init__(self, changes: tuple[LoggedBytes, ...] = (), file_bytes: int = 0) -> None:
         self.changes = changes
-        self.file_bytes = max((one.offset + one.length for one in changes), default=0)
+        self.file_bytes = max((change.offset + change.length for change in changes), default=0)
         self.file_bytes = max(self.file_bytes, file_bytes)
-        self._starts = np.array([one.offset for one in changes], dtype=np.uint64)
-        self._ends = np.array([one.offset + one.length for one in changes], dtype=np.uint64)
+        self._starts = np.array([change.offset for change in changes], dtype=np.uint64)
+        self._ends = np.array([change.offset + change.length for change in changes], dtype=np.uint64)
 
     def over(self, out: memoryview, place: int) -> None:
         """Overlay the logged changes on bytes that were read at an offset."""
@@ -408,10 +418,13 @@ class ReplayedLog:
             return
         touched = (self._starts < place + len(out)) & (self._ends > place)
         for number in np.flatnonzero(touched).tolist():
-            one = self.changes[number]
-            start, end = max(place, one.offset), min(place + len(out), one.offset + one.length)
-            data = bytes(end - start) if one.data is None else one.data[start - one.offset : end - one.offset]
-            out[start - place : end - place] = data
+            change = self.changes[number]
+            start = max(place, change.offset)
+            end = min(place + len(out), change.offset + change.length)
+            if change.data is None:
+                out[start - place : end - place] = bytes(end - start)
+            else:
+                out[start - place : end - place] = change.data[start - change.offset : end - change.offset]
 
 
 def replay_log(header: VhdxHeader, file_bytes: int, read: Callable[[int, int], bytes]) -> ReplayedLog:
@@ -433,69 +446,73 @@ class _Log:
     """The log's bytes, and the entries that were found in them."""
 
     def __init__(self, raw: bytes, identity: uuid.UUID) -> None:
-        self._raw, self._identity = raw, identity
-        self._left = _MAX_READ * len(raw)
-        self._known: dict[int, _LogEntry | None] = {}
+        self._raw = raw
+        self._identity = identity
+        self._read_budget_bytes = _MAX_READ * len(raw)
+        self._entries: dict[int, _LogEntry | None] = {}
 
     def active(self) -> list[_LogEntry]:
         """Return the newest complete sequence of entries, starting at its tail. Empty if there is none."""
         best: list[_LogEntry] = []
         start = 0
         while start < len(self._raw):
-            found = self._sequence(start)
-            tail = next((number for number, one in enumerate(found) if one.at == found[-1].tail), None)
+            entries = self._sequence(start)
+            tail = next((number for number, entry in enumerate(entries) if entry.at == entries[-1].tail), None)
             if tail is None:
                 start += SECTOR
                 continue
-            if not best or found[-1].sequence > best[-1].sequence:
-                best = found[tail:]
-            start += sum(one.length for one in found)
+            if not best or entries[-1].sequence > best[-1].sequence:
+                best = entries[tail:]
+            start += sum(entry.length for entry in entries)
         return best
 
     def _sequence(self, start: int) -> list[_LogEntry]:
-        found: list[_LogEntry] = []
-        at, length = start, 0
+        entries: list[_LogEntry] = []
+        offset = start
+        length = 0
         while length < len(self._raw):
-            entry = self._entry(at)
-            if entry is None or (found and entry.sequence != found[-1].sequence + 1):
+            entry = self._entry(offset)
+            if entry is None or (entries and entry.sequence != entries[-1].sequence + 1):
                 break
-            found.append(entry)
+            entries.append(entry)
             length += entry.length
-            at = (at + entry.length) % len(self._raw)
-        return found
+            offset = (offset + entry.length) % len(self._raw)
+        return entries
 
-    def _entry(self, at: int) -> _LogEntry | None:
+    def _entry(self, offset: int) -> _LogEntry | None:
         """Return the intact entry at an offset, or None."""
-        if at not in self._known:
-            self._known[at] = self._read(at)
-        return self._known[at]
+        if offset not in self._entries:
+            self._entries[offset] = self._read(offset)
+        return self._entries[offset]
 
-    def _read(self, at: int) -> _LogEntry | None:
+    def _read(self, offset: int) -> _LogEntry | None:
         size = len(self._raw)
-        signature, _, length, tail, sequence, count, log_id, flushed, last = _ENTRY.unpack_from(self._raw, at)
+        signature, _, length, tail, sequence, count, log_id, flushed, last = _ENTRY.unpack_from(self._raw, offset)
         fits = SECTOR <= length <= size and length % SECTOR == 0 and tail % SECTOR == 0 and tail < size
         if signature != b"loge" or log_id != self._identity.bytes_le or not fits or not sequence:
             return None
-        self._left -= length
-        if self._left < 0:
+        self._read_budget_bytes -= length
+        if self._read_budget_bytes < 0:
             raise VhdError("it wasn't closed, and the entries of its log overlap each other")
-        raw = self._raw[at : at + length] + self._raw[: max(0, at + length - size)]
+        raw = self._raw[offset : offset + length] + self._raw[: max(0, offset + length - size)]
         if _ENTRY.size + count * _DESCRIPTOR.size > length or not is_intact(raw):
             return None
         changes = _changes(raw, count, sequence)
-        return None if changes is None else _LogEntry(sequence, at, length, tail, flushed, last, changes)
+        if changes is None:
+            return None
+        return _LogEntry(sequence, offset, length, tail, flushed, last, changes)
 
 
 def _changes(raw: bytes, count: int, sequence: int) -> tuple[LoggedBytes, ...] | None:
     data_at = -(-(_ENTRY.size + count * _DESCRIPTOR.size) // SECTOR) * SECTOR
-    found = []
+    changes = []
     for number in range(count):
         place = _ENTRY.size + number * _DESCRIPTOR.size
-        kind, trailing, leading, offset, told = _DESCRIPTOR.unpack_from(raw, place)
-        if told != sequence or offset % SECTOR or offset >= 2**62:
+        kind, trailing, leading, offset, descriptor_sequence = _DESCRIPTOR.unpack_from(raw, place)
+        if descriptor_sequence != sequence or offset % SECTOR or offset >= 2**62:
             return None
         if kind == b"zero":
-            found.append(LoggedBytes(offset, min(leading, 2**62), None))
+            changes.append(LoggedBytes(offset, min(leading, 2**62), None))
             continue
         sector = raw[data_at : data_at + SECTOR]
         halves = sequence >> 32, sequence & 0xFFFF_FFFF
@@ -504,6 +521,6 @@ def _changes(raw: bytes, count: int, sequence: int) -> tuple[LoggedBytes, ...] |
         if struct.unpack("<I", sector[4:8])[0] != halves[0] or struct.unpack("<I", sector[-4:])[0] != halves[1]:
             return None
         data = struct.pack("<Q", leading) + sector[8:-4] + struct.pack("<I", trailing)
-        found.append(LoggedBytes(offset, SECTOR, data))
+        changes.append(LoggedBytes(offset, SECTOR, data))
         data_at += SECTOR
-    return tuple(found)
+    return tuple(changes)

@@ -38,13 +38,15 @@ Watch = Callable[[int, int], None]
 """Called with the bytes done and the total. May raise StoppedError."""
 _VHD_TABLE_AT = vhd_format.FOOTER_BYTES + vhd_format.HEADER_BYTES
 
-DYNAMIC_BLOCK, CHILD_BLOCK = 32 * MIB, 2 * MIB
+DYNAMIC_BLOCK = 32 * MIB
+CHILD_BLOCK = 2 * MIB
 """Hyper-V's block sizes for dynamic and for differencing disks."""
-_METADATA_AT, _VHDX_TABLE_AT = 2 * MIB, 3 * MIB
+_METADATA_AT = 2 * MIB
+_VHDX_TABLE_AT = 3 * MIB
 _CREATOR = "hvgui"
 
 
-def ignore_progress(_done: int, _whole: int) -> None:
+def ignore_progress(_done: int, _total: int) -> None:
     """Ignore the progress."""
 
 
@@ -62,7 +64,8 @@ class FixedWriter:
     """Writes a fixed disk: the raw data, followed by the footer. Unwritten ranges are holes."""
 
     def __init__(self, file: BinaryIO, footer: Footer) -> None:
-        self._file, self._footer = file, footer
+        self._file = file
+        self._footer = footer
         make_sparse(file)
 
     def write(self, offset: int, data: bytes) -> None:
@@ -81,7 +84,9 @@ class SparseWriter:
     """Writes a dynamic or differencing disk. Blocks are allocated on their first write."""
 
     def __init__(self, file: BinaryIO, footer: Footer, header: Header, locators: bytes = b"") -> None:
-        self._file, self._footer, self._header = file, footer, header
+        self._file = file
+        self._footer = footer
+        self._header = header
         self._table: NDArray[np.uint32] = np.full(header.entries, UNUSED, dtype=np.uint32)
         self._bits: dict[int, NDArray[np.uint8]] = {}
         self._end = header.table_offset + header.table_bytes + len(locators)
@@ -92,17 +97,19 @@ class SparseWriter:
 
     def write(self, offset: int, data: bytes) -> None:
         """See Writer.write."""
-        block_bytes, done = self._header.block_bytes, 0
+        block_bytes = self._header.block_bytes
+        done = 0
         while done < len(data):
             block, within = divmod(offset + done, block_bytes)
             part = min(block_bytes - within, len(data) - done)
-            place = self._place(block) + self._header.bitmap_bytes + within
+            place = self._allocate(block) + self._header.bitmap_bytes + within
             self._file.seek(place)
             self._file.write(data[done : done + part])
             self._bits[block][within // SECTOR_BYTES : -(-(within + part) // SECTOR_BYTES)] = 1
             done += part
 
-    def _place(self, block: int) -> int:
+    def _allocate(self, block: int) -> int:
+        """Return the offset of a block in the file, allocating it if it has none yet."""
         if self._table[block] == UNUSED:
             self._table[block] = self._end // SECTOR_BYTES
             self._end += self._header.bitmap_bytes + self._header.block_bytes
@@ -136,12 +143,12 @@ def new_file(path: Path, *, overwrite: bool = False) -> Iterator[BinaryIO]:
                 yield file
                 file.flush()
                 sync(file.fileno())
-            _take_place(draft, path, overwrite=overwrite)
+            _move_into_place(draft, path, overwrite=overwrite)
     except OSError as error:
         raise VhdError(f"can't write {path}: {(error.strerror or str(error)).lower()}") from None
 
 
-def _take_place(draft: Path, path: Path, *, overwrite: bool) -> None:
+def _move_into_place(draft: Path, path: Path, *, overwrite: bool) -> None:
     if overwrite:
         draft.replace(path)
         return
@@ -181,17 +188,20 @@ def writer_for(
         check_room_for_fixed(path, footer.size_bytes)
         return FixedWriter(file, footer)
     entries = -(-footer.size_bytes // vhd_format.BLOCK_BYTES)
-    header, locators = Header(_VHD_TABLE_AT, entries), b""
+    header = Header(_VHD_TABLE_AT, entries)
+    locators = b""
     if parent is not None:
         if not isinstance(parent, VhdImage):
             raise VhdError(f"the parent of a VHD must be a VHD, but {parent.path.name} is a VHDX. Convert it first")
-        found, locators = locators_for(path, parent.path, _VHD_TABLE_AT + header.table_bytes, portable=portable)
+        locator_entries, locators = locators_for(
+            path, parent.path, _VHD_TABLE_AT + header.table_bytes, portable=portable
+        )
         header = msgspec.structs.replace(
             header,
             parent_id=parent.footer.unique_id,
             parent_seconds=parent.footer.created_seconds,
             parent_name=parent.path.name,
-            locators=found,
+            locators=locator_entries,
         )
     return SparseWriter(file, footer, header, locators)
 
@@ -239,7 +249,8 @@ def same_disk_writer(
         if not image.was_closed:
             text = "wasn't closed because a VM is using it or its host lost power. Convert it to a new file instead"
             raise VhdError(f"{image.path.name} {text}")
-        kept = image.content_id if content_id is None and size == image.size_bytes else content_id
+        if content_id is None and size == image.size_bytes:
+            content_id = image.content_id
         return vhdx_writer(
             file,
             image.kind,
@@ -247,7 +258,7 @@ def same_disk_writer(
             path,
             parent=parent,
             disk_id=image.unique_id,
-            content_id=kept,
+            content_id=content_id,
             sector_bytes=image.sector_bytes,
         )
     if not isinstance(image, VhdImage):
@@ -274,7 +285,7 @@ def create_disk(
     with open_image(parent) as image:
         if size_bytes is not None and size_bytes != image.size_bytes:
             raise VhdError(f"a differencing disk must have the size of its parent, {image.size_bytes:,} bytes")
-        if path.resolve() in {one.path.resolve() for one in image.chain}:
+        if path.resolve() in {link.path.resolve() for link in image.chain}:
             raise VhdError(f"{path.name} can't be its own parent")
         with new_file(path, overwrite=overwrite) as file:
             new_disk_writer(file, path, kind, image.size_bytes, image, sector_bytes=image.sector_bytes).finish()
@@ -284,7 +295,9 @@ class VhdxWriter:
     """Writes guest data into a new VHDX. Blocks are allocated on their first write."""
 
     def __init__(self, file: BinaryIO, parameters: VhdxParameters, content_id: uuid.UUID) -> None:
-        self._file, self._parameters, self._content_id = file, parameters, content_id
+        self._file = file
+        self._parameters = parameters
+        self._content_id = content_id
         blocks = parameters.blocks
         self._table_bytes = -(-8 * parameters.entries // MIB) * MIB
         self._end = _VHDX_TABLE_AT + self._table_bytes
@@ -299,7 +312,8 @@ class VhdxWriter:
 
     def write(self, offset: int, data: bytes) -> None:
         """See Writer.write."""
-        block_bytes, done = self._parameters.block_bytes, 0
+        block_bytes = self._parameters.block_bytes
+        done = 0
         while done < len(data):
             block, within = divmod(offset + done, block_bytes)
             part = min(block_bytes - within, len(data) - done)
@@ -308,7 +322,7 @@ class VhdxWriter:
 
     def finish(self) -> None:
         """See Writer.finish."""
-        told = self._parameters
+        parameters = self._parameters
         entries = self._entries()
         self._put(0, vhdx_format.SIGNATURE + _CREATOR.encode("utf-16-le"))
         header = VhdxHeader(1, uuid.uuid5(self._content_id, "new file"), self._content_id)
@@ -320,7 +334,7 @@ class VhdxWriter:
             self._put(place, msgspec.structs.replace(header, sequence=number + 1).encoded())
         for place in vhdx_format.REGIONS_AT:
             self._put(place, vhdx_format.encode_region_table(regions))
-        self._put(_METADATA_AT, vhdx_format.encode_metadata(told))
+        self._put(_METADATA_AT, vhdx_format.encode_metadata(parameters))
         self._put(_VHDX_TABLE_AT, entries.astype("<u8").tobytes())
         set_length(self._file, self._end)
 
@@ -329,42 +343,46 @@ class VhdxWriter:
         self._file.write(raw)
 
     def _write_block(self, block: int, within: int, data: bytes) -> None:
-        told = self._parameters
-        length = min(told.block_bytes, told.size_bytes - block * told.block_bytes)
+        parameters = self._parameters
+        length = min(parameters.block_bytes, parameters.size_bytes - block * parameters.block_bytes)
         if not self._places[block]:
             if len(data) == length and data.count(0) == length:
                 self._states[block] = vhdx_format.ZERO  # recorded without using space
                 return
             self._places[block] = self._end
-            self._end += told.block_bytes
+            self._end += parameters.block_bytes
             was_zero = self._states[block] == vhdx_format.ZERO
-            self._states[block] = vhdx_format.PARTIAL if told.has_parent and not was_zero else vhdx_format.PRESENT
+            is_partial = parameters.has_parent and not was_zero
+            self._states[block] = vhdx_format.PARTIAL if is_partial else vhdx_format.PRESENT
             if self._states[block] == vhdx_format.PARTIAL:
-                self._bits[block] = np.zeros(told.block_bytes // told.sector_bytes, dtype=np.uint8)
+                self._bits[block] = np.zeros(parameters.block_bytes // parameters.sector_bytes, dtype=np.uint8)
         self._put(int(self._places[block]) + within, data)
         bits = self._bits.get(block)
         if bits is not None:
-            bits[within // told.sector_bytes : -(-(within + len(data)) // told.sector_bytes)] = 1
-            if bits[: length // told.sector_bytes].all():
+            bits[within // parameters.sector_bytes : -(-(within + len(data)) // parameters.sector_bytes)] = 1
+            if bits[: length // parameters.sector_bytes].all():
                 self._states[block] = vhdx_format.PRESENT
                 del self._bits[block]
 
     def _entries(self) -> NDArray[np.uint64]:
-        """The block table, with the sector bitmaps of a differencing disk among the blocks."""
-        told = self._parameters
-        entries = np.zeros(told.entries, dtype=np.uint64)
-        blocks = np.arange(told.blocks)
-        entries[blocks + blocks // told.blocks_a_bitmap] = self._places | self._states
+        """Return the block table. The sector bitmaps of a differencing disk are written to the file on the way."""
+        parameters = self._parameters
+        entries = np.zeros(parameters.entries, dtype=np.uint64)
+        blocks = np.arange(parameters.blocks)
+        entries[blocks + blocks // parameters.blocks_a_bitmap] = self._places | self._states
         shared: dict[int, list[int]] = {}
         for block in self._bits:
-            shared.setdefault(block // told.blocks_a_bitmap, []).append(block)
+            shared.setdefault(block // parameters.blocks_a_bitmap, []).append(block)
         for number, members in sorted(shared.items()):
-            place, self._end = self._end, self._end + vhdx_format.BITMAP_BYTES
+            place = self._end
+            self._end += vhdx_format.BITMAP_BYTES
             set_length(self._file, self._end)
             for block in members:
                 raw = np.packbits(self._bits[block], bitorder="little").tobytes()
-                self._put(place + block % told.blocks_a_bitmap * len(raw), raw)
-            entries[number * (told.blocks_a_bitmap + 1) + told.blocks_a_bitmap] = place | vhdx_format.PRESENT
+                self._put(place + block % parameters.blocks_a_bitmap * len(raw), raw)
+            entries[number * (parameters.blocks_a_bitmap + 1) + parameters.blocks_a_bitmap] = (
+                place | vhdx_format.PRESENT
+            )
         return entries
 
 
@@ -413,8 +431,10 @@ def _block_bytes(kind: VhdType, size_bytes: int, block: int) -> int:
 
 def _locator(path: Path, parent: Image, *, portable: bool) -> dict[str, str]:
     relative, absolute = path_texts(path, parent.path)
-    found = {"parent_linkage": f"{{{parent.content_id}}}", "relative_path": relative}
-    return found if portable else {**found, "absolute_win32_path": absolute}
+    locator = {"parent_linkage": f"{{{parent.content_id}}}", "relative_path": relative}
+    if not portable:
+        locator["absolute_win32_path"] = absolute
+    return locator
 
 
 def check_room_for_fixed(path: Path, size_bytes: int) -> None:
