@@ -24,7 +24,8 @@ MAX_FINDINGS = 5_000
 
 _NAMED = 5
 """How many objects a finding lists by name."""
-MEMORY_ASSUMED, PROCESSORS_ASSUMED = "memory-assumed", "processors-assumed"
+MEMORY_ASSUMED = "memory-assumed"
+PROCESSORS_ASSUMED = "processors-assumed"
 """The codes of the findings on the VMs of a table that lack a size."""
 
 
@@ -53,9 +54,9 @@ class Findings:
     """Collects findings. The same assumption about many objects becomes one finding that counts and names them."""
 
     def __init__(self) -> None:
-        self._found: list[Finding] = []
+        self._findings: list[Finding] = []
         self._assumed: dict[str, tuple[Level, str, list[str]]] = {}
-        self._beyond = 0
+        self._dropped_count = 0
         self._origins: dict[tuple[Input, int], Origin] = {}
         self.uncertainties: list[Uncertainty] = []
         self.unreadable: dict[tuple[str, str], None] = {}
@@ -105,31 +106,34 @@ class Findings:
         if sentence in self._assumed or len(self._assumed) < MAX_FINDINGS:
             self._assumed.setdefault(sentence, (severity, code, []))[2].append(of)
         else:
-            self._beyond += 1
+            self._dropped_count += 1
 
-    def came_from(self, what: Input, subject: int, origin: Origin) -> None:
+    def came_from(self, model_input: Input, subject: int, origin: Origin) -> None:
         """Note the origin of an input that wasn't simply read. `subject`: see `rules.sources.subject_of`."""
-        self._origins[what, subject] = origin
+        self._origins[model_input, subject] = origin
 
-    def origin(self, what: Input, subject: int) -> Origin | None:
+    def origin(self, model_input: Input, subject: int) -> Origin | None:
         """Return the origin that was noted last for an input, if any."""
-        return self._origins.get((what, subject))
+        return self._origins.get((model_input, subject))
 
     def gathered(self) -> tuple[Finding, ...]:
         """Return all findings, the most serious first."""
-        found = [*self._found, *(_many(sentence, *about) for sentence, about in self._assumed.items())]
-        if self._beyond:
-            found.append(Finding(Level.WARNING, "", f"There are {self._beyond:,} more findings like this."))
-        return tuple(sorted(found, key=lambda finding: -finding.severity))
+        findings = [
+            *self._findings,
+            *(_combined_finding(sentence, *about) for sentence, about in self._assumed.items()),
+        ]
+        if self._dropped_count:
+            findings.append(Finding(Level.WARNING, "", f"There are {self._dropped_count:,} more findings like this."))
+        return tuple(sorted(findings, key=lambda finding: -finding.severity))
 
     def _add(self, severity: Level, where: str, sentence: str) -> None:
-        if len(self._found) < MAX_FINDINGS:
-            self._found.append(Finding(severity, where, sentence))
+        if len(self._findings) < MAX_FINDINGS:
+            self._findings.append(Finding(severity, where, sentence))
         else:
-            self._beyond += 1
+            self._dropped_count += 1
 
 
-def _many(sentence: str, severity: Level, code: str, objects: list[str]) -> Finding:
+def _combined_finding(sentence: str, severity: Level, code: str, objects: list[str]) -> Finding:
     names = ", ".join(dict.fromkeys(objects[:_NAMED]))
     more = f" and {len(objects) - _NAMED:,} more" if len(objects) > _NAMED else ""
     return Finding(severity, names + more, sentence, code)

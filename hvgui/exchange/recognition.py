@@ -61,7 +61,7 @@ _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
 HEAD_BYTES = 64 * 1024
 """How many bytes from the start of a file callers should pass."""
 _PROXMOX = re.compile(rb'"type"\s*:\s*"(?:qemu|lxc)"')
-_PACKED = ((b"\x1f\x8b", "a compressed archive"), (b"PK\x03\x04", "a ZIP archive"), (b"7z\xbc\xaf", "a 7z archive"))
+_ARCHIVES = ((b"\x1f\x8b", "a compressed archive"), (b"PK\x03\x04", "a ZIP archive"), (b"7z\xbc\xaf", "a 7z archive"))
 _DISKS = (
     (b"vhdxfile", "a VHDX disk"),
     (b"conectix", "a VHD disk"),
@@ -115,7 +115,7 @@ class UnknownFileError(ValueError):
     """Raised for an unsupported file. The message says what it is and what to do instead."""
 
 
-class _NothingToTellError(UnknownFileError):
+class _UndeterminedFileError(UnknownFileError):
     """The file is missing, empty or damaged, so it may well be what its reader wants."""
 
 
@@ -123,11 +123,11 @@ def recognize_file(path: Path) -> FileKind:
     """Return the kind of file at a path. Raises UnknownFileError if it is unsupported or missing."""
     try:
         if path.is_dir():
-            return _folder(path)
+            return _kind_of_folder(path)
         if not path_exists(path):
-            raise _NothingToTellError(f"{path} doesn't exist. Check the name.")
+            raise _UndeterminedFileError(f"{path} doesn't exist. Check the name.")
         if not path.is_file():
-            raise _NothingToTellError(f"{path} isn't a regular file. Select a file.")
+            raise _UndeterminedFileError(f"{path} isn't a regular file. Select a file.")
         with path.open("rb") as file:
             head = file.read(_HEAD_BYTES)
             tail = b""
@@ -138,9 +138,9 @@ def recognize_file(path: Path) -> FileKind:
         raise
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
-        raise _NothingToTellError(f"Can't read {path}: {reason}.") from None
+        raise _UndeterminedFileError(f"Can't read {path}: {reason}.") from None
     if not head.strip(b" \t\r\n\0") and not tail.startswith(b"conectix"):
-        raise _NothingToTellError(f"{path.name} is empty. Export or copy it again.")
+        raise _UndeterminedFileError(f"{path.name} is empty. Export or copy it again.")
     return _by_signature(path, head, tail) or _by_text(path, head)
 
 
@@ -165,7 +165,9 @@ def unsupported_file_message(path: Path, *wanted: FileKind) -> str:
         kind = recognize_file(path)
     except UnknownFileError:
         return ""  # its reader can best explain what is wrong with it
-    return "" if kind in wanted else f"{path.name} is {kind.value}. {INSTEAD[kind]}"
+    if kind in wanted:
+        return ""
+    return f"{path.name} is {kind.value}. {INSTEAD[kind]}"
 
 
 def wrong_file_message(path: Path, wanted: FileKind) -> str:
@@ -174,7 +176,7 @@ def wrong_file_message(path: Path, wanted: FileKind) -> str:
         return ""
     try:
         kind = recognize_file(path)
-    except _NothingToTellError:
+    except _UndeterminedFileError:
         return ""
     except UnknownFileError as error:
         return str(error)
@@ -182,8 +184,10 @@ def wrong_file_message(path: Path, wanted: FileKind) -> str:
 
 
 def is_json_list_of_vms(path: Path) -> bool:
-    """Return whether a file is JSON that only lists VMs, like the output of Get-VM. A cluster can be planned for them,
-    whatever else the file is good for."""
+    """Return whether a file is JSON that only lists VMs, like the output of Get-VM.
+
+    A cluster can be planned for them, whatever else the file is good for.
+    """
     try:
         with path.open("rb") as file:
             text = _text_of(file.read(_HEAD_BYTES))
@@ -192,9 +196,11 @@ def is_json_list_of_vms(path: Path) -> bool:
     return text.startswith(("{", "[")) and not _JSON_SECTIONS.search(text) and _JSON_VM_SIZE.search(text) is not None
 
 
-def _folder(path: Path) -> FileKind:
-    files = [one for one in path.iterdir() if one.suffix.lower() == ".csv"]
-    return FileKind.RVTOOLS_FOLDER if any(_VINFO.fullmatch(one.stem) for one in files) else FileKind.MACHINES
+def _kind_of_folder(path: Path) -> FileKind:
+    files = [entry for entry in path.iterdir() if entry.suffix.lower() == ".csv"]
+    if any(_VINFO.fullmatch(file.stem) for file in files):
+        return FileKind.RVTOOLS_FOLDER
+    return FileKind.MACHINES
 
 
 def _by_signature(path: Path, head: bytes, tail: bytes) -> FileKind | None:
@@ -205,21 +211,21 @@ def _by_signature(path: Path, head: bytes, tail: bytes) -> FileKind | None:
             return kind
     if is_ova_file(head):
         return FileKind.MACHINES
-    for place, mark, what, instead in _FOREIGN:
+    for place, mark, description, instead in _FOREIGN:
         if head.startswith(mark, place):
-            raise UnknownFileError(f"{path.name} is {what}, which hvgui doesn't support. {instead}")
+            raise UnknownFileError(f"{path.name} is {description}, which hvgui doesn't support. {instead}")
     if head.startswith(b"PK\x03\x04"):
-        return _archive(path)
+        return _kind_of_archive(path)
     return None
 
 
-def _archive(path: Path) -> FileKind:
+def _kind_of_archive(path: Path) -> FileKind:
     try:
         with zipfile.ZipFile(path) as file:
             names = file.namelist()
-            kind = (
-                file.read("mimetype")[:100] if "mimetype" in names and file.getinfo("mimetype").file_size < 100 else b""
-            )
+            kind = b""
+            if "mimetype" in names and file.getinfo("mimetype").file_size < 100:
+                kind = file.read("mimetype")[:100]
     except (zipfile.BadZipFile, zlib.error, EOFError, OSError, RuntimeError, NotImplementedError):
         raise UnknownFileError(f"{path.name} is a damaged archive or workbook. Save or copy it again.") from None
     if any(name.startswith("xl/") for name in names):
@@ -248,13 +254,13 @@ def _by_text(path: Path, head: bytes) -> FileKind:
     text = _text_of(head)
     unknown_format = f"{path.name} has an unknown format. Open a lab, an inventory or a table."
     if not text:
-        raise _NothingToTellError(unknown_format)
+        raise _UndeterminedFileError(unknown_format)
     if "\0" in text:
         raise UnknownFileError(unknown_format)
     if text.startswith("<"):
-        return _markup(path, text)
+        return _kind_of_markup(path, text)
     if _JSON_START.match(text) and not _is_toml_table(text):
-        return _json(head, text)
+        return _kind_of_json(head, text)
     if other_product(head):
         return FileKind.MACHINES  # the import explains how to read it
     if message := log_message(path, head):
@@ -267,13 +273,15 @@ def _by_text(path: Path, head: bytes) -> FileKind:
             "Get-VM | Export-Csv VMs.csv"
         )
     if _is_table(text, is_whole=len(head) < _HEAD_BYTES):
-        return FileKind.MEASURED if "downtime_limit_ms" in text.lower() else FileKind.TABLE
+        if "downtime_limit_ms" in text.lower():
+            return FileKind.MEASURED
+        return FileKind.TABLE
     raise UnknownFileError(
         f"{path.name} is a text file that contains no table. Open a lab, an inventory, or a table as CSV."
     )
 
 
-def _json(head: bytes, text: str) -> FileKind:
+def _kind_of_json(head: bytes, text: str) -> FileKind:
     if is_proxmox_json(head):
         return FileKind.MACHINES
     if _JSON_OF_A_LIST.search(text) and not _JSON_OF_HYPER_V.search(text):
@@ -292,7 +300,7 @@ def log_message(path: Path, head: bytes) -> str:
     )
 
 
-def _markup(path: Path, text: str) -> FileKind:
+def _kind_of_markup(path: Path, text: str) -> FileKind:
     if text.startswith("<Objs"):
         raise UnknownFileError(
             f"{path.name} was written by Export-Clixml. Save it as JSON instead: ... | ConvertTo-Json -Depth 6"
@@ -322,9 +330,9 @@ def _is_log(text: str) -> bool:
 
 def _is_table(text: str, *, is_whole: bool) -> bool:
     """Whether at least two rows have the same number of columns, more than one."""
-    whole = text if is_whole else text[: text.rfind("\n") + 1] or text
+    complete_lines = text if is_whole else text[: text.rfind("\n") + 1] or text
     try:
-        rows = read_csv(whole).rows
+        rows = read_csv(complete_lines).rows
     except NotCsvError:
         return True  # an open quote at the end of the sample; the reader reports real errors
     widths = [len(row.cells) for row in rows if len(row.cells) > 1]
@@ -355,14 +363,14 @@ def other_product(head: bytes) -> str:
 
 def archive_kind(head: bytes) -> str:
     """Return the type of archive if a file has to be extracted first, or an empty text."""
-    return next((what for mark, what in _PACKED if head.startswith(mark)), "")
+    return next((description for mark, description in _ARCHIVES if head.startswith(mark)), "")
 
 
 def disk_kind(head: bytes, tail: bytes) -> str:
     """Return the type of disk that a file contains, by its first and last 512 bytes, or an empty text."""
     if tail.startswith(b"conectix"):
         return "a VHD disk"
-    return next((what for mark, what in _DISKS if head.startswith(mark)), "")
+    return next((description for mark, description in _DISKS if head.startswith(mark)), "")
 
 
 def is_tar_archive(head: bytes) -> bool:
