@@ -65,16 +65,16 @@ def collector_checks(cluster: str, root: PsObject, seconds: float) -> Iterator[C
     """Yield a check for each kind of failed query on each node, and one for each node that was read without any."""
     names = [node.text("Name") for node in root.objects("nodes")]
     yield ConnectionCheck(cluster, CONFIGURATION, True, f"Answered. Nodes: {len(names)}.", seconds)
-    alike: dict[tuple[str, str], list[ConnectionCheck]] = {}
+    checks_by_query: dict[tuple[str, str], list[ConnectionCheck]] = {}
     for problem in root.objects("problems"):
         check = _problem_check(cluster, names, problem)
-        alike.setdefault((check.node, check.name), []).append(check)
-    for first, *others in alike.values():
+        checks_by_query.setdefault((check.node, check.name), []).append(check)
+    for first, *others in checks_by_query.values():
         if others:
             yield replace(first, result=f"The query failed {len(others) + 1:,} times.")
         else:
             yield first
-    troubled = {node for node, _ in alike}
+    troubled = {node for node, _ in checks_by_query}
     for node in collected_nodes(root):
         if node.name not in troubled:
             yield ConnectionCheck(node.name, CONFIGURATION, True, f"Answered. VMs: {len(node.vms):,}.")
@@ -83,7 +83,8 @@ def collector_checks(cluster: str, root: PsObject, seconds: float) -> Iterator[C
 def _problem_check(cluster: str, nodes: list[str], problem: PsObject) -> ConnectionCheck:
     where = problem.text("where", longest=LONGEST_NOTE)
     prefix = where.partition(": ")[0]
-    name, missing = CONFIGURATION, "a part of the configuration"
+    name = CONFIGURATION
+    missing = "a part of the configuration"
     for query in failed_queries(where):
         if prefix in nodes or not query.is_only_names:
             # The pattern, unlike the place, has no names in it.
@@ -94,13 +95,13 @@ def _problem_check(cluster: str, nodes: list[str], problem: PsObject) -> Connect
     remedy = problem.text("remedy", longest=LONGEST_NOTE) or "Fix what Windows reports, and check again."
     for known in filter(None, (prefix, *nodes)):
         remedy = re.sub(rf"\b(of|on|let) {re.escape(known)}(?![\w-])", r"\1 the node", remedy)
-    words = problem.text("message", longest=LONGEST_NOTE).rstrip(". ")
+    message = problem.text("message", longest=LONGEST_NOTE).rstrip(". ")
     return ConnectionCheck(
         prefix if prefix in nodes else cluster,
         name,
         False,
         "The query failed.",
-        details=f"{where}: {words}.",
+        details=f"{where}: {message}.",
         error_id=problem.text("errorId"),
         missing=missing,
         remedy=remedy,

@@ -25,7 +25,8 @@ _REMEDY = "Check again while nothing changes. If they still differ, report the p
 _LASTING_STATES = (VmState.RUNNING, VmState.OFF, VmState.SAVED, VmState.PAUSED)
 _MAX_NAMED = 5
 _SIZE_FACTOR = 1.5
-_LOAD_FACTOR, _LOAD_MARGIN_PERCENT = 3, 15
+_LOAD_FACTOR = 3
+_LOAD_MARGIN_PERCENT = 15
 
 
 class _Subject(NamedTuple):
@@ -44,7 +45,7 @@ class _Subject(NamedTuple):
 
 def reading_comparisons(cluster: str, reading: LightReading, root: PsObject) -> Iterator[ConnectionCheck]:
     """Compare what following shows with what the cmdlets say."""
-    yield from _sizes(_Subject(cluster, "free space of volumes"), _free_space(reading, root))
+    yield from _compare_sizes(_Subject(cluster, "free space of volumes"), _free_space(reading, root))
     ids = [vm.id for vm in reading.vms]
     # A VM without a name is only known by its role.
     states = {vm.id: vm.state for vm in reading.vms if vm.name}
@@ -56,10 +57,10 @@ def reading_comparisons(cluster: str, reading: LightReading, root: PsObject) -> 
     for node in collected_nodes(root):
         if node.name not in answering or not node.vms:
             continue
-        yield _states(node, states)
+        yield _compare_states(node, states)
         for name, property_name, followed in memory:
             pairs = [(followed.get(_id_of(vm), 0.0), vm.number(property_name) or 0.0) for vm in node.vms]
-            yield from _sizes(_Subject(node.name, name), pairs)
+            yield from _compare_sizes(_Subject(node.name, name), pairs)
 
 
 def counter_comparisons(node: CollectedNode, states: Rows, loads: Rows, names: KnownNames) -> Iterator[ConnectionCheck]:
@@ -70,7 +71,7 @@ def counter_comparisons(node: CollectedNode, states: Rows, loads: Rows, names: K
         result = f"The counters have {counted} logical processors, and Get-VMHost has {processor_count}."
         yield _Subject(node.name, "processors").check(result, agrees=counted == processor_count)
     if processor_count:
-        yield from _processor_use(node, states, processor_count)
+        yield from _compare_processor_use(node, states, processor_count)
     running = (vm for vm in node.vms if vm.one_of(VM_STATES, "State", "EnabledState") is VmState.RUNNING)
     disks = {disk for vm in running for disk in names.disks_of_vm.get(_id_of(vm), ())}
     if disks and loads.disks:
@@ -83,7 +84,7 @@ def _id_of(vm: PsObject) -> str:
     return guid_in(vm.text("Id"))
 
 
-def _states(node: CollectedNode, followed: Mapping[str, VmState | None]) -> ConnectionCheck:
+def _compare_states(node: CollectedNode, followed: Mapping[str, VmState | None]) -> ConnectionCheck:
     differing = [vm.text("Name") for vm in node.vms if _has_other_state(vm, followed.get(_id_of(vm)))]
     result = f"WMI and Get-VM agree on {len(node.vms) - len(differing):,} of {len(node.vms):,} VMs."
     subject = _Subject(node.name, "states of VMs")
@@ -107,6 +108,7 @@ def _has_other_state(vm: PsObject, followed: VmState | None) -> bool:
 
 
 def _free_space(reading: LightReading, root: PsObject) -> list[tuple[float, float]]:
+    """Return the free bytes of each volume, as following reads them and as the cmdlets list them."""
     followed = {volume.name: volume.free_bytes for volume in reading.volumes}
     pairs = []
     for volume in root.objects("sharedVolumes"):
@@ -116,7 +118,7 @@ def _free_space(reading: LightReading, root: PsObject) -> list[tuple[float, floa
     return pairs
 
 
-def _sizes(subject: _Subject, pairs: list[tuple[float, float]]) -> Iterator[ConnectionCheck]:
+def _compare_sizes(subject: _Subject, pairs: list[tuple[float, float]]) -> Iterator[ConnectionCheck]:
     known = [(followed, listed) for followed, listed in pairs if followed > 0 and listed > 0]
     if not known:
         return
@@ -126,13 +128,14 @@ def _sizes(subject: _Subject, pairs: list[tuple[float, float]]) -> Iterator[Conn
     yield subject.check(result, agrees=_are_near(followed_bytes, listed_bytes, _SIZE_FACTOR, GIB))
 
 
-def _processor_use(node: CollectedNode, states: Rows, processor_count: int) -> Iterator[ConnectionCheck]:
-    """Hyper-V's load of a VM is a share of the host, while its counters give a share of its own processors."""
+def _compare_processor_use(node: CollectedNode, states: Rows, processor_count: int) -> Iterator[ConnectionCheck]:
+    """Compare the VMs' processor use. Hyper-V gives it as a share of the host, the counters as one of each VM."""
     loads = {guid_in(row.vm): row.processor_load for row in states.summaries or ()}
     sampled = {_id_of(vm): vm.number("CpuPercent") for vm in node.sampled_vms}
     reported, counted = [], []
     for vm in node.vms:
-        load_percent, own_percent = loads.get(_id_of(vm)), sampled.get(_id_of(vm))
+        load_percent = loads.get(_id_of(vm))
+        own_percent = sampled.get(_id_of(vm))
         if load_percent is not None and own_percent is not None:
             reported.append(load_percent)
             counted.append(own_percent * (vm.count("ProcessorCount") or 1) / processor_count)

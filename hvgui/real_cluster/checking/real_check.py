@@ -46,11 +46,11 @@ _OPTIONS = CollectorOptions(sample_seconds=2)
 _MAJOR_VERSION_OF_2016 = 10
 
 
-def _whole_inventory(cluster: str, told: Told) -> bytes:
+def _collect_inventory(cluster: str, on_step: Told) -> bytes:
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
             path = Path(folder) / "inventory.json"
-            collect(cluster, path, told, _OPTIONS)
+            collect(cluster, path, on_step, _OPTIONS)
             return path.read_bytes()
     except OSError as error:
         raise InventoryError(f"Can't write temporary files: {error.strerror or error}.") from None
@@ -61,60 +61,61 @@ def check_connection(
     on_progress: OnProgress,
     *,
     start_script: StartScript | None = None,
-    collector: Callable[[str, Told], bytes] = _whole_inventory,
+    collector: Callable[[str, Told], bytes] = _collect_inventory,
     clock_seconds: Callable[[], float] = time.monotonic,
 ) -> ConnectionReport:
     """Send each query once. Raises InventoryError for an invalid name. Tests replace the scripts and the clock."""
     cluster = checked_name(cluster)
     try:
         start_script = start_script or partial(ScriptProcess, powershell_command(cluster))
-        with closing(SingleRound(cluster, start_script, clock_seconds)) as asked:
-            asked.ask(product([cluster], CLUSTER_PARTS), on_progress)
-            asked.ask(product(asked.nodes, _NODE_PARTS), on_progress)
+        with closing(SingleRound(cluster, start_script, clock_seconds)) as queries:
+            queries.ask(product([cluster], CLUSTER_PARTS), on_progress)
+            queries.ask(product(queries.nodes, _NODE_PARTS), on_progress)
     except ScriptError as error:
         failure = script_failure(cluster, "PowerShell", error, "the cluster")
         return ConnectionReport(cluster, (replace(failure, stops_following=True),))
-    checks = list(_watch_checks(cluster, asked))
+    checks = list(_watch_checks(cluster, queries))
     began_seconds = clock_seconds()
     try:
-        inventory = collector(cluster, partial(_tell, on_progress))
-        checks += _inventory_checks(cluster, asked, inventory, round(clock_seconds() - began_seconds, 3))
+        inventory = collector(cluster, partial(_report_step, on_progress))
+        checks += _inventory_checks(cluster, queries, inventory, round(clock_seconds() - began_seconds, 3))
     except InventoryError as error:
-        checks.append(_collector_failure(cluster, error, has_answered=bool(asked.nodes)))
+        checks.append(_collector_failure(cluster, error, has_answered=bool(queries.nodes)))
     return ConnectionReport(cluster, tuple(checks))
 
 
-def _tell(on_progress: OnProgress, step: CollectorStep) -> None:
+def _report_step(on_progress: OnProgress, step: CollectorStep) -> None:
     on_progress(step.text or "Reading the configuration", step.done / max(1, step.whole))
 
 
-def _watch_checks(cluster: str, asked: SingleRound) -> Iterator[ConnectionCheck]:
-    yield from query_checks(cluster, {part: asked.answers[cluster, part] for part in CLUSTER_PARTS})
+def _watch_checks(cluster: str, queries: SingleRound) -> Iterator[ConnectionCheck]:
+    yield from query_checks(cluster, {part: queries.answers[cluster, part] for part in CLUSTER_PARTS})
     # One silent node is something that following shows. If no node lists its VMs, there is nothing to follow.
-    is_blind = all(asked.answers[node, Part.STATES].rows.summaries is None for node in asked.nodes)
-    for node in asked.answers[cluster, Part.CLUSTER].rows.nodes or ():
+    is_blind = all(queries.answers[node, Part.STATES].rows.summaries is None for node in queries.nodes)
+    for node in queries.answers[cluster, Part.CLUSTER].rows.nodes or ():
         if 0 < node.major_version < _MAJOR_VERSION_OF_2016:
-            result, remedy = (
-                "Following requires Windows Server 2016 or later.",
-                "Import the cluster into a lab instead.",
-            )
+            result = "Following requires Windows Server 2016 or later."
+            remedy = "Import the cluster into a lab instead."
             release = ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
             yield replace(release, stops_following=True)
-        for check in query_checks(node.name, {part: asked.answers[node.name, part] for part in _NODE_PARTS}):
+        for check in query_checks(node.name, {part: queries.answers[node.name, part] for part in _NODE_PARTS}):
             if is_blind and check.query == _STATES_OF_VMS.wmi_class:
                 yield replace(check, stops_following=True)
             else:
                 yield check
 
 
-def _inventory_checks(cluster: str, asked: SingleRound, inventory: bytes, seconds: float) -> Iterator[ConnectionCheck]:
+def _inventory_checks(
+    cluster: str, queries: SingleRound, inventory: bytes, seconds: float
+) -> Iterator[ConnectionCheck]:
     names = known_names(collected_sections(inventory))
     root = inventory_root(inventory)
     yield from collector_checks(cluster, root, seconds)
-    yield from reading_comparisons(cluster, asked.reading(names), root)
+    yield from reading_comparisons(cluster, queries.reading(names), root)
     for node in collected_nodes(root):
-        if node.name in asked.nodes:
-            states, loads = asked.answers[node.name, Part.STATES], asked.answers[node.name, Part.LOADS]
+        if node.name in queries.nodes:
+            states = queries.answers[node.name, Part.STATES]
+            loads = queries.answers[node.name, Part.LOADS]
             yield from counter_comparisons(node, states.rows, loads.rows, names)
 
 

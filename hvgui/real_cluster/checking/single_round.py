@@ -29,10 +29,11 @@ class SingleRound:
 
     def __init__(self, cluster: str, start_script: StartScript, clock_seconds: Callable[[], float]) -> None:
         self.answers: dict[tuple[str, Part], Answer] = {}
-        self._cluster, self._clock_seconds = cluster, clock_seconds
+        self._cluster = cluster
+        self._clock_seconds = clock_seconds
         self._output: queue.SimpleQueue[bytes | int] = queue.SimpleQueue()
         self._other_output = b""
-        self._open: dict[int, tuple[str, Part]] = {}
+        self._pending: dict[int, tuple[str, Part]] = {}
         self._questions = ScriptQuestions()
         self._assembler = Assembler(self._questions)
         self._script = start_script(self._output.put)
@@ -56,40 +57,40 @@ class SingleRound:
         """Ask computers for parts, side by side, and wait for the answers."""
         for computer, part in questions:
             if question := self._questions.ask(computer, part, _MOMENT_MS, at_once=True):
-                self._open[question.ask] = (computer, part)
+                self._pending[question.ask] = (computer, part)
                 self._addresses.send(question)
         heard_seconds = self._clock_seconds()
-        while self._open:
-            computer, _ = next(iter(self._open.values()))
-            on_progress(f"Waiting for {computer}", len(self.answers) / (len(self.answers) + len(self._open)))
+        while self._pending:
+            computer, _ = next(iter(self._pending.values()))
+            on_progress(f"Waiting for {computer}", len(self.answers) / (len(self.answers) + len(self._pending)))
             try:
-                self._take_output(self._output.get(timeout=_POLL_SECONDS))
+                self._on_output(self._output.get(timeout=_POLL_SECONDS))
                 heard_seconds = self._clock_seconds()
             except queue.Empty:
                 if self._clock_seconds() - heard_seconds > HANG_MS / 1000:
                     break
-        for ask in list(self._open):
+        for ask in list(self._pending):
             self._fail(ask, QueryFailure(category="OperationTimeout"))
 
-    def _take_output(self, output: bytes | int) -> None:
+    def _on_output(self, output: bytes | int) -> None:
         if isinstance(output, int):
             raise script_error(self._cluster, output, console_text(self._other_output), "without an answer.")
         line = decoded(output)
         if not isinstance(line, BadLine):
-            self._take_answer(line)
-        elif line.ask is not None and line.ask in self._open:
+            self._on_answer(line)
+        elif line.ask is not None and line.ask in self._pending:
             self._fail(line.ask, QueryFailure(message=f"PowerShell's answer {line.fault}"))
         else:
             self._other_output = (self._other_output + output)[:_KEPT_OUTPUT_BYTES]
 
     def _fail(self, ask: int, failure: QueryFailure) -> None:
-        _, part = self._open[ask]
+        _, part = self._pending[ask]
         names = (name for name, query in WATCH_QUERIES.items() if query.part is part)
-        self._take_answer(Answer(ask, failures=dict.fromkeys(names, failure)))
+        self._on_answer(Answer(ask, failures=dict.fromkeys(names, failure)))
 
-    def _take_answer(self, answer: Answer) -> None:
-        if answer.ask not in self._open or self._addresses.asks_again(answer):
+    def _on_answer(self, answer: Answer) -> None:
+        if answer.ask not in self._pending or self._addresses.asks_again(answer):
             return
-        self.answers[self._open.pop(answer.ask)] = answer
+        self.answers[self._pending.pop(answer.ask)] = answer
         if heard := self._questions.take(answer, _MOMENT_MS):
             self._assembler.take(heard)
