@@ -59,7 +59,9 @@ class WindowClock:
 def with_first_day(record: ClusterRecord, day: date) -> ClusterRecord:
     """Return the cluster for a clock that begins on another day. Measured weeks of load stay on their weekdays."""
     days = (date.fromisoformat(record.first_day) - day).days if record.first_day else 0
-    vms = tuple(_with_later_loads(vm, days) for vm in record.vms) if days % 7 else record.vms
+    vms = record.vms
+    if days % 7:
+        vms = tuple(_with_later_loads(vm, days) for vm in vms)
     return replace(record, first_day=day.isoformat(), vms=vms)
 
 

@@ -18,7 +18,8 @@ from hvgui.exchange.recording.readings import (
     VolumeReading,
 )
 
-_SAME_ISOLATION_MS, _SAME_QUARANTINE_MS = 240_000, 7_200_000
+_SAME_ISOLATION_MS = 240_000
+_SAME_QUARANTINE_MS = 7_200_000
 """Their default lengths. After a longer time without readings, it's probably another one."""
 
 
@@ -30,15 +31,15 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
     reading = _with_timers(reading, before)
     if before is None:
         return reading
-    reading = replace(reading, volumes=_volumes(reading, before))
-    is_whole = reading.cluster_answers and all(node.silence is None for node in reading.nodes)
-    if is_whole and all(vm.state is not None for vm in reading.vms):
+    reading = replace(reading, volumes=_completed_volumes(reading, before))
+    have_all_answered = reading.cluster_answers and all(node.silence is None for node in reading.nodes)
+    if have_all_answered and all(vm.state is not None for vm in reading.vms):
         return reading
-    nodes = _nodes(reading, before)
+    nodes = _completed_nodes(reading, before)
     answering = {node.name for node in nodes if node.silence is None and reading.cluster_answers}
     known = {vm.id: vm for vm in before.vms}
     silent = {node.name for node in nodes if node.silence is not None}
-    vms = [_vm(vm, known.pop(vm.id, None), is_silent=vm.node in silent) for vm in reading.vms]
+    vms = [_completed_vm(vm, known.pop(vm.id, None), is_silent=vm.node in silent) for vm in reading.vms]
     vms += [replace(vm, is_last_known=True) for vm in known.values() if vm.node not in answering]
     loads = MeasuredLoads.unknown(len(nodes), len(vms))
     for name in MeasuredLoads.__struct_fields__:
@@ -48,12 +49,10 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
     for row in np.flatnonzero(np.isnan(loads.vm_assigned_bytes)).tolist():
         if vms[row].id in rows_before:
             loads.vm_assigned_bytes[row] = before.loads.vm_assigned_bytes[rows_before[vms[row].id]]
+    reading = replace(reading, nodes=nodes, vms=tuple(vms), loads=loads)
     if reading.cluster_answers:
-        return replace(reading, nodes=nodes, vms=tuple(vms), loads=loads)
-    volumes, witness_is_online = before.volumes, before.witness_is_online
-    return replace(
-        reading, nodes=nodes, vms=tuple(vms), loads=loads, volumes=volumes, witness_is_online=witness_is_online
-    )
+        return reading
+    return replace(reading, volumes=before.volumes, witness_is_online=before.witness_is_online)
 
 
 def without_answers(time_ms: int) -> LightReading:
@@ -64,7 +63,9 @@ def without_answers(time_ms: int) -> LightReading:
 def state_text(reading: LightReading, subject: NodeReading | VmReading) -> str:
     """Return the state of a node or VM in a completed reading, or `unknown` if it's only the last known one."""
     is_stale = subject.is_last_known if isinstance(subject, VmReading) else not reading.cluster_answers
-    return "unknown" if is_stale or subject.state is None else str(subject.state.value)
+    if is_stale or subject.state is None:
+        return "unknown"
+    return str(subject.state.value)
 
 
 def is_up(node: NodeReading) -> bool:
@@ -73,7 +74,7 @@ def is_up(node: NodeReading) -> bool:
 
 
 def _with_timers(reading: LightReading, before: LightReading | None) -> LightReading:
-    """The cluster doesn't say since when a node is isolated or quarantined, so the first reading of that counts."""
+    """Note since when each node is isolated or quarantined. The cluster doesn't say, so the first reading counts."""
     before = before or reading
     known = {node.name: node for node in before.nodes}
 
@@ -93,7 +94,7 @@ def _with_timers(reading: LightReading, before: LightReading | None) -> LightRea
     return replace(reading, nodes=tuple(map(timed, reading.nodes)))
 
 
-def _volumes(reading: LightReading, before: LightReading) -> tuple[VolumeReading, ...]:
+def _completed_volumes(reading: LightReading, before: LightReading) -> tuple[VolumeReading, ...]:
     known = {volume.name: volume for volume in before.volumes}
     volumes = []
     for volume in reading.volumes or map(VolumeReading, known):
@@ -105,23 +106,27 @@ def _volumes(reading: LightReading, before: LightReading) -> tuple[VolumeReading
     return tuple(volumes)
 
 
-def _nodes(reading: LightReading, before: LightReading) -> tuple[NodeReading, ...]:
+def _completed_nodes(reading: LightReading, before: LightReading) -> tuple[NodeReading, ...]:
     known = {node.name: node for node in before.nodes}
     listed = {node.name for node in reading.nodes}
-    unlisted = [NodeReading(name, silence=Silence.NO_ANSWER) for name in known if name not in listed]
+    current = list(reading.nodes)
+    if not reading.cluster_answers:
+        current += [NodeReading(name, silence=Silence.NO_ANSWER) for name in known if name not in listed]
     nodes = []
-    for node in reading.nodes if reading.cluster_answers else (*reading.nodes, *unlisted):
+    for node in current:
         last = known.get(node.name)
         if last is None:
             nodes.append(node)
             continue
-        answered_ms = before.time_ms if last.silence is None else last.answered_ms or before.time_ms
+        answered_ms = None
+        if node.silence is not None:
+            answered_ms = before.time_ms if last.silence is None else (last.answered_ms or before.time_ms)
         stated = node if reading.cluster_answers else replace(last, silence=node.silence)
-        nodes.append(replace(stated, answered_ms=None if node.silence is None else answered_ms))
+        nodes.append(replace(stated, answered_ms=answered_ms))
     return tuple(nodes)
 
 
-def _vm(vm: VmReading, last: VmReading | None, *, is_silent: bool) -> VmReading:
+def _completed_vm(vm: VmReading, last: VmReading | None, *, is_silent: bool) -> VmReading:
     if last is None:
         return vm
     if vm.state is None:

@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.inventory.comparing.changes import InventoryChange, changes_in_facts
 from hvgui.exchange.recording.happenings import Change, SeenChange
 
-_TOLD_BY_LIGHT_READINGS = ("node", "vm state", "node state", "volume state", "used")
+_FACTS_OF_LIGHT_READINGS = ("node", "vm state", "node state", "volume state", "used")
 
 
 class ConfigurationWatch:
@@ -29,7 +29,8 @@ class ConfigurationWatch:
         """Note the cluster of a full reading, and return what has changed."""
         if not record.readings.by_date or record.gaps.is_partial:
             return []
-        before, facts = self._facts, record.readings.by_date[-1].details().facts
+        before = self._facts
+        facts = record.readings.by_date[-1].details().facts
         seen = list(self._disk_changes(record, facts, time_ms))
         self._facts = _with_earlier_facts(facts, before or ClusterFacts())
         if before is None:
@@ -39,16 +40,17 @@ class ConfigurationWatch:
         guids = {vm.name: vm.guid.lower() for vm in record.vms if name_counts[vm.name] == 1}
         for change in changes_in_facts(before, facts):
             is_vm_added_or_removed = change.what == "VM" and not change.fact
-            is_of_told_disk = change.fact in ("disks", "stored on") and change.name in with_other_disks
-            if not (is_vm_added_or_removed or is_of_told_disk or change.fact in _TOLD_BY_LIGHT_READINGS):
+            is_of_reported_disk = change.fact in ("disks", "stored on") and change.name in with_other_disks
+            if not (is_vm_added_or_removed or is_of_reported_disk or change.fact in _FACTS_OF_LIGHT_READINGS):
                 seen.append(_seen_change(change, guids, time_ms))
         return seen
 
     def _disk_changes(self, record: ClusterRecord, facts: ClusterFacts, time_ms: int) -> Iterator[SeenChange]:
-        """The facts only count disks, and an event should name them."""
-        reported = {each.key for each in facts.objects if each.what == "VM" and "name" in each.facts}
+        """Yield the disks that were added or removed. The facts only count disks, and an event should name them."""
+        reported = {entry.key for entry in facts.objects if entry.what == "VM" and "name" in entry.facts}
         unread = {vm for gap in record.gaps.gaps if gap.topic is Topic.VM_DISKS for vm in gap.vms}
-        before, self._disks = self._disks, {}
+        before = self._disks
+        self._disks = {}
         for vm in record.vms:
             guid = vm.guid.lower()
             if guid in reported and vm.id not in unread:
@@ -60,8 +62,8 @@ class ConfigurationWatch:
 
 
 def _with_earlier_facts(facts: ClusterFacts, before: ClusterFacts) -> ClusterFacts:
-    earlier = {(each.what, each.key): each.facts for each in before.objects}
-    objects = (replace(each, facts=earlier.get((each.what, each.key), {}) | each.facts) for each in facts.objects)
+    earlier = {(entry.what, entry.key): entry.facts for entry in before.objects}
+    objects = (replace(entry, facts=earlier.get((entry.what, entry.key), {}) | entry.facts) for entry in facts.objects)
     return replace(facts, objects=tuple(objects))
 
 
@@ -86,6 +88,6 @@ def _disk_sentences(vm: VirtualMachine, before: tuple[VirtualDisk, ...]) -> Iter
 
 
 def _is_same_disk(disk: VirtualDisk, other: VirtualDisk) -> bool:
-    """A checkpoint puts a file with another name in a disk's place."""
+    """Compare disks by slot and name. The name may differ if a checkpoint has put another file in the disk's place."""
     has_checkpoint = DiskKind.DIFFERENCING in (disk.kind, other.kind)
     return disk.slot == other.slot and (has_checkpoint or disk.name.casefold() == other.name.casefold())

@@ -13,7 +13,7 @@ import msgspec
 from hvgui.exchange.recording.happenings import CopiedPass, FixedForecast, JobOutcome, JobPoint
 
 
-class _Seen(msgspec.Struct, frozen=True):
+class _CounterReading(msgspec.Struct, frozen=True):
     """The counters at one moment, in seconds since the job's start."""
 
     seconds: float
@@ -29,9 +29,9 @@ class _SeenPass(msgspec.Struct, frozen=True):
     read_before_bytes: int
     """What the earlier passes have read. If one of them wasn't seen, this one is taken to begin when it was."""
     is_exact: bool
-    readings: tuple[_Seen, ...]
+    readings: tuple[_CounterReading, ...]
 
-    def left_bytes(self, seen: _Seen) -> int:
+    def left_bytes(self, seen: _CounterReading) -> int:
         return min(self.memory_bytes, max(0, self.read_before_bytes + self.memory_bytes - seen.read_bytes))
 
 
@@ -41,37 +41,42 @@ def _seen_passes(points: Sequence[JobPoint]) -> list[_SeenPass]:
     passes: list[_SeenPass] = []
     for number, group in groupby(copying, key=lambda pair: pair[1].pass_number):
         pairs = list(group)
-        readings = tuple(_Seen(ms / 1000, counters.read_bytes, counters.sent_bytes) for ms, counters in pairs)
+        readings = tuple(_CounterReading(ms / 1000, counters.read_bytes, counters.sent_bytes) for ms, counters in pairs)
         is_exact = number == len(passes) + 1 and all(earlier.is_exact for earlier in passes)
-        before = sum(earlier.memory_bytes for earlier in passes) if is_exact else readings[0].read_bytes
-        passes.append(_SeenPass(number, pairs[-1][1].pass_memory_bytes, before, is_exact, readings))
+        read_before_bytes = readings[0].read_bytes
+        if is_exact:
+            read_before_bytes = sum(earlier.memory_bytes for earlier in passes)
+        passes.append(_SeenPass(number, pairs[-1][1].pass_memory_bytes, read_before_bytes, is_exact, readings))
     return passes
 
 
-def _reaching(first: _Seen, second: _Seen, read_bytes: int) -> _Seen | None:
+def _interpolated(first: _CounterReading, second: _CounterReading, read_bytes: int) -> _CounterReading | None:
     """Return the counters when so much was read, on the line through two readings."""
     if second.read_bytes <= first.read_bytes:
         return None
     share = (read_bytes - first.read_bytes) / (second.read_bytes - first.read_bytes)
     sent_bytes = first.sent_bytes + round(share * (second.sent_bytes - first.sent_bytes))
-    return _Seen(first.seconds + share * (second.seconds - first.seconds), read_bytes, sent_bytes)
+    return _CounterReading(first.seconds + share * (second.seconds - first.seconds), read_bytes, sent_bytes)
 
 
-def _boundaries(points: Sequence[JobPoint], passes: Sequence[_SeenPass], end_seconds: float | None) -> Iterator[_Seen]:
+def _boundaries(
+    points: Sequence[JobPoint], passes: Sequence[_SeenPass], end_seconds: float | None
+) -> Iterator[_CounterReading]:
     """Yield the start of the first pass, and the end of each pass, as far as they can be told."""
     if not passes or not passes[0].is_exact:
         return
     everything = [seen for copied in passes for seen in copied.readings]
-    start = _reaching(everything[0], everything[1], 0) if len(everything) > 1 else None
+    start = _interpolated(everything[0], everything[1], 0) if len(everything) > 1 else None
     if start is None:
         return
     setting_up = (point for point in points if point.counters is not None and point.counters.pass_number == 0)
-    start = _Seen(max(start.seconds, 0.0, *(point.elapsed_ms / 1000 for point in setting_up)), 0, 0)
+    start = _CounterReading(max(start.seconds, 0.0, *(point.elapsed_ms / 1000 for point in setting_up)), 0, 0)
     yield start
     for copied, following in zip(passes, [*passes[1:], None], strict=True):
-        last, whole_bytes = copied.readings[-1], copied.read_before_bytes + copied.memory_bytes
+        last = copied.readings[-1]
+        read_at_end_bytes = copied.read_before_bytes + copied.memory_bytes
         latest_seconds = end_seconds if following is None else following.readings[0].seconds
-        end = _reaching((start, *copied.readings)[-2], last, whole_bytes)
+        end = _interpolated((start, *copied.readings)[-2], last, read_at_end_bytes)
         if not copied.is_exact or latest_seconds is None or end is None:
             return
         start = msgspec.structs.replace(end, seconds=max(last.seconds, min(end.seconds, latest_seconds)))
@@ -86,12 +91,15 @@ def measured_passes(
     ends = list(_boundaries(points, passes, copied_seconds))
     measured = []
     for place, seen in enumerate(passes):
-        seconds, sent_bytes = 0.0, 0
+        seconds = 0.0
+        sent_bytes = 0
         if place + 1 < len(ends):
             start, end = ends[place : place + 2]
-            seconds, sent_bytes = round(end.seconds - start.seconds, 3), max(0, end.sent_bytes - start.sent_bytes)
+            seconds = round(end.seconds - start.seconds, 3)
+            sent_bytes = max(0, end.sent_bytes - start.sent_bytes)
         measured.append(CopiedPass(seen.memory_bytes, seconds, sent_bytes, seen.number))
-    return round(ends[0].seconds, 3) if ends else None, tuple(measured)
+    setup_seconds = round(ends[0].seconds, 3) if ends else None
+    return setup_seconds, tuple(measured)
 
 
 def memory_left(points: Sequence[JobPoint]) -> list[tuple[float, int]]:
@@ -104,23 +112,28 @@ def expected_seconds(job: JobOutcome) -> float | None:
 
     None: it has no forecast, or has outlasted it without counters. Hyper-V's percentage says nothing about the time.
     """
-    forecast, passes = job.forecast, _seen_passes(job.points)
+    forecast = job.forecast
+    passes = _seen_passes(job.points)
     if forecast is None:
         return None
     if not passes or not forecast.passes:
         return forecast.seconds if job.seconds < forecast.high_seconds else None
-    now, first = passes[-1], forecast.passes[0]
-    last, place = now.readings[-1], min(now.number, len(forecast.passes)) - 1
-    like = forecast.passes[place]
-    passes_left = now.left_bytes(last) * like.seconds / max(1, like.memory_bytes)
+    now = passes[-1]
+    first = forecast.passes[0]
+    last = now.readings[-1]
+    place = min(now.number, len(forecast.passes)) - 1
+    forecast_pass = forecast.passes[place]
+    passes_left_seconds = now.left_bytes(last) * forecast_pass.seconds / max(1, forecast_pass.memory_bytes)
     later = sum(copied.seconds for copied in forecast.passes[place + 1 :])
-    passes_left += later * now.memory_bytes / max(1, like.memory_bytes)
+    passes_left_seconds += later * now.memory_bytes / max(1, forecast_pass.memory_bytes)
     slowness = 1.0
     if job.setup_seconds is not None and first.seconds > 0.0:
-        begun, seen = passes[0], passes[0].readings[-1]
+        begun = passes[0]
+        seen = begun.readings[-1]
         due_seconds = first.seconds * (begun.memory_bytes - begun.left_bytes(seen)) / max(1, first.memory_bytes)
-        slowness = (seen.seconds - job.setup_seconds) / due_seconds if due_seconds > 0.0 else 1.0
-    return last.seconds + slowness * passes_left + switch_seconds(forecast)
+        if due_seconds > 0.0:
+            slowness = (seen.seconds - job.setup_seconds) / due_seconds
+    return last.seconds + slowness * passes_left_seconds + switch_seconds(forecast)
 
 
 def switch_seconds(forecast: FixedForecast) -> float:

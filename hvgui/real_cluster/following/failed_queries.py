@@ -1,4 +1,4 @@
-"""Tells each failed query once, although it fails again in every reading."""
+"""Reports each failed query once, although it fails again in every reading."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from hvgui.real_cluster.following.completing import is_up
 
 
 class FailedQueryWatch:
-    """Remembers what has been told since hvgui connected."""
+    """Remembers which failures have been reported since hvgui connected."""
 
     def __init__(self) -> None:
-        self._told: set[tuple[str, str, int]] = set()
+        self._reported: set[tuple[str, str, int]] = set()
 
     def changes(self, reading: LightReading) -> Iterator[SeenChange]:
         """Yield the new failures. A node that is down, or a lost connection, has its own event."""
@@ -22,9 +22,9 @@ class FailedQueryWatch:
         down = {node.name for node in reading.nodes if not is_up(node)}
         for query in reading.unanswered:
             key = (query.node, query.wmi_class, query.error_number)
-            if query.node in down or key in self._told:
+            if query.node in down or key in self._reported:
                 continue
-            self._told.add(key)
+            self._reported.add(key)
             yield SeenChange(
                 reading.time_ms,
                 Change.QUERY_FAILED,

@@ -14,7 +14,7 @@ _MAX_EXCERPTS_OF_A_LOG = 200
 
 
 class FollowedLogs:
-    """Belongs to the session's thread. It begins with the excerpts that a recording already has."""
+    """The excerpts of each log, beginning with those that a recording has. It belongs to the session's thread."""
 
     def __init__(self, recorded: Iterable[LogExcerpt] = ()) -> None:
         self._known: dict[tuple[str, WindowsLog], list[LogExcerpt]] = {}
@@ -72,6 +72,6 @@ class FollowedLogs:
 
 
 def _continued(earlier: Iterable[LogExcerpt], excerpt: LogExcerpt) -> tuple[LogExcerpt, ...]:
-    """Each reading of an empty log covers no time, so only the last of them is kept."""
-    telling = [known for known in earlier if known.events or known.from_ms < known.until_ms]
-    return joined_excerpts((*telling, excerpt))
+    """Join an excerpt to earlier ones. A reading of an empty log covers no time, so only the last of those is kept."""
+    nonempty = [known for known in earlier if known.events or known.from_ms < known.until_ms]
+    return joined_excerpts((*nonempty, excerpt))

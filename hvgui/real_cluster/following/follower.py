@@ -75,7 +75,8 @@ class Follower:
     """Takes a full reading first, then any readings in the order of their time."""
 
     def __init__(self, clock: WindowClock, ids: StableIds, forecaster: Forecaster | None = None) -> None:
-        self.clock, self.ids = clock, ids
+        self.clock = clock
+        self.ids = ids
         self.narrator = Narrator(clock, ids)
         self._task_ids = count()
         self.work = JobWatch(self.next_task_id)
@@ -89,12 +90,12 @@ class Follower:
         self._changes = ChangeWatch()
         self._failed_queries = FailedQueryWatch()
         self._configuration_watch = ConfigurationWatch()
-        self._untold: list[SeenChange] = []
+        self._pending_changes: list[SeenChange] = []
         self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
         self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_KEPT_JOBS)
         self._read_times = ReadTimes()
         self._members_changed_ms = 0
-        self._asked_for: set[object] = set()
+        self._requested_gaps: set[object] = set()
 
     @property
     def read_fully_ms(self) -> int:
@@ -128,19 +129,22 @@ class Follower:
         """Use another configuration from the next light reading on. Its newest reading began at this moment."""
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
         self.configuration = _without_first_look(record)
-        self._untold += self._configuration_watch.changes(imported, time_ms)
+        self._pending_changes += self._configuration_watch.changes(imported, time_ms)
         self._read_times.note(extent, time_ms)
 
     def take_earlier(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
         """Note what a recording has from before the first light reading, and return its events and tasks."""
-        return self._told(
-            [(None if isinstance(each, SeenChange) else self.next_task_id(), each) for each in happenings]
-        )
+        with_ids: list[tuple[TaskId | None, Happening]] = []
+        for happening in happenings:
+            task = None if isinstance(happening, SeenChange) else self.next_task_id()
+            with_ids.append((task, happening))
+        return self._narrate(with_ids)
 
     def take_light(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
         """Return the cluster after a light reading. `later`: for a past one, what became of its work."""
         before = None if self.last is None else self.last.reading
-        known_before, self.known = self.known.states, merged(self.known, raw)
+        known_before = self.known.states
+        self.known = merged(self.known, raw)
         reading = self.known.states or raw
         begun = self.work.take(reading, before)
         if later:
@@ -149,12 +153,12 @@ class Follower:
             self._forecaster(self, begun)
         seen = self._seen_changes(known_before, reading)
         seen += self._failed_queries.changes(raw)
-        seen_events, _ = self._told([(None, change) for change in seen])
+        seen_events, _ = self._narrate([(None, change) for change in seen])
         moves = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
         beginnings = tuple(self.narrator.beginning(job) for job in moves)
-        over = self.work.ended(reading)
-        end_events, ended = self._told(over)
-        happenings = (*seen, *(outcome for _, outcome in over))
+        outcomes = self.work.ended(reading)
+        end_events, ended = self._narrate(outcomes)
+        happenings = (*seen, *(outcome for _, outcome in outcomes))
         record = self.present(reading)
         moving = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
         self.last = Update(
@@ -171,23 +175,25 @@ class Follower:
         return self.last
 
     def _seen_changes(self, before: LightReading | None, reading: LightReading) -> list[SeenChange]:
-        seen = [replace(change, time_ms=reading.time_ms) for change in self._untold]
-        self._untold.clear()
+        seen = [replace(change, time_ms=reading.time_ms) for change in self._pending_changes]
+        self._pending_changes.clear()
         if before is not None:
             busy = {job.last.vm for job in self.work.jobs.values() if job.last.kind not in _KEEP_STATE}
             seen += self._changes.changes(before, reading, busy)
         return seen
 
     def _measured_work(self) -> MeasuredWork:
-        told, work = self.narrator, self.work
-        drains = (MeasuredDrain(told.operation(drain.id, drain), drain.forecast) for drain in work.drains.values())
-        return MeasuredWork(
-            (*self._ended_jobs, *map(told.measured, work.jobs.values())), (*self._ended_drains, *drains)
-        )
+        drains = [
+            MeasuredDrain(self.narrator.operation(drain.id, drain), drain.forecast)
+            for drain in self.work.drains.values()
+        ]
+        jobs = [self.narrator.measured(job) for job in self.work.jobs.values()]
+        return MeasuredWork((*self._ended_jobs, *jobs), (*self._ended_drains, *drains))
 
-    def _told(
+    def _narrate(
         self, happenings: Sequence[tuple[TaskId | None, Happening]]
     ) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
+        """Note the work that has ended, and return an event for each happening and the ended tasks."""
         ended = []
         for task, happening in happenings:
             if isinstance(happening, SeenChange):
@@ -222,14 +228,15 @@ class Follower:
         return replace(record, operations=operations, tasks=tuple(tasks), vms=tuple(vms.values()))
 
     def _has_new_gap(self, record: ClusterRecord) -> bool:
-        """A gap that a full reading hasn't closed must not ask for one after the other."""
+        """Return whether a gap has appeared. One that a full reading didn't close mustn't request another one."""
         if record.gaps.is_partial:
             return False
         gaps = {gap for gap in record.gaps.gaps if gap.cause is GapCause.UNANSWERED and gap.topic in _READ_FULLY}
         if self.gets_new_vms:
             gaps = {gap for gap in gaps if gap.topic is not Topic.VM_DISKS}
-        asked, self._asked_for = self._asked_for, set(gaps)
-        return not gaps <= asked
+        requested = self._requested_gaps
+        self._requested_gaps = set(gaps)
+        return not gaps <= requested
 
 
 def _changes_configuration(happening: Happening) -> bool:
@@ -240,7 +247,10 @@ def _changes_configuration(happening: Happening) -> bool:
 
 
 def _without_first_look(record: ClusterRecord) -> ClusterRecord:
-    """A lab reports the findings of its import that it has lost. Here, the real cluster has lost them."""
+    """Drop what a lab keeps to report the findings that it has lost since its import.
+
+    Here, it's the real cluster that has lost them.
+    """
     by_date = tuple(
         replace(reading, packed=replace(reading.details(), health=None).packed()) for reading in record.readings.by_date
     )

@@ -61,7 +61,8 @@ class FixedForecasts:
         self, submit: Callable[[Callable[[], Forecasts]], Future[Forecasts]], is_stopped: Callable[[], bool] = bool
     ) -> None:
         """`submit` calculates now or on another thread. The result is the same, because its input is fixed."""
-        self._submit, self._is_stopped = submit, is_stopped
+        self._submit = submit
+        self._is_stopped = is_stopped
 
     def __call__(self, follower: Follower, begun: Sequence[FollowedJob | FollowedDrain]) -> None:
         """Begin the forecasts of new work."""
@@ -69,18 +70,23 @@ class FixedForecasts:
         if before is None or not before.reading.cluster_answers:
             return
         silent = {node.name for node in before.reading.nodes if node.silence is not None}
-        jobs = [job for job in begun if isinstance(job, FollowedJob) and _follows(job.last, before.reading, silent)]
-        if new := _moves(follower, [job.last for job in jobs]):
-            running = _moves(follower, [job for job in before.reading.jobs if not job.state.has_ended])
+        jobs = [
+            job
+            for job in begun
+            if isinstance(job, FollowedJob) and _begins_soon_after(job.last, before.reading, silent)
+        ]
+        if new := _announced_moves(follower, [job.last for job in jobs]):
+            running = _announced_moves(follower, [job for job in before.reading.jobs if not job.state.has_ended])
             drained = {follower.ids.node(drain.node) for drain in begun if isinstance(drain, FollowedDrain)}
-            waiting = _waiting(follower, before, drained, {move.source for move in new})
+            waiting = _waiting_vms(follower, before, drained, {move.source for move in new})
             coming = self._begin(partial(forecast_moves, before.record, new, running, waiting, self._pause))
             for job in jobs:
                 job.coming = coming
         second = follower.clock.in_ns(before.reading.time_ms) // NANOSECONDS
         for drain in begun:
-            is_recent = isinstance(drain, FollowedDrain) and drain.started_ms - before.reading.time_ms <= MAX_AGE_MS
-            if isinstance(drain, FollowedDrain) and is_recent and drain.node not in silent:
+            if not isinstance(drain, FollowedDrain) or drain.node in silent:
+                continue
+            if drain.started_ms - before.reading.time_ms <= MAX_AGE_MS:
                 drain.coming = self._begin(partial(_forecast_drain, before.record, second, drain.node, self._pause))
 
     def _begin(self, calculate: Callable[[], Forecasts]) -> Future[Forecasts]:
@@ -105,13 +111,13 @@ class _StoppedError(Exception):
     """The cluster is no longer followed."""
 
 
-def _follows(job: JobReading, before: LightReading, silent: set[str]) -> bool:
+def _begins_soon_after(job: JobReading, before: LightReading, silent: set[str]) -> bool:
     """Return whether a reading shows the cluster shortly before a job."""
     is_next = -_LATE_ANSWER_MS <= job.started_ms - before.time_ms <= MAX_AGE_MS
     return is_next and job.node not in silent and job.kind is TaskKind.LIVE_MIGRATION
 
 
-def _moves(follower: Follower, jobs: Sequence[JobReading]) -> list[AnnouncedMove]:
+def _announced_moves(follower: Follower, jobs: Sequence[JobReading]) -> list[AnnouncedMove]:
     ids = follower.ids
     return [
         AnnouncedMove(
@@ -122,12 +128,12 @@ def _moves(follower: Follower, jobs: Sequence[JobReading]) -> list[AnnouncedMove
     ]
 
 
-def _waiting(follower: Follower, before: Update, drained: set[NodeId], sources: set[NodeId]) -> list[VmId]:
+def _waiting_vms(follower: Follower, before: Update, drained: set[NodeId], sources: set[NodeId]) -> list[VmId]:
     """Return the VMs that will take the next free places on the links: those in a queue, and those of a drain."""
     drained = drained | {node.id for node in before.record.nodes if node.drain is DrainState.IN_PROGRESS}
     queued = {follower.ids.vm(vm.id) for vm in before.reading.vms if vm.is_queued}
-    there = (vm for vm in before.record.vms if vm.owner in sources and vm.is_running and vm.task is None)
-    return [vm.id for vm in there if vm.id in queued or (vm.owner in drained and vm.highly_available)]
+    candidates = (vm for vm in before.record.vms if vm.owner in sources and vm.is_running and vm.task is None)
+    return [vm.id for vm in candidates if vm.id in queued or (vm.owner in drained and vm.highly_available)]
 
 
 def forecast_moves(
@@ -149,24 +155,27 @@ def forecast_moves(
     vms = tuple(vm for vm in record.vms if vm.owner in nodes)
     small = replace(record, vms=vms, last_vm_id=-1, load_watch=record.load_watch.only_limits)
     small = _with_open_targets(small, {move.target for move in moves})
-    world, told = world_of_moment(small, moves[0].started_ns // NANOSECONDS), _Rates({move.source for move in new})
-    deadline, tasks = time.thread_time() + MAX_SECONDS_FOLLOWED, dict[TaskId, str]()
+    world = world_of_moment(small, moves[0].started_ns // NANOSECONDS)
+    recorder = _RateRecorder({move.source for move in new})
+    deadline = time.thread_time() + MAX_SECONDS_FOLLOWED
+    tasks = dict[TaskId, str]()
     for move in moves:
-        run.advance_to(world, max(world.now_ns, move.started_ns), told)
-        task = _request(world, move.vm, move.target, told)
+        run.advance_to(world, max(world.now_ns, move.started_ns), recorder)
+        task = _request(world, move.vm, move.target, recorder)
         if task is not None and move in new:
             tasks[task] = move.key
-    targets, moving = {move.source: move.target for move in new}, {move.vm for move in moves}
+    targets = {move.source: move.target for move in new}
+    moving = {move.vm for move in moves}
     for vm in [vm for vm in waiting if vm not in moving][: _MAX_WAITING * len(targets)]:
-        _request(world, vm, targets[owners[vm]], told)
+        _request(world, vm, targets[owners[vm]], recorder)
 
     def should_stop() -> bool:
         pause()
         return tasks.keys().isdisjoint(world.cluster.tasks) or time.thread_time() >= deadline
 
-    run.advance_to(world, world.now_ns + nanoseconds(HORIZON_SECONDS), told, should_stop)
-    fixed = ((tasks[task.id], _fixed(record, task, told)) for task in told.tasks if task.id in tasks)
-    return {key: made for key, made in fixed if made is not None}
+    run.advance_to(world, world.now_ns + nanoseconds(HORIZON_SECONDS), recorder, should_stop)
+    fixed = ((tasks[task.id], _forecast_of_task(record, task, recorder)) for task in recorder.tasks if task.id in tasks)
+    return {key: result for key, result in fixed if result is not None}
 
 
 def _with_open_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRecord:
@@ -185,17 +194,17 @@ def _with_open_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRe
 
 
 def _start(move: AnnouncedMove) -> int:
-    """Moves of the same millisecond keep the order of the reading, in which their source has set them up."""
+    """Return the sort key of a move. Those of the same millisecond keep the order in which they were set up."""
     return move.started_ns
 
 
-def _request(world: World, vm: VmId, target: NodeId, told: Recorder) -> TaskId | None:
-    task = run.apply(world, LiveMigrate(vm, target, queue=True, ignore_affinity_rules=True), told).task
-    run.advance_to(world, world.now_ns, told)
+def _request(world: World, vm: VmId, target: NodeId, recorder: Recorder) -> TaskId | None:
+    task = run.apply(world, LiveMigrate(vm, target, queue=True, ignore_affinity_rules=True), recorder).task
+    run.advance_to(world, world.now_ns, recorder)
     return task
 
 
-class _Rates(Recorder):
+class _RateRecorder(Recorder):
     """Records what some nodes send."""
 
     def __init__(self, nodes: set[NodeId]) -> None:
@@ -208,12 +217,16 @@ class _Rates(Recorder):
             rates.append((world.now_ns, float(column[node])))
 
 
-def _fixed(record: ClusterRecord, task: Task, told: _Rates) -> FixedForecast | None:
-    result, started_ns, ended_ns = task.result, task.started_ns, task.ended_ns
+def _forecast_of_task(record: ClusterRecord, task: Task, recorder: _RateRecorder) -> FixedForecast | None:
+    result = task.result
+    started_ns = task.started_ns
+    ended_ns = task.ended_ns
     if task.state is not TaskState.SUCCEEDED or result is None or started_ns is None or ended_ns is None:
         return None
     passes = result.memory_passes
-    rates = [(at_ns - started_ns, rate) for at_ns, rate in told.sent[task.source] if started_ns <= at_ns <= ended_ns]
+    rates = [
+        (at_ns - started_ns, rate) for at_ns, rate in recorder.sent[task.source] if started_ns <= at_ns <= ended_ns
+    ]
     return replace(
         _of_duration(record, in_seconds(ended_ns - started_ns)),
         blackout_seconds=round(result.blackout_seconds, 4),
@@ -228,37 +241,42 @@ def _fixed(record: ClusterRecord, task: Task, told: _Rates) -> FixedForecast | N
             for copied in passes
         ),
         paused_bytes=passes[-1].rest_bytes if passes else 0,
-        node_sent=_corners(rates),
+        node_sent=_simplified_line(rates),
     )
 
 
-def _corners(rates: Sequence[tuple[int, float]]) -> tuple[tuple[int, int], ...]:
+def _simplified_line(rates: Sequence[tuple[int, float]]) -> tuple[tuple[int, int], ...]:
     """Return a line without the points at which it hardly changes."""
-    tolerance, kept = _SAME_RATE_SHARE * max((rate for _, rate in rates), default=0.0), list(rates[:1])
+    tolerance = _SAME_RATE_SHARE * max((rate for _, rate in rates), default=0.0)
+    points = list(rates[:1])
     for point, following in zip(rates[1:], [*rates[2:], None], strict=False):
-        if following is None or max(abs(point[1] - kept[-1][1]), abs(following[1] - point[1])) > tolerance:
-            kept.append(point)
-    kept = [*kept[: -1 : 1 + len(kept) // _MAX_RATES], *kept[-1:]]
-    return tuple((at_ns // 1_000_000, round(rate)) for at_ns, rate in kept)
+        if following is None or max(abs(point[1] - points[-1][1]), abs(following[1] - point[1])) > tolerance:
+            points.append(point)
+    # Thin out a line that still has too many points, but keep its end.
+    points = [*points[: -1 : 1 + len(points) // _MAX_RATES], *points[-1:]]
+    return tuple((at_ns // 1_000_000, round(rate)) for at_ns, rate in points)
 
 
 def _forecast_drain(record: ClusterRecord, second: int, name: str, pause: Callable[[], None]) -> Forecasts:
     node = next((node.id for node in record.nodes if node.name.casefold() == name.casefold()), None)
     if node is None:
         return {}
-    made = forecast(world_of_moment(record, second), DrainNode(node), pause=pause)
-    if made.result not in ("succeeded", "failed") or not made.duration_seconds:
+    result = forecast(world_of_moment(record, second), DrainNode(node), pause=pause)
+    if result.result not in ("succeeded", "failed") or not result.duration_seconds:
         return {}
     # A VM that is off changes its owner without a job, so no reading would count it.
-    moved = (task for task in made.tasks if task.state is TaskState.SUCCEEDED and task.kind is not TaskKind.MOVE)
+    moved = (task for task in result.tasks if task.state is TaskState.SUCCEEDED and task.kind is not TaskKind.MOVE)
     ends_ms = sorted(((task.ended_ns or 0) - second * NANOSECONDS) // 1_000_000 for task in moved)
-    return {name: replace(_of_duration(record, made.duration_seconds.middle), move_ends_ms=tuple(ends_ms))}
+    return {name: replace(_of_duration(record, result.duration_seconds.middle), move_ends_ms=tuple(ends_ms))}
 
 
 def _of_duration(record: ClusterRecord, seconds: float) -> FixedForecast:
     past = record.past_migrations
-    error_seconds, seconds = max(MODEL_SHARE, past.within_share or 0.0) * seconds, round(seconds, 3)
-    low, high = round(max(0.0, seconds - error_seconds), 3), round(seconds + error_seconds, 3)
     if past.within_share is None:
+        seconds = round(seconds, 3)
         return FixedForecast(seconds, round(seconds / MIGRATION_FACTOR, 3), round(seconds * MIGRATION_FACTOR, 3))
+    error_seconds = max(MODEL_SHARE, past.within_share) * seconds
+    seconds = round(seconds, 3)
+    low = round(max(0.0, seconds - error_seconds), 3)
+    high = round(seconds + error_seconds, 3)
     return FixedForecast(seconds, low, high, calibrated_on=len(past.migrations))

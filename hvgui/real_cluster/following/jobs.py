@@ -22,8 +22,10 @@ LOG_WAIT_MS = 12_000
 """How long a live migration that has succeeded waits for the event log to tell its pause."""
 _FORECAST_WAIT_MS = 60_000
 """How long work that has ended waits for the calculation of its forecast."""
-_SAME_START_MS, _NO_END_MS = 2_000, 2**62
-_MAX_POINTS, _RECORDED_POINTS = 600, 40
+_SAME_START_MS = 2_000
+_NO_END_MS = 2**62
+_MAX_POINTS = 600
+_RECORDED_POINTS = 40
 _DRAIN_ENDS = {
     DrainState.COMPLETED: TaskState.SUCCEEDED,
     DrainState.FAILED: TaskState.FAILED,
@@ -61,12 +63,17 @@ class FollowedJob:
 
     def so_far(self) -> JobOutcome:
         """Return what is known of it, with all points."""
-        job, counters = self.last, self.counters
+        job = self.last
+        counters = self.counters
         has_ended = job.state.has_ended
         copied_seconds = job.elapsed_ms / 1000 - (self.blackout_seconds or 0.0)
         setup_seconds, passes = measured_passes(
             self.points, copied_seconds if job.state is TaskState.SUCCEEDED else None
         )
+        sent_bytes = 0
+        if counters:
+            _, last_counters = counters[-1]
+            sent_bytes = max(last_counters.sent_bytes, sum(copied.sent_bytes for copied in passes))
         return JobOutcome(
             job.started_ms + job.elapsed_ms if has_ended else self.seen_ms,
             job.kind,
@@ -79,7 +86,7 @@ class FollowedJob:
             error=job.error,
             memory_bytes=self.memory_bytes,
             passes=passes,
-            sent_bytes=max(counters[-1][1].sent_bytes, sum(each.sent_bytes for each in passes)) if counters else 0,
+            sent_bytes=sent_bytes,
             blackout_seconds=self.blackout_seconds,
             at_once=sum(self.at_once) / len(self.at_once) if self.at_once else 1.0,
             forecast=self.forecast,
@@ -94,10 +101,14 @@ class FollowedJob:
 
 def _thinned(points: list[JobPoint], stride: int) -> list[JobPoint]:
     """Return some of the points, and always the first and last of each pass."""
-    numbers = [-1, *(0 if point.counters is None else point.counters.pass_number for point in points), -1]
-    return [
-        point for place, point in enumerate(points) if place % stride == 0 or len(set(numbers[place : place + 3])) > 1
-    ]
+    numbers = [0 if point.counters is None else point.counters.pass_number for point in points]
+    padded = [-1, *numbers, -1]
+    thinned = []
+    for place, point in enumerate(points):
+        is_edge_of_pass = len(set(padded[place : place + 3])) > 1
+        if place % stride == 0 or is_edge_of_pass:
+            thinned.append(point)
+    return thinned
 
 
 @dataclass(eq=False)
@@ -130,7 +141,8 @@ class JobWatch:
     def running(self) -> list[JobOutcome | DrainOutcome]:
         """Return what is known of the work in progress, for `recall`."""
         drains = (
-            DrainOutcome(_NO_END_MS, each.node, each.started_ms, None, each.forecast) for each in self.drains.values()
+            DrainOutcome(_NO_END_MS, drain.node, drain.started_ms, None, drain.forecast)
+            for drain in self.drains.values()
         )
         return [*(job.so_far() for job in self.jobs.values()), *drains]
 
@@ -138,30 +150,32 @@ class JobWatch:
         """Give the work in progress at a past moment its forecast, and what had been measured of it by then."""
         jobs = {job.last.vm: job for job in self.jobs.values() if job.last.kind.is_migration}
         for known in later:
-            if (
-                isinstance(known, DrainOutcome)
-                and known.node in self.drains
-                and known.started_ms <= time_ms <= known.time_ms
-            ):
-                self.drains[known.node].started_ms, self.drains[known.node].forecast = known.started_ms, known.forecast
-            job = jobs.get(known.vm) if isinstance(known, JobOutcome) else None
-            if isinstance(known, JobOutcome) and job and abs(job.last.started_ms - known.started_ms) <= _SAME_START_MS:
-                earlier = (point for point in known.points if point.elapsed_ms < job.last.elapsed_ms)
-                job.points, job.memory_bytes = [*earlier, *job.points], known.memory_bytes
-                job.forecast = known.forecast
+            if isinstance(known, DrainOutcome):
+                drain = self.drains.get(known.node)
+                if drain is not None and known.started_ms <= time_ms <= known.time_ms:
+                    drain.started_ms = known.started_ms
+                    drain.forecast = known.forecast
+            elif isinstance(known, JobOutcome):
+                job = jobs.get(known.vm)
+                if job is not None and abs(job.last.started_ms - known.started_ms) <= _SAME_START_MS:
+                    earlier = (point for point in known.points if point.elapsed_ms < job.last.elapsed_ms)
+                    job.points = [*earlier, *job.points]
+                    job.memory_bytes = known.memory_bytes
+                    job.forecast = known.forecast
 
     def take(self, reading: LightReading, before: LightReading | None) -> list[FollowedJob | FollowedDrain]:
         """Note a completed reading, and return what has begun. Call `ended` next."""
         begun: list[FollowedJob | FollowedDrain] = []
-        earlier = {} if before is None or not before.cluster_answers else {node.name: node for node in before.nodes}
+        earlier: dict[str, NodeReading] = {}
+        if before is not None and before.cluster_answers:
+            earlier = {node.name: node for node in before.nodes}
         for node in reading.nodes:
             if node.name not in self.drains and _has_begun_drain(node, earlier.get(node.name)):
                 seen_ms = reading.time_ms if node.drain is DrainState.IN_PROGRESS else 0
                 self.drains[node.name] = FollowedDrain(self._next_id(), node.name, reading.time_ms, seen_ms)
                 begun.append(self.drains[node.name])
-        sent = dict(
-            zip((node.name for node in reading.nodes), reading.loads.node_sent_bytes_per_second.tolist(), strict=True)
-        )
+        node_names = [node.name for node in reading.nodes]
+        sent = dict(zip(node_names, reading.loads.node_sent_bytes_per_second.tolist(), strict=True))
         moving = Counter(job.node for job in reading.jobs if job.kind.is_migration and not job.state.has_ended)
         for job in reading.jobs:
             if job.key in self._reported or not job.vm:
@@ -170,9 +184,9 @@ class JobWatch:
                 if before is None and job.state.has_ended:
                     self._reported[job.key] = job.node
                     continue
-                self.jobs[job.key] = self._followed(job, reading, before)
+                self.jobs[job.key] = self._new_job(job, reading, before)
                 begun.append(self.jobs[job.key])
-            _note(self.jobs[job.key], job, reading.time_ms, moving[job.node], sent.get(job.node, nan))
+            _note_reading(self.jobs[job.key], job, reading.time_ms, moving[job.node], sent.get(job.node, nan))
             if job.kind.is_migration and job.node in self.drains:
                 _note_move(self.drains[job.node], job, before)
         for logged in reading.logged:
@@ -181,13 +195,16 @@ class JobWatch:
                 unexplained[0].blackout_seconds = logged.blackout_seconds
         return begun
 
-    def _followed(self, job: JobReading, reading: LightReading, before: LightReading | None) -> FollowedJob:
-        name, memory_bytes = "", 0
+    def _new_job(self, job: JobReading, reading: LightReading, before: LightReading | None) -> FollowedJob:
+        name = ""
+        memory_bytes = 0
         for known in (reading, before or reading):
             row = next((row for row, vm in enumerate(known.vms) if vm.id == job.vm), None)
             if row is not None:
                 assigned = float(known.loads.vm_assigned_bytes[row])
-                name, memory_bytes = known.vms[row].name or name, memory_bytes if isnan(assigned) else int(assigned)
+                name = known.vms[row].name or name
+                if not isnan(assigned):
+                    memory_bytes = int(assigned)
         return FollowedJob(self._next_id(), job, name, memory_bytes, reading.time_ms)
 
     def ended(self, reading: LightReading) -> list[tuple[TaskId, JobOutcome | DrainOutcome]]:
@@ -227,7 +244,7 @@ class JobWatch:
 
 
 def _has_begun_drain(node: NodeReading, before: NodeReading | None) -> bool:
-    """A short drain begins and ends between two readings."""
+    """Return whether a drain has begun. A short one begins and ends between two readings."""
     was_in_service = before is not None and before.state is NodeState.UP and before.drain is DrainState.NONE
     is_over = node.state is NodeState.PAUSED and node.drain in (DrainState.COMPLETED, DrainState.FAILED)
     return (node.drain is DrainState.IN_PROGRESS and is_up(node)) or (was_in_service and is_over)
@@ -242,12 +259,16 @@ def _note_move(drain: FollowedDrain, job: JobReading, before: LightReading | Non
 def _awaits_forecast(work: FollowedJob | FollowedDrain, key: str) -> bool:
     """Take the forecast if it's ready, and return whether it's still to come."""
     if work.coming is not None and work.coming.done():
-        work.forecast, work.coming = None if work.coming.cancelled() else work.coming.result().get(key), None
+        work.forecast = None if work.coming.cancelled() else work.coming.result().get(key)
+        work.coming = None
     return work.coming is not None
 
 
-def _note(followed: FollowedJob, job: JobReading, time_ms: int, at_once: int, sent_bytes_per_second: float) -> None:
-    followed.last, followed.seen_ms = job, time_ms
+def _note_reading(
+    followed: FollowedJob, job: JobReading, time_ms: int, at_once: int, sent_bytes_per_second: float
+) -> None:
+    followed.last = job
+    followed.seen_ms = time_ms
     if job.state.has_ended:
         followed.end_seen_ms = followed.end_seen_ms or time_ms
         return

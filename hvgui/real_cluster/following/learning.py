@@ -15,7 +15,7 @@ from hvgui.lab.importing.measured_copies import has_copied, with_measured_copies
 from hvgui.lab.importing.recorded import MAX_MEASURED_MIGRATIONS, has_migrated, with_measured_migrations
 from hvgui.real_cluster.following.follower import Follower
 
-_REST_MS_EACH = 300
+_COOLDOWN_MS_PER_MIGRATION = 300
 """A fit takes longer with each known migration, and one more changes it less. So fits become rarer."""
 
 
@@ -26,36 +26,43 @@ class Learning:
         self, follower: Follower, submit: Callable[[Callable[[], ClusterRecord]], Future[ClusterRecord]]
     ) -> None:
         """`submit` calculates now or on another thread."""
-        self._follower, self._submit = follower, submit
+        self._follower = follower
+        self._submit = submit
         self._imported = follower.configuration
         self._measured: deque[JobOutcome] = deque(maxlen=MAX_MEASURED_MIGRATIONS)
-        self._coming: Future[ClusterRecord] | None = None
-        self._has_news, self._due_ms = False, 0
+        self._future: Future[ClusterRecord] | None = None
+        self._has_news = False
+        self._due_ms = 0
 
     def after_full_reading(self) -> None:
         """Add what was measured to the new configuration, unless its import has found that in the recording."""
-        self._imported, self._coming, self._has_news = self._follower.configuration, None, False
+        self._imported = self._follower.configuration
+        self._future = None
+        self._has_news = False
         self._follower.configuration = _learned(self._imported, self._measured, self._follower.clock.history)
 
     def after_light_reading(self) -> None:
         """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
         last = self._follower.last
-        jobs = [each for each in (last.happenings if last else ()) if isinstance(each, JobOutcome)]
+        happenings = last.happenings if last else ()
+        jobs = [happening for happening in happenings if isinstance(happening, JobOutcome)]
         ended = [job for job in jobs if has_migrated(job) or has_copied(job)]
         self._measured.extend(ended)
         self._has_news |= bool(ended)
-        self._take_result()
-        if self._has_news and self._coming is None and last is not None and last.reading.time_ms >= self._due_ms:
-            self._due_ms = last.reading.time_ms + _REST_MS_EACH * len(last.record.past_migrations.migrations)
+        self._apply_result()
+        if self._has_news and self._future is None and last is not None and last.reading.time_ms >= self._due_ms:
+            known_count = len(last.record.past_migrations.migrations)
+            self._due_ms = last.reading.time_ms + _COOLDOWN_MS_PER_MIGRATION * known_count
             learn = partial(_learned, self._imported, tuple(self._measured), self._follower.clock.history)
-            self._coming, self._has_news = self._submit(learn), False
-            self._take_result()
+            self._future = self._submit(learn)
+            self._has_news = False
+            self._apply_result()
 
-    def _take_result(self) -> None:
-        if self._coming is not None and self._coming.done():
-            coming, self._coming = self._coming, None
-            if not coming.cancelled():
-                self._follower.configuration = coming.result()
+    def _apply_result(self) -> None:
+        if self._future is not None and self._future.done():
+            future, self._future = self._future, None
+            if not future.cancelled():
+                self._follower.configuration = future.result()
 
 
 def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:

@@ -20,7 +20,7 @@ from hvgui.real_cluster.following.clock import with_first_day
 
 def world_of_moment(record: ClusterRecord, at_second: int) -> World:
     """Return the simulation on which forecasts and Health run. It has the window's clock."""
-    return new_world(with_running_timers(_at_rest(record), at_second * NANOSECONDS), 1, at_second=at_second)
+    return new_world(with_running_timers(_without_work(record), at_second * NANOSECONDS), 1, at_second=at_second)
 
 
 def record_for_lab(
@@ -31,12 +31,14 @@ def record_for_lab(
     `local_ns` is the moment as clocks showed it, which gives the lab its date.
     """
     moment = record.calendar.moment(time_ns if local_ns is None else local_ns)
-    record = _at_rest(record if moment is None else with_first_day(record, moment.date()))
+    if moment is not None:
+        record = with_first_day(record, moment.date())
+    record = _without_work(record)
     record = with_ongoing_failure(with_running_timers(record, time_ns), fates or {})
     return with_health(without_silence_of(record, fates or ()))
 
 
-def _at_rest(record: ClusterRecord) -> ClusterRecord:
+def _without_work(record: ClusterRecord) -> ClusterRecord:
     nodes = (
         replace(node, drain=DrainState.NONE) if node.drain is DrainState.IN_PROGRESS else node for node in record.nodes
     )

@@ -82,12 +82,15 @@ class Narrator:
     """Gives events their serials. Moments and objects get the window's clock and IDs."""
 
     def __init__(self, clock: WindowClock, ids: StableIds) -> None:
-        self._clock, self._ids, self._serial = clock, ids, 0
+        self._clock = clock
+        self._ids = ids
+        self._serial = 0
 
     def event(self, happening: Happening, task: TaskId | None = None) -> Event:
-        """Return the event that tells of a happening."""
+        """Return the event for a happening."""
         self._serial += 1
-        time_ns, details = self._clock.in_ns(happening.time_ms), _OBSERVED
+        time_ns = self._clock.in_ns(happening.time_ms)
+        details = _OBSERVED
         if isinstance(happening, SeenChange):
             code, level, text = CHANGE_EVENTS[happening.change]
             subject = happening.vm_name or happening.node or happening.volume or "the cluster"
@@ -97,51 +100,61 @@ class Narrator:
             if happening.volume:
                 details = replace(_OBSERVED, volumes=(self._ids.volume(happening.volume),))
         else:
-            code, level, message = _end_code(happening), _LEVELS.get(happening.state, _INFO), _end_text(happening)
+            code = _end_code(happening)
+            level = _LEVELS.get(happening.state, _INFO)
+            message = _end_text(happening)
         guid = "" if isinstance(happening, DrainOutcome) else happening.vm
-        vm, node = self._ids.vm(guid) if guid else None, self._ids.node(happening.node) if happening.node else None
+        vm = self._ids.vm(guid) if guid else None
+        node = self._ids.node(happening.node) if happening.node else None
         return Event(self._serial, time_ns, level, code, message, vm, node, task, details)
 
     def beginning(self, job: FollowedJob) -> Event:
         """Return the event that a migration has begun."""
         self._serial += 1
-        task, title = self.task(job), _title(job.last.kind, job.vm_name, job.last.target)
-        code, message = f"{task.kind.value}-began", f"{title} has begun."
+        task = self.task(job)
+        title = _title(job.last.kind, job.vm_name, job.last.target)
+        code = f"{task.kind.value}-began"
+        message = f"{title} has begun."
         return Event(self._serial, task.asked_ns, _INFO, code, message, task.vm, task.source, task.id, _OBSERVED)
 
     def task(self, job: FollowedJob) -> Task:
         """Return the task of a job in progress."""
-        read, started_ns = job.last, self._clock.in_ns(job.last.started_ms)
-        phase, pass_number = _JOBS.get(read.kind, _OTHER_JOB)[1], 0
-        progress = "" if read.done_share is None else f"Hyper-V reports {format_percent(read.done_share)}. "
+        last = job.last
+        started_ns = self._clock.in_ns(job.last.started_ms)
+        phase = _JOBS.get(last.kind, _OTHER_JOB)[1]
+        pass_number = 0
+        progress = "" if last.done_share is None else f"Hyper-V reports {format_percent(last.done_share)}. "
         if job.end_seen_ms is not None:
-            phase, progress = Phase.ARP, "Done, and waiting for the event log to tell the pause. "
+            phase = Phase.ARP
+            progress = "Done, and waiting for the event log to tell the pause. "
         elif job.counters:
             counters = job.counters[-1][1]
             pass_number = counters.pass_number
             if pass_number > 0:
-                phase, progress = Phase.BLACKOUT if counters.is_blackout else Phase.COPYING, f"Pass {pass_number}. "
-        elif read.kind is TaskKind.LIVE_MIGRATION and read.done_share:
+                phase = Phase.BLACKOUT if counters.is_blackout else Phase.COPYING
+                progress = f"Pass {pass_number}. "
+        elif last.kind is TaskKind.LIVE_MIGRATION and last.done_share:
             phase = Phase.COPYING
-        is_moving = read.kind.is_migration and job.end_seen_ms is None
+        is_moving = last.kind.is_migration and job.end_seen_ms is None
         return Task(
             job.id,
-            read.kind,
-            self._ids.vm(read.vm),
-            self._ids.node(read.node),
-            self._ids.node(read.target or read.node),
+            last.kind,
+            self._ids.vm(last.vm),
+            self._ids.node(last.node),
+            self._ids.node(last.target or last.node),
             TaskState.RUNNING,
             phase,
             started_ns,
             started_ns,
-            reserved_bytes=job.memory_bytes if is_moving and read.target else 0,
+            reserved_bytes=job.memory_bytes if is_moving and last.target else 0,
             pass_number=pass_number,
-            message=f"{progress}Began at {self._clock.moment(read.started_ms):%H:%M:%S}.",
+            message=f"{progress}Began at {self._clock.moment(last.started_ms):%H:%M:%S}.",
         )
 
     def ended_task(self, task: TaskId, outcome: JobOutcome) -> Task:
         """Return the task of a job that is over. It only has a result if the event log has told the pause."""
-        started_ns, ended_ns = self._clock.in_ns(outcome.started_ms), self._clock.in_ns(outcome.time_ms)
+        started_ns = self._clock.in_ns(outcome.started_ms)
+        ended_ns = self._clock.in_ns(outcome.time_ms)
         result = None
         if outcome.state is TaskState.SUCCEEDED and outcome.blackout_seconds is not None:
             passes = _memory_passes(outcome, started_ns)
@@ -186,24 +199,34 @@ class Narrator:
         if isinstance(drain, FollowedDrain):
             forecast = "" if drain.forecast is None else f"Forecast: {format_seconds(drain.forecast.seconds)}."
             return replace(running, message=forecast)
-        state, ended_ns = drain.state or TaskState.UNKNOWN, self._clock.in_ns(drain.time_ms)
+        state = drain.state or TaskState.UNKNOWN
+        ended_ns = self._clock.in_ns(drain.time_ms)
         return replace(running, state=state, ended_ns=ended_ns, message=_end_text(drain))
 
     def progress(self, job: FollowedJob, time_ms: int) -> MigrationProgress:
-        """Return the progress of a migration. Windows' percentage says nothing about the time that is left, so that
-        comes from the forecast."""
-        task, so_far, counters = self.task(job), job.so_far(), job.counters
+        """Return the progress of a migration.
+
+        The time that is left comes from the forecast, because Windows' percentage says nothing about it.
+        """
+        task = self.task(job)
+        so_far = job.so_far()
+        counters = job.counters
         sent_bytes = rest_bytes = pass_bytes = 0
         bytes_per_second = 0.0
         if counters:
-            (before_ms, before), (now_ms, now) = counters[-2:][0], counters[-1]
-            sent_bytes, pass_bytes = now.sent_bytes, now.pass_memory_bytes
+            before_ms, before = counters[-2:][0]  # The only one, if there are no two.
+            now_ms, now = counters[-1]
+            sent_bytes = now.sent_bytes
+            pass_bytes = now.pass_memory_bytes
             left = memory_left(job.points)
-            rest_bytes = min(pass_bytes, left[-1][1]) if left and job.end_seen_ms is None else 0
+            if left and job.end_seen_ms is None:
+                rest_bytes = min(pass_bytes, left[-1][1])
             if now_ms > before_ms and job.end_seen_ms is None:
                 bytes_per_second = 1000 * max(0, now.sent_bytes - before.sent_bytes) / (now_ms - before_ms)
-        whole_seconds = expected_seconds(so_far) if job.end_seen_ms is None else None
-        seconds_left = None if whole_seconds is None else max(0.0, whole_seconds - (time_ms - so_far.started_ms) / 1000)
+        total_seconds = expected_seconds(so_far) if job.end_seen_ms is None else None
+        seconds_left = None
+        if total_seconds is not None:
+            seconds_left = max(0.0, total_seconds - (time_ms - so_far.started_ms) / 1000)
         return MigrationProgress(
             task.id,
             self._clock.in_ns(time_ms),
@@ -223,7 +246,8 @@ class Narrator:
 
 
 def _memory_passes(outcome: JobOutcome, started_ns: int) -> tuple[MemoryPass, ...]:
-    timed, passes = [], outcome.passes
+    timed = []
+    passes = outcome.passes
     started_ns += nanoseconds(outcome.setup_seconds or 0.0)
     for place, copied in enumerate(passes, start=1):
         ended_ns = started_ns + nanoseconds(copied.seconds)
@@ -253,10 +277,13 @@ def _end_code(outcome: JobOutcome | DrainOutcome) -> str:
 
 def _end_text(outcome: JobOutcome | DrainOutcome) -> str:
     if isinstance(outcome, JobOutcome):
-        title, error = _title(outcome.kind, outcome.vm_name, outcome.target), one_line(outcome.error)
+        title = _title(outcome.kind, outcome.vm_name, outcome.target)
+        error = one_line(outcome.error)
         pause_seconds = outcome.blackout_seconds
     else:
-        title, error, pause_seconds = f"Draining {outcome.node}", "", None
+        title = f"Draining {outcome.node}"
+        error = ""
+        pause_seconds = None
     if outcome.state is None:
         return f"{title} is over, but no reading has told how it ended."
     took = format_seconds(_seconds(outcome))
@@ -269,8 +296,9 @@ def _end_text(outcome: JobOutcome | DrainOutcome) -> str:
 
 
 def _result_text(outcome: JobOutcome, result: MigrationResult) -> str:
-    """A task's row has its title already, and needs the room for the forecast."""
-    took, pause = format_seconds(result.duration_seconds), format_seconds(result.blackout_seconds)
+    """Return a result without the job's title, which the task's row already has."""
+    took = format_seconds(result.duration_seconds)
+    pause = format_seconds(result.blackout_seconds)
     return f"Took {took}, blackout {pause}.{_forecast_text(outcome.forecast)}"
 
 

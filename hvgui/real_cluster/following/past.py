@@ -42,10 +42,12 @@ class Moment(msgspec.Struct, frozen=True, eq=False):
 
 
 class RecordedPast:
-    """Raises RecordingError if the recording can't be read."""
+    """The moments in a recording. Every method raises RecordingError if the recording can't be read."""
 
     def __init__(self, path: Path, clock: WindowClock, ids: StableIds) -> None:
-        self._path, self.clock, self.ids = path, clock, ids
+        self._path = path
+        self.clock = clock
+        self.ids = ids
         self._opened: Recording | None = None
         self._imported: tuple[int, ClusterRecord] | None = None
         """The last full reading that was needed. Moving along the timeline mostly stays within one."""
@@ -94,10 +96,11 @@ class RecordedPast:
         follower = Follower(self.clock, self.ids)
         follower.take_full(self._imported[1], full.time_ms)
         events, ended = follower.take_earlier(recording.happenings(0, reading.time_ms, newest=KEPT_EVENTS))
-        is_busy = any(not job.state.has_ended for job in reading.jobs) or any(
-            node.drain is DrainState.IN_PROGRESS for node in reading.nodes
-        )
-        later = recording.happenings(reading.time_ms, reading.time_ms + _LONGEST_WORK_MS) if is_busy else []
+        has_jobs = any(not job.state.has_ended for job in reading.jobs)
+        has_drains = any(node.drain is DrainState.IN_PROGRESS for node in reading.nodes)
+        later = []
+        if has_jobs or has_drains:
+            later = recording.happenings(reading.time_ms, reading.time_ms + _LONGEST_WORK_MS)
         update = follower.take_light(reading, (*running, *later))
         read_ns = self.clock.in_ns(reading.time_ms)
         opening = Opening(update.record, read_ns, events, recording.origin.cluster, ended)
@@ -105,8 +108,10 @@ class RecordedPast:
 
     def span(self, from_ns: int, to_ns: int) -> RecordedSpan:
         """Return the gaps and events between two moments."""
-        clock, narrator = self.clock, Narrator(self.clock, self.ids)
-        from_ms, to_ms = clock.in_ms(from_ns), clock.in_ms(to_ns)
+        clock = self.clock
+        narrator = Narrator(self.clock, self.ids)
+        from_ms = clock.in_ms(from_ns)
+        to_ms = clock.in_ms(to_ns)
         gaps = tuple((clock.in_ns(start), clock.in_ns(end)) for start, end in self.recording.gaps(from_ms, to_ms))
         return RecordedSpan(gaps, tuple(map(narrator.event, self.recording.happenings(from_ms, to_ms, _MAX_MARKS))))
 

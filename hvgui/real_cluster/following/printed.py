@@ -46,13 +46,15 @@ def event_lines(update: Update, follower: Follower, status: FollowingStatus) -> 
 
 def _line(clock: WindowClock, time_ms: int, status: FollowingStatus, sentence: str) -> str:
     cluster = f"{status.cluster} (simulated)" if status.is_practice else status.cluster
-    return f"{_local(clock, time_ms):%Y-%m-%d %H:%M:%S}  {cluster}  {sentence}"
+    return f"{_local_time(clock, time_ms):%Y-%m-%d %H:%M:%S}  {cluster}  {sentence}"
 
 
 def reading_for_programs(update: Update, follower: Follower, status: FollowingStatus) -> dict[str, object]:
     """Return the keys that `hvgui follow --help` lists."""
     reading = update.reading
-    names = {} if all(vm.name for vm in reading.vms) else {vm.guid.lower(): vm.name for vm in update.record.vms}
+    names = {}
+    if not all(vm.name for vm in reading.vms):
+        names = {vm.guid.lower(): vm.name for vm in update.record.vms}
     return {
         "time": _iso(follower.clock, reading.time_ms),
         "cluster": status.cluster,
@@ -96,13 +98,14 @@ def _tasks(update: Update, follower: Follower) -> Iterator[JobOutcome | DrainOut
 
 
 def _task(clock: WindowClock, outcome: JobOutcome | DrainOutcome) -> dict[str, object]:
-    job, forecast = outcome if isinstance(outcome, JobOutcome) else None, outcome.forecast
+    job = outcome if isinstance(outcome, JobOutcome) else None
+    forecast = outcome.forecast
     return {
         "kind": job.kind.value if job else "drain-node",
         "vm": job.vm if job else None,
-        "vm_name": job.vm_name or UNKNOWN if job else None,
+        "vm_name": (job.vm_name or UNKNOWN) if job else None,
         "node": outcome.node,
-        "target": job.target or None if job else None,
+        "target": (job.target or None) if job else None,
         "state": UNKNOWN if outcome.state is None else outcome.state.value,
         "started": _iso(clock, outcome.started_ms),
         "seconds": None if outcome.state is None else (outcome.time_ms - outcome.started_ms) / 1000,
@@ -116,10 +119,10 @@ def _rounded(seconds: float | None) -> float | None:
     return None if seconds is None else round(seconds, 3)
 
 
-def _local(clock: WindowClock, time_ms: int) -> datetime:
-    """A command prints this computer's time, like the logs beside it."""
+def _local_time(clock: WindowClock, time_ms: int) -> datetime:
+    """Return a moment in this computer's time, which a command prints like the logs beside it."""
     return datetime.fromtimestamp(clock.history.computer_ms(time_ms) / 1000, UTC).astimezone()
 
 
 def _iso(clock: WindowClock, time_ms: int) -> str:
-    return _local(clock, time_ms).isoformat(timespec="milliseconds")
+    return _local_time(clock, time_ms).isoformat(timespec="milliseconds")

@@ -18,7 +18,8 @@ def changes_between(old: ClusterRecord, new: ClusterRecord) -> Changes | None:
     records: list[Record] = []
     removed: dict[str, tuple[Any, ...]] = {}
     for name in ClusterRecord.__struct_fields__:
-        before, after = getattr(old, name), getattr(new, name)
+        before = getattr(old, name)
+        after = getattr(new, name)
         if before is after:
             continue
         if isinstance(after, tuple):

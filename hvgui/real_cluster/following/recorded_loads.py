@@ -31,7 +31,9 @@ def of_cluster(past: RecordedPast, record: ClusterRecord, from_ns: int, to_ns: i
     installed = _table(rows, nodes, {node.name: np.full(rows, node.memory_bytes, np.float32) for node in record.nodes})
     luns: dict[str, int] = {str(lun.id): lun.id for lun in record.luns}
     ids = {"node": nodes, "volume": volumes, "lun": luns}
-    more = {f"{kind}_{name}": _table(rows, ids[kind], {}) for kind, names in _NOT_RECORDED.items() for name in names}
+    more = {}
+    for kind, names in _NOT_RECORDED.items():
+        more |= {f"{kind}_{name}": _table(rows, ids[kind], {}) for name in names}
     more["volume_free_bytes"] = _table(rows, volumes, history.volume_free_bytes)
     more["total_iops"] = history.total_iops[:, np.newaxis]
     return FigureHistory(
@@ -51,7 +53,8 @@ def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
     """Return the loads of one VM."""
     guid = past.ids.guid_of(vm)
     history = past.recording.vm_load_history([guid], past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
-    cpu, iops = history.vm_cpu_share[guid].astype(np.float64), history.vm_iops[guid].astype(np.float64)
+    cpu = history.vm_cpu_share[guid].astype(np.float64)
+    iops = history.vm_iops[guid].astype(np.float64)
     unknown = np.full(len(cpu), np.nan)
     return VmFigures(
         _times_ns(past, history.time_ms),
@@ -69,7 +72,7 @@ def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
 
 def memory_on(past: RecordedPast, record: ClusterRecord, node: NodeId, from_ns: int, to_ns: int) -> MemoryByVm:
     """Return the memory that VMs had on a node, wherever they are now."""
-    name = next(each.name for each in record.nodes if each.id == node)
+    name = next(candidate.name for candidate in record.nodes if candidate.id == node)
     history = past.recording.node_memory_history(name, past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
     vms = {vm.guid.lower(): vm.id for vm in record.vms if vm.guid.lower() in history.vm_assigned_bytes}
     assigned = np.zeros((len(history.time_ms), len(vms)))

@@ -30,7 +30,7 @@ _Part = TypeVar("_Part", bound=msgspec.Struct)
 
 
 class RecordingClock:
-    """Belongs to the session's thread, but any thread may ask for the present."""
+    """Converts the moments of readings. It belongs to the session's thread, but any thread may ask for the present."""
 
     def __init__(self, source_ms: Callable[[], int], history: ClockHistory, first_ms: int, end_ms: int) -> None:
         """`first_ms` is when the source began to read. `end_ms` is the end of the recording so far, or 0."""
@@ -39,7 +39,8 @@ class RecordingClock:
         """Whether the clock has jumped since the last light reading, so that its age isn't certain."""
         self._source_ms = source_ms
         self._lock = threading.RLock()
-        self._remark, self._remark_until_ms = "", 0
+        self._remark = ""
+        self._remark_until_ms = 0
         self._unrecorded = [history.latest]
         ahead_ms = _ahead_after_pause(first_ms, end_ms, history.latest.ahead_ms)
         self._source_ahead_ms = self._source_ahead_before_ms = ahead_ms
@@ -84,7 +85,8 @@ class RecordingClock:
     def take_full(self, full: FullReading) -> FullReading:
         """Return a full reading on this clock, and note the cluster's offset."""
         with self._lock:
-            time_ms, latest = self._converted(full.time_ms), self.history.latest
+            time_ms = self._converted(full.time_ms)
+            latest = self.history.latest
             has_asked_nodes = full.extent is None or bool(full.extent.nodes)
             # One that began before the last change may still have the old offset.
             if has_asked_nodes and time_ms >= latest.time_ms:
@@ -103,10 +105,10 @@ class RecordingClock:
         return replace(
             reading,
             time_ms=time_ms,
-            nodes=_moved(reading.nodes, later_ms, time_ms),
-            vms=_moved(reading.vms, later_ms, time_ms),
-            jobs=_moved(reading.jobs, later_ms, time_ms),
-            logged=_moved(reading.logged, later_ms, time_ms),
+            nodes=_shifted(reading.nodes, later_ms, time_ms),
+            vms=_shifted(reading.vms, later_ms, time_ms),
+            jobs=_shifted(reading.jobs, later_ms, time_ms),
+            logged=_shifted(reading.logged, later_ms, time_ms),
         )
 
     def take_logs(self, reading: LogReading) -> LogReading:
@@ -123,7 +125,10 @@ class RecordingClock:
         return settings
 
     def _converted(self, source_ms: int) -> int:
-        """A reading can have been on its way during a jump, but it can't be from the future."""
+        """Return a moment of the source on this clock.
+
+        A reading can have been on its way during a jump, but it can't be from the future.
+        """
         now_ms = self.now_ms()
         moments_ms = [source_ms - self._source_ahead_ms]
         if self.has_just_jumped or not 0 <= now_ms + _TOLERANCE_MS - moments_ms[0] <= MAX_PAUSE_MS:
@@ -133,7 +138,8 @@ class RecordingClock:
 
     def _follow_daylight_saving(self, time_ms: int) -> None:
         """A cluster with this computer's offset changes it at the same moment, unless a full reading says otherwise."""
-        latest, before_minutes = self.history.latest, self._computer_offset_minutes
+        latest = self.history.latest
+        before_minutes = self._computer_offset_minutes
         self._computer_offset_minutes = computer_offset_minutes(time_ms + latest.ahead_ms)
         if latest.utc_offset_minutes == before_minutes:
             self._set(time_ms, self._computer_offset_minutes, latest.ahead_ms)
@@ -172,7 +178,7 @@ def _ahead_after_pause(computer_ms: int, end_ms: int, ahead_before_ms: int) -> i
     return computer_ms - end_ms - _UNKNOWN_PAUSE_MS
 
 
-def _moved(parts: tuple[_Part, ...], later_ms: int, latest_ms: int) -> tuple[_Part, ...]:
+def _shifted(parts: tuple[_Part, ...], later_ms: int, latest_ms: int) -> tuple[_Part, ...]:
     moved = []
     for part in parts:
         moments = {}

@@ -9,12 +9,13 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.metrics import Column, MeasuredDisks, MetricsSample, disk_key
-from hvgui.exchange.recording.readings import LightReading, LoadColumn
+from hvgui.exchange.recording.readings import DiskLoad, LightReading, LoadColumn
 
 
 def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) -> MetricsSample:
     """Return the sample of a completed reading, whose states `record` has."""
-    loads, latencies = reading.loads, reading.vm_latency_seconds
+    loads = reading.loads
+    latencies = reading.vm_latency_seconds
     nodes = _RowsById({node.name.casefold(): node.id for node in record.nodes}, [node.name for node in reading.nodes])
     vms = _RowsById({vm.guid.casefold(): vm.id for vm in record.vms}, [vm.id for vm in reading.vms])
     installed = nodes.unknown()
@@ -28,26 +29,20 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
     # The graphs keep hundreds of samples, which would each have their own copies of the keys.
     rates = {intern(disk_key(disk.path)): disk for disk in reading.disks}
     volume_count = max((volume.id for volume in record.volumes), default=-1) + 1
-    free, volume_rates, volume_iops = (np.full(volume_count, np.nan) for _ in range(3))
+    free = np.full(volume_count, np.nan)
     measured = {volume.name.casefold() for volume in reading.volumes if volume.free_bytes is not None}
     for volume in record.volumes:
         if reading.cluster_answers and volume.name.casefold() in measured:
             free[volume.id] = volume.size_bytes - volume.used_bytes
-    # A volume's traffic is that of its VMs' disks, as far as nodes have answered.
-    for volume in record.volumes if rates else ():
-        volume_rates[volume.id] = volume_iops[volume.id] = 0.0
-    folders = {disk_key(volume.path) + "-": volume.id for volume in record.volumes}
-    for key, disk in rates.items():
-        if (
-            volume_id := next((number for folder, number in folders.items() if key.startswith(folder)), None)
-        ) is not None:
-            volume_rates[volume_id] += disk.bytes_per_second
-            volume_iops[volume_id] += disk.iops
-    cpu, iops = vms.column(loads.vm_cpu_share), vms.column(loads.vm_iops)
+    volume_rates, volume_iops = _volume_traffic(record, rates, volume_count)
+    cpu = vms.column(loads.vm_cpu_share)
+    iops = vms.column(loads.vm_iops)
     lun_count = max((lun.id for lun in record.luns), default=-1) + 1
-    lun_rates, lun_iops = np.full(lun_count, np.nan), np.full(lun_count, np.nan)
+    lun_rates = np.full(lun_count, np.nan)
+    lun_iops = np.full(lun_count, np.nan)
     for volume in record.volumes:
-        lun_rates[volume.lun], lun_iops[volume.lun] = volume_rates[volume.id], volume_iops[volume.id]
+        lun_rates[volume.lun] = volume_rates[volume.id]
+        lun_iops[volume.lun] = volume_iops[volume.id]
     return MetricsSample(
         time_ns,
         node_cpu_share=nodes.column(loads.node_cpu_share),
@@ -83,6 +78,24 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
         ),
         vm_copy_bytes_per_second=vms.unknown(),
     )
+
+
+def _volume_traffic(record: ClusterRecord, disks: dict[str, DiskLoad], volume_count: int) -> tuple[Column, Column]:
+    """Return the bytes per second and the IOPS of each volume: those of its disks, as far as nodes have answered."""
+    bytes_per_second = np.full(volume_count, np.nan)
+    iops = np.full(volume_count, np.nan)
+    if not disks:
+        return bytes_per_second, iops
+    for volume in record.volumes:
+        bytes_per_second[volume.id] = iops[volume.id] = 0.0
+    folders = {disk_key(volume.path) + "-": volume.id for volume in record.volumes}
+    for key, disk in disks.items():
+        for folder, volume_id in folders.items():
+            if key.startswith(folder):
+                bytes_per_second[volume_id] += disk.bytes_per_second
+                iops[volume_id] += disk.iops
+                break
+    return bytes_per_second, iops
 
 
 class _RowsById:

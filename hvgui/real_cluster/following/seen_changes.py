@@ -44,7 +44,7 @@ class ChangeWatch:
         """Those that have ever listed their VMs. A VM that appears on another one may have been there all along."""
 
     def changes(self, before: LightReading, after: LightReading, busy: AbstractSet[str]) -> Iterator[SeenChange]:
-        """`busy`: the VMs whose jobs explain their moves, starts and stops."""
+        """Yield the changes between two readings. `busy`: the VMs whose jobs explain their moves, starts and stops."""
         time_ms = after.time_ms
         if before.cluster_answers != after.cluster_answers:
             yield SeenChange(time_ms, Change.CONNECTION_BACK if after.cluster_answers else Change.CONNECTION_LOST)
@@ -74,10 +74,10 @@ class ChangeWatch:
     ) -> Iterator[tuple[VmReading, Change]]:
         known = {vm.id: vm for vm in before.vms}
         nodes_before = {node.name: node for node in before.nodes}
-        has_lost = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
+        lost_nodes = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
         if after.time_ms - before.time_ms > LONGEST_PAUSE_MS or not before.cluster_answers:
             # There was time to drain such a node, so its VMs needn't have failed.
-            has_lost -= {node.name for node in before.nodes if is_up(node)}
+            lost_nodes -= {node.name for node in before.nodes if is_up(node)}
         for vm in after.vms:
             last = known.pop(vm.id, None)
             if last is None:
@@ -86,7 +86,7 @@ class ChangeWatch:
                 continue
             has_moved = vm.node != last.node and vm.id not in busy
             # The cluster can restart a VM elsewhere before a reading sees it fail.
-            has_failed_unseen = has_moved and last.node in has_lost and last.state is VmState.RUNNING
+            has_failed_unseen = has_moved and last.node in lost_nodes and last.state is VmState.RUNNING
             has_failed_unseen = has_failed_unseen and not has_left_in_time(last, vm, nodes_before.get(last.node))
             if has_failed_unseen and vm.state in (VmState.STARTING, VmState.RUNNING):
                 self._failed.add(vm.id)
@@ -111,7 +111,9 @@ class ChangeWatch:
         if change is not None and vm.id in self._failed:
             self._failed.remove(vm.id)
             return Change.VM_FAILED_OVER if change is Change.VM_STARTED else change
-        return None if is_busy and change is not Change.VM_PAUSED_CRITICAL else change
+        if is_busy and change is not Change.VM_PAUSED_CRITICAL:
+            return None
+        return change
 
 
 def _volume_changes(before: LightReading, after: LightReading) -> Iterator[SeenChange]:
@@ -125,7 +127,8 @@ def _volume_changes(before: LightReading, after: LightReading) -> Iterator[SeenC
 
 
 def _node_changes(before: NodeReading, after: NodeReading, *, is_connected: bool) -> Iterator[Change]:
-    if is_connected and (before.silence is None) != (after.silence is None) and is_up(after) and is_up(before):
+    stays_up = is_up(before) and is_up(after)
+    if is_connected and stays_up and (before.silence is None) != (after.silence is None):
         yield Change.NODE_ANSWERS if after.silence is None else Change.NODE_SILENT
     if before.state is None or after.state is None:
         return

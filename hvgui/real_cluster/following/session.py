@@ -106,7 +106,8 @@ class FollowedSession(ClusterSession):
         """Without a source, the recording is only shown. Connecting fails if a `recording` that is given as a path
         can't be written. `listener` gets each update on the session's thread, instead of frames for a window."""
         name = source.origin.cluster if source is not None else ""
-        super().__init__(recording if isinstance(recording, Path) else Path(name), name, is_read_only=True)
+        path = recording if isinstance(recording, Path) else Path(name)
+        super().__init__(path, name, is_read_only=True)
         self.connected: Future[None] = Future()
         """Done after the first light reading. It may hold a LabError with the cause and the remedy."""
         self.on_trouble: Callable[[str], object] = lambda _: None
@@ -116,11 +117,15 @@ class FollowedSession(ClusterSession):
         self.on_end: Callable[[], object] = lambda: None
         self.logs = FollowedLogs()
         """What is known of Windows' logs. Only the session's thread may change it."""
-        self._source, self._place, self._listener = source, recording, listener
-        self._status = FollowingStatus(name, source is not None and source.origin.is_practice, source is None)
+        self._source = source
+        self._recording_place = recording
+        self._listener = listener
+        is_practice = source is not None and source.origin.is_practice
+        self._status = FollowingStatus(name, is_practice, source is None)
         self._inbox: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._thread: threading.Thread | None = None
-        self._has_begun = self._is_closed = False
+        self._has_begun = False
+        self._is_closed = False
         self._ids = StableIds()
         self._follower: Follower | None = None
         self._recorder: RecordingWriter | None = None
@@ -135,8 +140,8 @@ class FollowedSession(ClusterSession):
         self._learning: Learning | None = None
         self._running: Sequence[Happening] = ()
         """The work in progress at the last reading, in one value for other threads."""
-        self._looks = NewestOnly()
-        self._early: LightReading | None = None
+        self._look_requests = NewestOnly()
+        self._early_reading: LightReading | None = None
         """The newest light reading before the first full one."""
         self._heard_ms = self._pause_ms = 0
         """When the last light reading was taken, and how long after the one before it."""
@@ -147,7 +152,7 @@ class FollowedSession(ClusterSession):
         """The window's cluster and its moment, in one value for other threads."""
         self._is_in_past = False
         self._last_moment: Moment | None = None
-        """That of an opened recording."""
+        """The last moment of an opened recording."""
         self._world: tuple[ClusterRecord, World] | None = None
 
     @property
@@ -157,7 +162,7 @@ class FollowedSession(ClusterSession):
 
     @property
     def follower(self) -> Follower:
-        """Return what has the present. Only the session's thread may use it, after `connected`."""
+        """Return the follower, which holds the present state. Only for the session's thread, after `connected`."""
         if self._follower is None:
             raise LabError("The cluster hasn't been read yet.")
         return self._follower
@@ -173,11 +178,11 @@ class FollowedSession(ClusterSession):
             self._thread.start()
 
     def work(self) -> bool:
-        """Take what has arrived on the caller's thread, instead of `start`. Returns False if nothing had."""
+        """Process the queued messages on the caller's thread, instead of `start`. Return whether there were any."""
         if self._thread is not None or self._is_closed:
             raise RuntimeError("can't step a session manually if it is closed or has its own thread")
         had_work = not self._has_begun or not self._inbox.empty()
-        self._turn(None)
+        self._process_inbox(None)
         return had_work
 
     def read_fully(self, *, is_urgent: bool = False) -> None:
@@ -211,7 +216,7 @@ class FollowedSession(ClusterSession):
     # For the steps that are carried out on the cluster
 
     def post(self, work: Callable[[], None]) -> None:
-        """Have the session's thread do something. Only that thread may use the other members of this part."""
+        """Run a function on the session's thread. Only that thread may use the other members of this part."""
         self._inbox.put(work)
 
     @property
@@ -248,12 +253,14 @@ class FollowedSession(ClusterSession):
 
     def recorded_steps(self) -> list[StepRecord]:
         """Return the records of all steps. Raises LabError."""
-        return [] if self._past is None else self._ask_past(lambda past: past.recording.steps()).result()
+        if self._past is None:
+            return []
+        return self._ask_past(lambda past: past.recording.steps()).result()
 
     def calculate_on_present(self, work: Work[_T]) -> Future[_T]:
         """Answer a question about the last reading in a worker, whatever is shown."""
         opening = self._present().opening
-        fork = self._on(self._reader, partial(self._answer, World.fork, opening.record, opening.time_ns))
+        fork = self._submit(self._reader, partial(self._answer, World.fork, opening.record, opening.time_ns))
         return LongQuestions[_T](self._pool, self._reader).ask(fork, work)
 
     # The session's thread
@@ -261,7 +268,7 @@ class FollowedSession(ClusterSession):
     def _run(self) -> None:
         message = None
         while not self._is_closed:
-            self._turn(message)
+            self._process_inbox(message)
             try:
                 message = self._inbox.get(timeout=1.0)
             except queue.Empty:
@@ -278,19 +285,20 @@ class FollowedSession(ClusterSession):
         if self._incidents is not None:
             self._incidents.close()
 
-    def _turn(self, first: Callable[[], None] | None) -> None:
+    def _process_inbox(self, first: Callable[[], None] | None) -> None:
         if not self._has_begun:
-            self._has_begun, first = True, self._begin
-        self._do(first)
+            self._has_begun = True
+            first = self._begin
+        self._run_guarded(first)
         while not self._inbox.empty() and not self._is_closed:
-            self._do(self._inbox.get())
-        self._do(self._keep_account)
-        self._do(self._keep_time)
+            self._run_guarded(self._inbox.get())
+        self._run_guarded(self._update_incidents)
+        self._run_guarded(self._advance_clock)
         if self._outbox.has_news:
             self.on_news()
 
-    def _do(self, step: Callable[[], None] | None) -> None:
-        told = self._troubles()
+    def _run_guarded(self, step: Callable[[], None] | None) -> None:
+        earlier_troubles = self._troubles()
         try:
             if step is not None:
                 step()
@@ -300,7 +308,7 @@ class FollowedSession(ClusterSession):
             _log.exception("a reading wasn't taken")
             self._fail(f"A reading was left out after an internal error ({type(error).__name__}: {error}).")
         for sentence in self._troubles():
-            if sentence and sentence not in told:
+            if sentence and sentence not in earlier_troubles:
                 self.on_trouble(sentence)
 
     def _troubles(self) -> tuple[str, ...]:
@@ -313,42 +321,47 @@ class FollowedSession(ClusterSession):
 
     def _begin(self) -> None:
         if self._source is not None:
-            self._source.start(lambda message: self._inbox.put(partial(self._take, message)))
+            self._source.start(lambda message: self._inbox.put(partial(self._on_message, message)))
             return
         with Recording.open(self.path) as recording:
-            self._use(recording.origin, recording.first_ms, recording.clock_history(), self.path)
-            self._begin_account(recording.last_ms)
+            self._create_follower(recording.origin, recording.first_ms, recording.clock_history(), self.path)
+            self._begin_incidents(recording.last_ms)
             about_loads = recording.about_old_loads
             self.logs = FollowedLogs(recording.recent_log_excerpts())
         moment = self._ask_past(lambda past: past.moment(past.end_ns)).result()
         about_damage = self._ask_past(lambda past: past.recording.notice).result()
         self.notice = f"{about_damage} {about_loads}".strip()
-        self._last_moment, self._status = moment, replace(self._status, read_ns=moment.opening.time_ns)
+        self._last_moment = moment
+        self._status = replace(self._status, read_ns=moment.opening.time_ns)
         self._open_with(moment)
 
-    def _use(self, origin: ReadingOrigin, first_ms: int, clocks: ClockHistory, recording: Path | None) -> None:
+    def _create_follower(
+        self, origin: ReadingOrigin, first_ms: int, clocks: ClockHistory, recording: Path | None
+    ) -> None:
         clock = WindowClock(first_ms, clocks)
         forecaster = FixedForecasts(self._calculate, lambda: self._is_closed)
-        self._follower, self.name = Follower(clock, self._ids, forecaster), origin.cluster
+        self._follower = Follower(clock, self._ids, forecaster)
+        self.name = origin.cluster
         self._follower.gets_new_vms = isinstance(self._source, VmSource)
         self._learning = Learning(self._follower, self._calculate)
         self._status = replace(
             self._status, cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time
         )
         if recording is not None:
-            self.path, self._past = recording, RecordedPast(recording, clock, self._ids)
+            self.path = recording
+            self._past = RecordedPast(recording, clock, self._ids)
             self._status = replace(self._status, recording=recording, recorded_from_ns=clock.in_ns(first_ms))
 
     def _calculate(self, work: Callable[[], _T]) -> Future[_T]:
-        """Work beside the readings. A session that is stepped with `work` waits, so that it's repeatable."""
-        result = self._on(self._forecast_thread, work)
+        """Run a calculation on the forecast thread. A session that is stepped with `work` waits, to be repeatable."""
+        result = self._submit(self._forecast_thread, work)
         if self._thread is None:
             wait((result,))
         return result
 
-    def _take(self, message: SourceMessage) -> None:
+    def _on_message(self, message: SourceMessage) -> None:
         if self.connected.done() and self._opening.record.nodes == ():
-            return
+            return  # Connecting has failed or was canceled.
         match message:
             case Connecting():
                 self._status = replace(self._status, progress_text=message.text, progress_fraction=message.fraction)
@@ -359,17 +372,17 @@ class FollowedSession(ClusterSession):
             case ConnectionTrouble():
                 self._status = replace(self._status, trouble=message.sentence)
             case ClockSet():
-                self._take_jump(message.jump_ms)
+                self._on_clock_jump(message.jump_ms)
             case FullReading():
-                self._take_full(message)
+                self._on_full_reading(message)
             case LogReading() if self._clock is not None:
                 self._record_logs(self.logs.take(self._clock.take_logs(message)))
             case LightReading() if self._follower is None:
-                self._early = message
+                self._early_reading = message
             case LightReading():
-                self._take_light(message)
+                self._on_light_reading(message)
 
-    def _take_full(self, full: FullReading) -> None:
+    def _on_full_reading(self, full: FullReading) -> None:
         is_first = self._follower is None
         if is_first:
             self._begin_recording(full)
@@ -381,13 +394,16 @@ class FollowedSession(ClusterSession):
         follower = self.follower
         if is_first and self._past is not None:
             follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
-        read, known = full, merged(follower.known, full)
+        delivered = full
+        known = merged(follower.known, full)
         full = known.configuration or full
-        history = None if self._past is None else self._past_thread.submit(self._past.imported, full)
-        record = import_full_reading(full).record if history is None else history.result()
+        if self._past is None:
+            record = import_full_reading(full).record
+        else:
+            record = self._past_thread.submit(self._past.imported, full).result()
         follower.known = known  # Not before the import, which may refuse the reading.
-        follower.take_full(record, read.time_ms, read.extent)
-        if read.extent is None:
+        follower.take_full(record, delivered.time_ms, delivered.extent)
+        if delivered.extent is None:
             self._status = replace(self._status, why_settings_unread="")
         if self._learning is not None:
             self._learning.after_full_reading()
@@ -397,21 +413,26 @@ class FollowedSession(ClusterSession):
             events, ended = follower.take_earlier(self._ask_past(RecordedPast.latest_happenings).result())
             self._events.extend(events)
             self._ended.extend(ended)
-        if self._early is not None:
-            early, self._early = self._early, None
-            self._take_light(early)
+        if self._early_reading is not None:
+            early, self._early_reading = self._early_reading, None
+            self._on_light_reading(early)
 
     def _begin_recording(self, full: FullReading) -> None:
         if self._source is None:
             return
-        origin, self._identity = self._source.origin, ClusterIdentity.of(full)
+        origin = self._source.origin
+        self._identity = ClusterIdentity.of(full)
         path = self._open_recorder(origin, self._identity)
-        clocks, first_ms, end_ms = ClockHistory.constant(origin.utc_offset_minutes), 0, 0
+        clocks = ClockHistory.constant(origin.utc_offset_minutes)
+        first_ms = 0
+        end_ms = 0
         recorded_ms = 0
         if path is not None:
             with Recording.open(path) as recording:
                 recorded_ms = recording.last_ms
-                clocks, first_ms, end_ms = recording.clock_history(), recording.first_ms, recording.end_ms
+                clocks = recording.clock_history()
+                first_ms = recording.first_ms
+                end_ms = recording.end_ms
                 self.logs = FollowedLogs(recording.recent_log_excerpts())
         if isinstance(self._source, LogSource):
             self._source.read_logs_after(self.logs.excerpts())
@@ -419,11 +440,11 @@ class FollowedSession(ClusterSession):
         time_ms = self._clock.take_full(full).time_ms
         if self._early_jump_ms:
             self._clock.take_jump(self._early_jump_ms, time_ms)
-        self._use(origin, first_ms or time_ms, self._clock.history, path)
-        self._begin_account(recorded_ms)
+        self._create_follower(origin, first_ms or time_ms, self._clock.history, path)
+        self._begin_incidents(recorded_ms)
 
     def _open_recorder(self, origin: ReadingOrigin, identity: ClusterIdentity) -> Path | None:
-        place = self._place
+        place = self._recording_place
         if place is None:
             return None
         path = place if isinstance(place, Path) else own_file(place(origin), origin, identity)
@@ -449,7 +470,7 @@ class FollowedSession(ClusterSession):
         elif not self._identity.id and full.extent is None:
             self._identity = ClusterIdentity.of(full)  # An outline doesn't have the cluster's ID.
 
-    def _take_jump(self, jump_ms: int) -> None:
+    def _on_clock_jump(self, jump_ms: int) -> None:
         if self._clock is None:
             self._early_jump_ms += jump_ms
         else:
@@ -466,7 +487,7 @@ class FollowedSession(ClusterSession):
                 self._recorder.add_all(settings)
         self._status = replace(self._status, about_clock=self._clock.remark)
 
-    def _take_light(self, reading: LightReading, *, is_real: bool = True) -> None:
+    def _on_light_reading(self, reading: LightReading, *, is_real: bool = True) -> None:
         follower = self.follower
         if is_real and self._clock is not None:
             reading = self._clock.take_light(reading)
@@ -516,14 +537,14 @@ class FollowedSession(ClusterSession):
         if self._recorder is not None and reading.excerpts:
             self._recorder.add(reading)
 
-    def _keep_time(self) -> None:
+    def _advance_clock(self) -> None:
         if self._source is None or self._follower is None or self._follower.last is None:
             return
         now_ms = self.now_ms()
         self._note_clock()
         patience_ms = min(max(LOST_AFTER_MS, 3 * self._pause_ms), 10 * LOST_AFTER_MS)
         if self._status.is_connected and now_ms - self._heard_ms > patience_ms:
-            self._take_light(without_answers(now_ms), is_real=False)
+            self._on_light_reading(without_answers(now_ms), is_real=False)
         if self._listener is None and not self._is_in_past:
             self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
         elif self._listener is None:
@@ -531,26 +552,27 @@ class FollowedSession(ClusterSession):
 
     # What has happened
 
-    def _begin_account(self, recorded_ms: int) -> None:
+    def _begin_incidents(self, recorded_ms: int) -> None:
         if self._listener is None:
             self._incidents = FollowedIncidents(self.follower.clock.midnight_ms, self._status.recording, recorded_ms)
 
-    def _keep_account(self) -> None:
+    def _update_incidents(self) -> None:
         incidents = self._incidents
         if incidents is None or not self._opening.record.nodes:
             return
-        record, lost_ms = self._opening.record, None
+        record = self._opening.record
+        lost_ms = None
         if self._source is not None:
             record = self.follower.configuration
             if not self._status.is_connected and self.now_ms() - self._heard_ms > LOST_AFTER_MS:
                 lost_ms = self.now_ms()
-        coming = incidents.tell_if_due(record, self.logs, lost_ms)
+        pending_update = incidents.update_if_due(record, self.logs, lost_ms)
         if self._thread is None:
-            incidents.finish_telling()
-        elif coming is not None:
-            coming.add_done_callback(lambda _: self._inbox.put(None))
-        if (happened := incidents.take_told()) is not None:
-            self._status = replace(self._status, what_happened=happened)
+            incidents.wait_for_update()
+        elif pending_update is not None:
+            pending_update.add_done_callback(lambda _: self._inbox.put(None))
+        if (what_happened := incidents.take_result()) is not None:
+            self._status = replace(self._status, what_happened=what_happened)
             self._outbox.timeline(self._timeline())
 
     # Frames
@@ -562,8 +584,10 @@ class FollowedSession(ClusterSession):
         return self.follower.clock.in_ns(max(self._clock.now_ms(), last.reading.time_ms))
 
     def _timeline(self) -> Timeline:
-        looking_at_ns = self._shown[1] if self._is_in_past else None
-        return Timeline(0, self.name, self._present_ns(), looking_at_ns, 0 if self._is_in_past else None)
+        if self._is_in_past:
+            _, shown_ns = self._shown
+            return Timeline(0, self.name, self._present_ns(), shown_ns, 0)
+        return Timeline(0, self.name, self._present_ns(), None, None)
 
     def _present(self) -> Moment:
         last = self.follower.last
@@ -577,22 +601,25 @@ class FollowedSession(ClusterSession):
 
     def _open_with(self, moment: Moment) -> None:
         self._opening = moment.opening
-        self._shown, self.measured_work = (moment.opening.record, moment.opening.time_ns), moment.work
+        self._shown = (moment.opening.record, moment.opening.time_ns)
+        self.measured_work = moment.work
         self._outbox.timeline(self._timeline())
-        self._send_rest(moment)
+        self._send_loads_and_pace(moment)
         resolve_future(self.connected, None)
 
     def _show(self, moment: Moment, *, is_past: bool) -> None:
-        self._is_in_past, self._shown = is_past, (moment.opening.record, moment.opening.time_ns)
+        self._is_in_past = is_past
+        self._shown = (moment.opening.record, moment.opening.time_ns)
         self.measured_work = moment.work
         self._outbox.replace_world(moment.opening, self._timeline())
-        self._send_rest(moment)
+        self._send_loads_and_pace(moment)
 
-    def _send_rest(self, moment: Moment) -> None:
+    def _send_loads_and_pace(self, moment: Moment) -> None:
         is_live = self._source is not None and not self._is_in_past
         self._outbox.sample(moment.sample)
         self._outbox.progress(moment.migrations, ())
-        self._outbox.publish(moment.opening.time_ns, _REAL_TIME if is_live else Pace(), Changes())
+        pace = _REAL_TIME if is_live else Pace()
+        self._outbox.publish(moment.opening.time_ns, pace, Changes())
 
     def _send(self, update: Update) -> None:
         changes = changes_between(self._shown[0], update.record)
@@ -600,7 +627,8 @@ class FollowedSession(ClusterSession):
             self._show(self._present(), is_past=False)
             return
         time_ns = self.follower.clock.in_ns(update.reading.time_ms)
-        self._shown, self.measured_work = (update.record, time_ns), update.work
+        self._shown = (update.record, time_ns)
+        self.measured_work = update.work
         sample = measured_sample(update.record, update.reading, time_ns)
         self._outbox.publish(self._present_ns(), _REAL_TIME, changes)
         for event in update.events:
@@ -613,7 +641,7 @@ class FollowedSession(ClusterSession):
     # Questions
 
     def _ask_world(self, question: Callable[[World], _T]) -> Future[_T]:
-        return self._on(self._reader, partial(self._answer, question, *self._shown))
+        return self._submit(self._reader, partial(self._answer, question, *self._shown))
 
     def _answer(self, question: Callable[[World], _T], record: ClusterRecord, time_ns: int) -> _T:
         if self._world is None or self._world[0] is not record:
@@ -630,17 +658,17 @@ class FollowedSession(ClusterSession):
             excerpts = excerpts_until(self.logs.excerpts(), clock.in_ms(time_ns))
             return record_for_lab(with_recorded_logs(record, excerpts, clock.history), time_ns, fates, local_ns)
 
-        return self._on(self._reader, with_logs)
+        return self._submit(self._reader, with_logs)
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return nothing, because only readings say where a real cluster puts its VMs."""
-        return self._on(self._reader, dict)
+        return self._submit(self._reader, dict)
 
     def milestones(self) -> Future[Milestones]:
         """Return nothing, because a simulation doesn't know how far a real drain or failover has got."""
-        return self._on(self._reader, lambda: Milestones({}, {}))
+        return self._submit(self._reader, lambda: Milestones({}, {}))
 
-    def _on(self, thread: Executor, work: Callable[[], _T]) -> Future[_T]:
+    def _submit(self, thread: Executor, work: Callable[[], _T]) -> Future[_T]:
         try:
             return thread.submit(work)
         except RuntimeError:  # The session has been closed.
@@ -659,31 +687,31 @@ class FollowedSession(ClusterSession):
             except (RecordingError, InventoryError) as error:
                 raise LabError(str(error)) from None
 
-        return self._on(self._past_thread, answer)
+        return self._submit(self._past_thread, answer)
 
     def look_at(self, time_ns: int, branch: int | None = None, *, command: int | None = None) -> Future[None]:
         """Show the last reading before a moment. Readings go on meanwhile. The future may hold a LabError."""
         answer: Future[None] = Future()
-        self._looks.offer(answer)
-        found = self._ask_past(lambda past: None if answer.done() else past.moment(time_ns, self._running))
-        found.add_done_callback(lambda _: self._inbox.put(partial(self._arrive, found, answer)))
+        self._look_requests.offer(answer)
+        lookup = self._ask_past(lambda past: None if answer.done() else past.moment(time_ns, self._running))
+        lookup.add_done_callback(lambda _: self._inbox.put(partial(self._show_past_moment, lookup, answer)))
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
         return answer
 
-    def _arrive(self, found: Future[Moment | None], answer: Future[None]) -> None:
-        if answer.done() or found.cancelled():
+    def _show_past_moment(self, lookup: Future[Moment | None], answer: Future[None]) -> None:
+        if answer.done() or lookup.cancelled():
             answer.cancel()
-        elif isinstance(error := found.exception(), Exception):
+        elif isinstance(error := lookup.exception(), Exception):
             fail_future(answer, error)
-        elif (moment := found.result()) is not None:
+        elif (moment := lookup.result()) is not None:
             self._show(moment, is_past=True)
             resolve_future(answer, None)
 
     def return_to_present(self) -> Future[None]:
         """Show the newest reading again."""
         answer: Future[None] = Future()
-        self._looks.offer(answer)
+        self._look_requests.offer(answer)
 
         def arrive() -> None:
             if self._is_in_past:
@@ -695,7 +723,7 @@ class FollowedSession(ClusterSession):
 
     def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
         if self._past is None:
-            return self._on(self._reader, lambda: UnknownMoment("it isn't being recorded"))
+            return self._submit(self._reader, lambda: UnknownMoment("it isn't being recorded"))
         return self._ask_past(lambda past: reading_before_outage(past, question.account))
 
     def recorded(self, from_ns: int, to_ns: int) -> Future[RecordedSpan]:
@@ -704,7 +732,8 @@ class FollowedSession(ClusterSession):
 
     def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
         """Return the recorded loads of the nodes and volumes."""
-        record, until_ns = self._shown[0], min(to_ns, self._shown[1])
+        record = self._shown[0]
+        until_ns = min(to_ns, self._shown[1])
         return self._ask_past(lambda past: recorded_loads.of_cluster(past, record, from_ns, until_ns))
 
     def vm_figures(self, vm: VmId, from_ns: int, to_ns: int, branch: int | None = None) -> Future[VmFigures]:
@@ -714,5 +743,6 @@ class FollowedSession(ClusterSession):
 
     def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[MemoryByVm]:
         """Return the recorded memory of the VMs that are on a node now."""
-        record, until_ns = self._shown[0], min(to_ns, self._shown[1])
+        record = self._shown[0]
+        until_ns = min(to_ns, self._shown[1])
         return self._ask_past(lambda past: recorded_loads.memory_on(past, record, node, from_ns, until_ns))

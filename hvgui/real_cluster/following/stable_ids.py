@@ -74,24 +74,27 @@ class StableIds:
             volumes=tuple(sorted(new.volumes, key=lambda volume: volume.id)),
             links=tuple(sorted(new.links, key=lambda link: link.key)),
             paths=tuple(sorted(new.paths, key=lambda path: path.key)),
-            sources=InputSources(tuple(_origin(shared, record, new) for shared in record.sources.origins)),
+            sources=InputSources(tuple(_renumbered_origin(shared, record, new) for shared in record.sources.origins)),
         )
 
 
 def with_ids_of(other: ClusterRecord, value: _Struct, own: ClusterRecord) -> _Struct:
-    """Return a value that has the IDs of `own` with those that the same objects have in `other`.
+    """Translate the IDs in a value from those of the cluster `own` to those of the same objects in `other`.
 
     An object that `other` lacks gets an ID that nothing has.
     """
-    own_keys, other_keys = _keys(own), _keys(other)
+    own_keys = _ids_by_name(own)
+    other_keys = _ids_by_name(other)
     new_ids: _NewIds = {
         kind: {number: other_keys[kind].get(key, -1) for key, number in own_keys[kind].items()} for kind in _KINDS
     }
     renumber = _renumbering(type(value))
-    return value if renumber is None else typing.cast("_Struct", renumber(value, new_ids))
+    if renumber is None:
+        return value
+    return typing.cast("_Struct", renumber(value, new_ids))
 
 
-def _keys(record: ClusterRecord) -> dict[object, dict[str, int]]:
+def _ids_by_name(record: ClusterRecord) -> dict[object, dict[str, int]]:
     return {
         NodeId: {node.name.casefold(): node.id for node in record.nodes},
         VmId: {vm.guid.casefold(): vm.id for vm in record.vms},
@@ -99,7 +102,7 @@ def _keys(record: ClusterRecord) -> dict[object, dict[str, int]]:
     }
 
 
-def _origin(shared: SharedOrigin, old: ClusterRecord, new: ClusterRecord) -> SharedOrigin:
+def _renumbered_origin(shared: SharedOrigin, old: ClusterRecord, new: ClusterRecord) -> SharedOrigin:
     """Origins name objects of any kind by plain numbers, so their types don't tell what to renumber."""
     pairs = zip(subjects_with(old, shared.input), subjects_with(new, shared.input), strict=True)
     numbers = {subject_of(before): subject_of(after) for before, after in pairs}
@@ -114,31 +117,39 @@ def _renumbering(annotation: Any) -> _Renumbering | None:
         return lambda value, new_ids: new_ids[annotation].get(value, value)
     if isinstance(annotation, type) and issubclass(annotation, msgspec.Struct):
         hints = typing.get_type_hints(annotation)
-        fields = {name: how for name in annotation.__struct_fields__ if (how := _renumbering(hints[name]))}
-        return _of_struct(fields) if fields else None
-    return _of_container(annotation)
+        fields = {name: renumber for name in annotation.__struct_fields__ if (renumber := _renumbering(hints[name]))}
+        return _struct_renumbering(fields) if fields else None
+    return _container_renumbering(annotation)
 
 
-def _of_container(annotation: Any) -> _Renumbering | None:
-    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
-    parts = [_renumbering(argument) for argument in arguments]
-    if not any(parts):
+def _container_renumbering(annotation: Any) -> _Renumbering | None:
+    origin = typing.get_origin(annotation)
+    arguments = typing.get_args(annotation)
+    renumberings = [_renumbering(argument) for argument in arguments]
+    if not any(renumberings):
         return None
-    first, *others = (part or (lambda value, _: value) for part in parts)
+    parts = [renumber or _unchanged for renumber in renumberings]
+    first = parts[0]
+    is_union = origin in (typing.Union, types.UnionType)
     if origin is tuple and arguments[-1] is Ellipsis:
         return lambda values, new_ids: tuple(first(value, new_ids) for value in values)
     if origin is tuple:
-        return lambda values, ids: tuple(how(value, ids) for how, value in zip((first, *others), values, strict=True))
-    if origin in (typing.Union, types.UnionType) and arguments[1:] == (type(None),):
+        return lambda values, new_ids: tuple(part(value, new_ids) for part, value in zip(parts, values, strict=True))
+    if is_union and arguments[1:] == (type(None),):
         return lambda value, new_ids: None if value is None else first(value, new_ids)
-    if origin in (typing.Union, types.UnionType) and all(isinstance(argument, type) for argument in arguments):
-        by_type = dict(zip(arguments, (first, *others), strict=True))
+    if is_union and all(isinstance(argument, type) for argument in arguments):
+        by_type = dict(zip(arguments, parts, strict=True))
         return lambda value, new_ids: by_type[type(value)](value, new_ids)
     raise TypeError(f"can't renumber the IDs in {annotation}")
 
 
-def _of_struct(fields: Mapping[str, _Renumbering]) -> _Renumbering:
+def _unchanged(value: Any, _new_ids: _NewIds) -> Any:
+    return value
+
+
+def _struct_renumbering(fields: Mapping[str, _Renumbering]) -> _Renumbering:
     def renumber(value: Any, new_ids: _NewIds) -> Any:
-        return replace(value, **{name: how(getattr(value, name), new_ids) for name, how in fields.items()})
+        changes = {name: renumber_field(getattr(value, name), new_ids) for name, renumber_field in fields.items()}
+        return replace(value, **changes)
 
     return renumber
