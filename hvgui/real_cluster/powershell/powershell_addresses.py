@@ -28,7 +28,8 @@ class NodeAddresses:
         self._prefers_full_names = bool(self._domain)
         self._trials: dict[int, tuple[ScriptQuestion, list[str]]] = {}
         """The open questions to computers that have never answered, with the present name and the untried one."""
-        self._has_read_domain = self._has_missed_node = False
+        self._has_read_domain = False
+        self._has_missed_node = False
 
     @property
     def needs_domain(self) -> bool:
@@ -48,7 +49,8 @@ class NodeAddresses:
     def asks_again(self, answer: Answer) -> bool:
         """Note an answer. Returns True if it doesn't count, because its question has gone to the other name."""
         for row in answer.rows.domains or ():
-            self._domain, self._has_read_domain = row.domain or self._domain, True
+            self._domain = row.domain or self._domain
+            self._has_read_domain = True
         if answer.ask not in self._trials:
             return False
         question, (tried, *untried) = self._trials.pop(answer.ask)

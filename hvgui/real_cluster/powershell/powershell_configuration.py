@@ -41,33 +41,34 @@ class _Collected(NamedTuple):
 
 
 class SourceServices(NamedTuple):
-    """What the reader needs of its source."""
+    """What a `ConfigurationReader` needs from the source that owns it."""
 
     collector: Collector
     clock: Callable[[], int]
     post: Callable[[Callable[[], None]], None]
-    """Has the source's thread do something."""
+    """Runs a function on the source's thread."""
     on_error: Callable[[InventoryError], None]
     closed: threading.Event
     is_stepped: bool
 
 
 class ConfigurationReader:
-    """Belongs to the source's thread. Each run of the collector has a thread of its own, which only posts to that."""
+    """Runs the collector when it's due. It lives on the source's thread, to which each run posts from its own."""
 
     def __init__(self, assembler: Assembler, source: SourceServices) -> None:
         self.full_plan = FullReadingPlan()
         self.vm_plan = VmReadingPlan(self.full_plan)
         self.has_read_all = False
         self.progress = Connecting("")
-        """Of the first full reading. Without a text, it's over."""
-        self._assembler, self._source = assembler, source
+        """The progress of the first full reading. Its text is empty once that is over."""
+        self._assembler = assembler
+        self._source = source
         self._samples = LightSamples()
         self._threads: list[threading.Thread] = []
         self._read_nodes: set[str] = set()
-        self._of_vms: list[_Collected] = []
-        self._of_full_reading: _Collected | None = None
-        """All its parts that haven't been delivered yet, as one."""
+        self._vm_readings: list[_Collected] = []
+        self._undelivered: _Collected | None = None
+        """The parts of the full reading that haven't been delivered yet, joined into one."""
         self._due_ms = 0
         self._unmeasured: _Collected | None = None
         """A reading that was delivered before the counters had rates. It's repeated once they have."""
@@ -79,7 +80,7 @@ class ConfigurationReader:
         if (full_options := self.full_plan.begin(self._source.clock())) is not None:
             if not self.has_read_all:
                 self._read_nodes.clear()
-                self._count_nodes()
+                self._update_progress()
             self._start(host, full_options)
 
     def readings_before(self, reading: LightReading) -> Iterator[FullReading]:
@@ -87,8 +88,8 @@ class ConfigurationReader:
         self._samples.take(reading)
         if self.has_read_all and reading.cluster_answers:
             self.vm_plan.notice_news(reading, self._assembler.unknown_roles, self._assembler.names)
-        of_vms, self._of_vms = self._of_vms, []
-        for collected in filter(None, (self._due_part(reading), *of_vms)):
+        vm_readings, self._vm_readings = self._vm_readings, []
+        for collected in filter(None, (self._due_part(reading), *vm_readings)):
             inventory = self._samples.added_to(collected.inventory, reading)
             yield FullReading(collected.began_ms, msgspec.json.encode(inventory), collected.extent)
 
@@ -100,8 +101,10 @@ class ConfigurationReader:
     def _due_part(self, reading: LightReading) -> _Collected | None:
         has_rates = not np.isnan(reading.loads.node_cpu_share).all()
         due = None
-        if self._of_full_reading is not None and reading.time_ms >= self._due_ms:
-            due, self._of_full_reading, self._unmeasured = self._of_full_reading, None, None
+        if self._undelivered is not None and reading.time_ms >= self._due_ms:
+            due = self._undelivered
+            self._undelivered = None
+            self._unmeasured = None
             if not has_rates and due.extent is None and "samples" not in due.inventory:
                 self._unmeasured = due
         elif has_rates:
@@ -121,16 +124,15 @@ class ConfigurationReader:
 
     def _run(self, host: str, options: CollectorOptions, began_ms: int) -> None:
         try:
-            inventory = collected_sections(
-                self._source.collector(host, options, partial(self._hear, options, began_ms))
-            )
-            self._source.post(partial(self._take_end, options, began_ms, inventory, known_names(inventory)))
+            on_step = partial(self._on_collector_step, options, began_ms)
+            inventory = collected_sections(self._source.collector(host, options, on_step))
+            self._source.post(partial(self._on_finished, options, began_ms, inventory, known_names(inventory)))
         except _ClosedError:
             return
         except Exception as error:  # noqa: BLE001 - without a result, no other reading would ever begin
-            self._source.post(partial(self._take_error, options, _worded(error)))
+            self._source.post(partial(self._on_failed, options, _as_inventory_error(error)))
 
-    def _hear(self, options: CollectorOptions, began_ms: int, step: CollectorStep) -> None:
+    def _on_collector_step(self, options: CollectorOptions, began_ms: int, step: CollectorStep) -> None:
         if self._source.closed.is_set():
             raise _ClosedError
         if options.only_vms and self._source.clock() - began_ms > _LONGEST_VM_READING_MS:
@@ -141,38 +143,43 @@ class ConfigurationReader:
             if kind is not PartKind.CONFIGURATION:
                 extent = ReadingExtent(kind is PartKind.CLUSTER, tuple(map(node_key, entries_in(inventory, "hosts"))))
             part = _Collected(began_ms, inventory, extent)
-            self._source.post(partial(self._take_part, part, known_names(inventory)))
+            self._source.post(partial(self._on_part, part, known_names(inventory)))
 
     # The source's thread again
 
-    def _take_part(self, part: _Collected, names: KnownNames) -> None:
-        self._of_full_reading = _joined(self._of_full_reading, part)
+    def _on_part(self, part: _Collected, names: KnownNames) -> None:
+        self._undelivered = _joined(self._undelivered, part)
         if self.has_read_all:
             self._due_ms = self._source.clock() + STALL_MS
         elif part.extent is None:
-            self.has_read_all, self.progress = True, Connecting("Reading the event logs and the history")
+            self.has_read_all = True
+            self.progress = Connecting("Reading the event logs and the history")
         else:
             self._read_nodes.update(part.extent.nodes)
-            self._count_nodes()
+            self._update_progress()
         self._assembler.names = self._assembler.names.updated(names)
 
-    def _count_nodes(self) -> None:
-        done, whole = len(self._read_nodes), max(1, len(self._assembler.nodes))
-        self.progress = Connecting(f"Reading the settings: {done} of {whole} nodes", min(done / whole, 1.0))
+    def _update_progress(self) -> None:
+        read_count = len(self._read_nodes)
+        node_count = max(1, len(self._assembler.nodes))
+        fraction = min(read_count / node_count, 1.0)
+        self.progress = Connecting(f"Reading the settings: {read_count} of {node_count} nodes", fraction)
 
-    def _take_end(self, options: CollectorOptions, began_ms: int, inventory: JsonObject, names: KnownNames) -> None:
+    def _on_finished(self, options: CollectorOptions, began_ms: int, inventory: JsonObject, names: KnownNames) -> None:
         self._assembler.names = self._assembler.names.updated(names)
         if options.only_vms:
             read_vms = tuple(map(vm_key, entries_in(inventory, "vms")))
             self.vm_plan.end(options.only_node, read_vms)
             if read_vms:
-                self._of_vms.append(_Collected(began_ms, inventory, ReadingExtent(vms=read_vms)))
+                self._vm_readings.append(_Collected(began_ms, inventory, ReadingExtent(vms=read_vms)))
             return
         self.full_plan.end(self._source.clock(), has_succeeded=True)
-        self._of_full_reading, self._due_ms = _Collected(began_ms, inventory, None), 0
-        self.has_read_all, self.progress = True, Connecting("")
+        self._undelivered = _Collected(began_ms, inventory, None)
+        self._due_ms = 0
+        self.has_read_all = True
+        self.progress = Connecting("")
 
-    def _take_error(self, options: CollectorOptions, error: InventoryError) -> None:
+    def _on_failed(self, options: CollectorOptions, error: InventoryError) -> None:
         if options.only_vms:
             _log.info("a full reading takes the place of that of single VMs: %s", error)
             self.vm_plan.end(options.only_node, ())
@@ -192,7 +199,7 @@ def _joined(earlier: _Collected | None, part: _Collected) -> _Collected:
     return _Collected(part.began_ms, inventory, extent)
 
 
-def _worded(error: Exception) -> InventoryError:
+def _as_inventory_error(error: Exception) -> InventoryError:
     if isinstance(error, InventoryError):
         return error
     if isinstance(error, OSError):

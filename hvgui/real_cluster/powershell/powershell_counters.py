@@ -25,17 +25,21 @@ class NodeCounters:
     """The rates of one node between its last two answers. NaN until there are two."""
 
     def __init__(self) -> None:
-        self.cpu_share = self.free_bytes = self.sent_bytes_per_second = self.received_bytes_per_second = nan
+        self.cpu_share = nan
+        self.free_bytes = nan
+        self.sent_bytes_per_second = nan
+        self.received_bytes_per_second = nan
         self.disks: tuple[DiskLoad, ...] = ()
         self._disks_by_family: dict[str, DiskLoad] = {}
         self._waits_by_family: dict[str, list[tuple[float, float]]] = {}
         self.logical_processors = 0
         self._vm_cpu_shares: dict[str, float] = {}
-        self._loads = self._traffic = Rows()
+        self._last_load_rows = Rows()
+        self._last_traffic_rows = Rows()
 
     def take_loads(self, rows: Rows) -> None:
         """Note an answer about processors, memory and disks."""
-        before, self._loads = self._loads, rows
+        before, self._last_load_rows = self._last_load_rows, rows
         self.cpu_share = _cpu_share(_pairs(before.processors, rows.processors))
         self.logical_processors = sum(row.name != _TOTAL for row in rows.processors or ())
         self._vm_cpu_shares = _vm_cpu_shares(before.virtual_processors, rows.virtual_processors)
@@ -54,12 +58,15 @@ class NodeCounters:
 
     def take_traffic(self, rows: Rows) -> None:
         """Note an answer about network adapters."""
-        before, self._traffic = self._traffic, rows
+        before, self._last_traffic_rows = self._last_traffic_rows, rows
         rates = [_adapter_rates(old, new) for old, new in _pairs(before.adapters, rows.adapters)]
-        if rates:
-            rates += [_adapter_rates(old, new) for old, new in _pairs(before.rdma, rows.rdma)]
-        self.sent_bytes_per_second = sum(sent for sent, _ in rates) if rates else nan
-        self.received_bytes_per_second = sum(received for _, received in rates) if rates else nan
+        if not rates:
+            self.sent_bytes_per_second = nan
+            self.received_bytes_per_second = nan
+            return
+        rates += [_adapter_rates(old, new) for old, new in _pairs(before.rdma, rows.rdma)]
+        self.sent_bytes_per_second = sum(sent for sent, _ in rates)
+        self.received_bytes_per_second = sum(received for _, received in rates)
 
     def cpu_share_of(self, vm_name: str) -> float:
         """Return how busy a VM's own processors are. Counters go by name, so VMs of one name have NaN."""
@@ -110,7 +117,8 @@ def _cpu_share(pairs: Iterable[tuple[ProcessorRow, ProcessorRow]]) -> float:
     for old, new in pairs:
         run_time += _growth(old.run_time, new.run_time)
         passed_time = _growth(old.all_time, new.all_time)
-        all_time += passed_time if passed_time <= _LONGEST_SECONDS * _PROCESSOR_TICKS_PER_SECOND else nan
+        is_recent = passed_time <= _LONGEST_SECONDS * _PROCESSOR_TICKS_PER_SECOND
+        all_time += passed_time if is_recent else nan
     return min(run_time / all_time, 1.0) if all_time > 0 else nan
 
 
@@ -134,8 +142,10 @@ def _vm_and_processor(row: ProcessorRow) -> tuple[str, str]:
 def _free_bytes(balancers: tuple[BalancerRow, ...]) -> float:
     """Where there are several balancers, only the system's is about all memory."""
     named = [row for row in balancers if row.name != _TOTAL]
-    whole = [row for row in named if row.name == "System Balancer" or len(named) == 1]
-    return nan if not whole or whole[0].available_megabytes is None else whole[0].available_megabytes * MIB
+    system_rows = [row for row in named if row.name == "System Balancer" or len(named) == 1]
+    if not system_rows or system_rows[0].available_megabytes is None:
+        return nan
+    return system_rows[0].available_megabytes * MIB
 
 
 def _disk_load(old: DiskCountersRow, new: DiskCountersRow) -> DiskLoad | None:

@@ -1,4 +1,4 @@
-"""Reads on in each node's event logs: from where, how soon, and what the answers mean."""
+"""Keeps track of how far each node's event logs have been read, and decides when to read on."""
 
 from __future__ import annotations
 
@@ -59,14 +59,14 @@ class EventWatch:
         vms: dict[str, list[object]] = {node.name: [] for node in reading.nodes}
         for vm in reading.vms:
             vms.setdefault(vm.node, []).append((vm.id, vm.state, vm.heartbeat))
-        for node, of_node in vms.items():
-            states = (nodes, volumes, reading.witness_is_online, of_node)
+        for node, vm_states in vms.items():
+            states = (nodes, volumes, reading.witness_is_online, vm_states)
             if self._states.get(node, states) != states:
                 self._changed_ms[node] = reading.time_ms
             self._states[node] = states
 
     def take(self, heard: Heard) -> None:
-        """Note any answer."""
+        """Keep an answer if it's about a node's clock or its event logs."""
         if heard.part is Part.CLOCK and heard.rows.clocks:
             self._clocks[heard.computer] = heard
         elif heard.part is Part.EVENTS:
@@ -75,7 +75,8 @@ class EventWatch:
     def take_excerpts(self) -> tuple[LogExcerpt, ...]:
         """Return what was read since the last call."""
         excerpts = []
-        answers, self._undelivered = self._undelivered, []
+        answers = self._undelivered
+        self._undelivered = []
         for heard in answers:
             for row in heard.rows.logs or ():
                 excerpt = excerpt_in(PsObject(msgspec.to_builtins(row), "", Findings()), heard.computer)

@@ -1,4 +1,4 @@
-"""Tells from its number and category why a query has failed, and what to do. Its text is translated."""
+"""Finds the cause and the remedy of a failed query by its error number and category, as Windows translates its text."""
 
 from __future__ import annotations
 
@@ -106,12 +106,12 @@ def error_id(failure: QueryFailure) -> str:
 
 def windows_words(failure: QueryFailure) -> str:
     """Return a sentence with Windows' own reason, or nothing if it gave none."""
-    words = clean_text(failure.message, _LONGEST_MESSAGE).rstrip(". ")
+    reason = clean_text(failure.message, _LONGEST_MESSAGE).rstrip(". ")
     if identifier := error_id(failure):
-        words = f"{words} ({identifier})".lstrip()
-    if not words:
+        reason = f"{reason} ({identifier})".lstrip()
+    if not reason:
         return ""
-    return f"Windows reported: {words}."
+    return f"Windows reported: {reason}."
 
 
 def unanswered_queries(heard: Heard, node: str) -> Iterator[UnansweredQuery]:
@@ -121,10 +121,10 @@ def unanswered_queries(heard: Heard, node: str) -> Iterator[UnansweredQuery]:
         if query is None or is_harmless(query, failure):
             continue
         if not cause_of(failure).is_unreached:
-            what = f"The query of {query.wmi_class} failed on {heard.computer}, so hvgui can't show {query.shows}."
+            problem = f"The query of {query.wmi_class} failed on {heard.computer}, so hvgui can't show {query.shows}."
         elif heard.part in (Part.STATES, Part.LOG):
-            what = f"Can't reach {heard.computer} to read {query.shows}."
+            problem = f"Can't reach {heard.computer} to read {query.shows}."
         else:
-            continue  # The question about its states tells that once.
-        sentences = filter(None, (what, windows_words(failure), remedy_for(query, failure)))
+            continue  # An unreachable computer is reported once, by the question about its states.
+        sentences = filter(None, (problem, windows_words(failure), remedy_for(query, failure)))
         yield UnansweredQuery(node, query.wmi_class, failure.hresult, " ".join(sentences))

@@ -19,11 +19,11 @@ Collector = Callable[[str, CollectorOptions, Told], bytes]
 """Returns the inventory of the cluster with that name. Raises InventoryError."""
 
 
-def collected_inventory(cluster: str, options: CollectorOptions, told: Told) -> bytes:
+def collected_inventory(cluster: str, options: CollectorOptions, on_step: Told) -> bytes:
     """Run the collector, and return what it has written."""
     with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
         path = Path(folder) / "inventory.json"
-        collect(cluster, path, told, options)
+        collect(cluster, path, on_step, options)
         return path.read_bytes()
 
 
@@ -31,11 +31,14 @@ class FullReadingPlan:
     """Decides on full readings: at the start, on request, and hourly. Only one a day reads the history."""
 
     def __init__(self) -> None:
-        self._is_wanted, self._is_urgent, self._has_failed = True, False, False
+        self._is_wanted = True
+        self._is_urgent = False
+        self._has_failed = False
         self._began_ms: int | None = None
-        """Of the one in progress."""
+        """When the reading in progress began."""
         self._with_history = False
-        self._ended_ms = self._rest_ms = 0
+        self._ended_ms = 0
+        self._rest_ms = 0
         self._history_ms: int | None = None
 
     def request(self, *, is_urgent: bool = False) -> None:
@@ -52,15 +55,20 @@ class FullReadingPlan:
             rest_ms = _SHORTEST_REST_MS
         if self._began_ms is not None or now_ms - self._ended_ms < rest_ms:
             return None
-        self._is_wanted, self._is_urgent, self._began_ms = False, False, now_ms
+        self._is_wanted = False
+        self._is_urgent = False
+        self._began_ms = now_ms
         self._with_history = self._history_ms is None or abs(now_ms - self._history_ms) >= _HISTORY_EVERY_MS
         return CollectorOptions(sample_seconds=0, reads_history=self._with_history, in_parts=True)
 
     def end(self, now_ms: int, *, has_succeeded: bool) -> None:
         """Note that the reading in progress is over."""
         took_ms = 0 if self._began_ms is None else now_ms - self._began_ms
-        self._rest_ms = min(max(_SHORTEST_REST_MS if has_succeeded else _RETRY_MS, _REST_FACTOR * took_ms), _HOUR_MS)
-        self._began_ms, self._ended_ms, self._has_failed = None, now_ms, not has_succeeded
+        shortest_rest_ms = _SHORTEST_REST_MS if has_succeeded else _RETRY_MS
+        self._rest_ms = min(max(shortest_rest_ms, _REST_FACTOR * took_ms), _HOUR_MS)
+        self._began_ms = None
+        self._ended_ms = now_ms
+        self._has_failed = not has_succeeded
         self._is_wanted |= not has_succeeded
         if has_succeeded and self._with_history:
             self._history_ms = now_ms

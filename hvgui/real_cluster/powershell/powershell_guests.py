@@ -22,7 +22,7 @@ class GuestWatch:
     def __init__(self) -> None:
         self._started_ms: dict[str, int] = {}
         self._addresses: dict[str, tuple[int, tuple[str, ...]]] = {}
-        """With the moment of their answer."""
+        """The addresses of each VM, with the time of the answer that listed them."""
 
     def take_addresses(self, heard: Heard) -> None:
         """Note a node's answer about addresses."""
@@ -37,13 +37,14 @@ class GuestWatch:
         """Return a VM with what is known of its guest. Its summary was asked for at `asked_ms`."""
         if vm.state is not VmState.RUNNING:
             return vm
-        vm = replace(vm, heartbeat=_HEARTBEATS.get(summary.heartbeat), started_ms=self._start(vm.id, summary, asked_ms))
+        started_ms = self._stable_start_ms(vm.id, summary, asked_ms)
+        vm = replace(vm, heartbeat=_HEARTBEATS.get(summary.heartbeat), started_ms=started_ms)
         answered_ms, addresses = self._addresses.get(vm.id, (0, ()))
         if asked_ms - answered_ms > _ADDRESSES_HOLD_MS:
             return vm
         return replace(vm, addresses=addresses)
 
-    def _start(self, vm: str, summary: SummaryRow, asked_ms: int) -> int | None:
+    def _stable_start_ms(self, vm: str, summary: SummaryRow, asked_ms: int) -> int | None:
         if summary.uptime_ms is None or not 0 <= summary.uptime_ms < asked_ms:
             return None
         started_ms = asked_ms - summary.uptime_ms

@@ -61,20 +61,19 @@ class NodeJobs:
     def take_states(self, heard: Heard) -> None:
         """Note the jobs that the node lists."""
         listed = {row.id: row for row in (*(heard.rows.migrations or ()), *(heard.rows.jobs or ()))}
-        is_whole = heard.rows.migrations is not None and heard.rows.jobs is not None
+        is_complete = heard.rows.migrations is not None and heard.rows.jobs is not None
         self._listed_ms |= dict.fromkeys(listed, heard.answered_ms)
-        kept = {} if is_whole else self._rows
-        rows = {id_: row for id_, row in kept.items() if heard.answered_ms - self._listed_ms[id_] <= _KEPT_MS} | listed
-        self._rows = {id_: row for id_, row in rows.items() if row.job_type in JOB_KINDS}
-        self._listed_ms = {id_: self._listed_ms[id_] for id_ in self._rows}
-        self._jobs = {id_: job for id_, job in self._jobs.items() if id_ in self._rows}
+        rows = listed if is_complete else self._recently_listed(heard.answered_ms) | listed
+        self._rows = {job_id: row for job_id, row in rows.items() if row.job_type in JOB_KINDS}
+        self._listed_ms = {job_id: self._listed_ms[job_id] for job_id in self._rows}
+        self._jobs = {job_id: job for job_id, job in self._jobs.items() if job_id in self._rows}
         self._logged &= self._rows.keys()
 
     def take_owners(self, heard: Heard) -> None:
         """Note which VM each running job works on. Only migrations say so themselves."""
-        owners = {id_: row.vm for row in heard.rows.job_owners or () for id_ in row.job_ids.split()}
-        for id_ in owners.keys() & self._jobs.keys():
-            self._jobs[id_] = replace(self._jobs[id_], vm=guid_in(owners[id_]))
+        owners = {job_id: row.vm for row in heard.rows.job_owners or () for job_id in row.job_ids.split()}
+        for job_id in owners.keys() & self._jobs.keys():
+            self._jobs[job_id] = replace(self._jobs[job_id], vm=guid_in(owners[job_id]))
 
     def take_copies(self, heard: Heard) -> None:
         """Note the counters of live migrations, for the next reading only."""
@@ -82,12 +81,14 @@ class NodeJobs:
 
     def readings(self, nodes: Mapping[str, str], vm_names: Mapping[str, str]) -> list[JobReading]:
         """Return the jobs. `nodes` has the nodes by their case-folded names, and `vm_names` this node's VMs by ID."""
-        for id_, row in self._rows.items():
-            self._jobs[id_] = self._reading(row, nodes)
+        for job_id, row in self._rows.items():
+            self._jobs[job_id] = self._reading(row, nodes)
         # The destination of a move may have a job for it too.
         jobs = [job for job in self._jobs.values() if job.target != self._node]
         copies, self._copies = self._copies, ()
-        return [_with_counters(job, copies, vm_names) for job in jobs] if copies else jobs
+        if copies:
+            return [_with_counters(job, copies, vm_names) for job in jobs]
+        return jobs
 
     @property
     def lacks_owners(self) -> bool:
@@ -97,45 +98,49 @@ class NodeJobs:
     def unlogged(self, now_ms: int) -> dict[str, JobReading]:
         """Return the live migrations that have just succeeded and lack their blackout, by the ID of their job."""
         return {
-            id_: job
-            for id_, job in self._jobs.items()
-            if job.kind is TaskKind.LIVE_MIGRATION
-            and job.state is TaskState.SUCCEEDED
-            and job.target != self._node
-            and id_ not in self._logged
-            and now_ms - job.started_ms - job.elapsed_ms <= _LOG_WAIT_MS
+            job_id: job
+            for job_id, job in self._jobs.items()
+            if job_id not in self._logged and self._has_just_migrated(job, now_ms)
         }
 
     def logged(self, events: Iterable[BlackoutRow], logging_node: NodeJobs, now_ms: int) -> Iterator[LoggedMigration]:
         """Yield the blackouts that a node's events add. They go by its clock, and include earlier moves of a VM."""
         by_time = sorted(events, key=lambda event: event.time_ms)
         skew_ms = (logging_node._ahead_ms or 0) - (self._ahead_ms or 0)
-        for id_, job in self.unlogged(now_ms).items():
-            start_ms = self._rows[id_].start_ms + skew_ms
-            event = next((one for one in by_time if guid_in(one.vm) == job.vm and one.time_ms > start_ms), None)
+        for job_id, job in self.unlogged(now_ms).items():
+            start_ms = self._rows[job_id].start_ms + skew_ms
+            events_of_move = (event for event in by_time if guid_in(event.vm) == job.vm and event.time_ms > start_ms)
+            event = next(events_of_move, None)
             seconds = None if event is None else as_number(event.seconds.replace(",", "."))
             if seconds is not None and seconds >= 0:
-                self._logged.add(id_)
+                self._logged.add(job_id)
                 yield LoggedMigration(job.vm, job.started_ms + job.elapsed_ms, seconds)
 
+    def _recently_listed(self, now_ms: int) -> dict[str, JobRow]:
+        return {job_id: row for job_id, row in self._rows.items() if now_ms - self._listed_ms[job_id] <= _KEPT_MS}
+
+    def _has_just_migrated(self, job: JobReading, now_ms: int) -> bool:
+        """Return whether a job has moved a running VM away from this node a short while ago."""
+        if job.kind is not TaskKind.LIVE_MIGRATION or job.state is not TaskState.SUCCEEDED:
+            return False
+        return job.target != self._node and now_ms - job.started_ms - job.elapsed_ms <= _LOG_WAIT_MS
+
     def _reading(self, row: JobRow, nodes: Mapping[str, str]) -> JobReading:
-        known, kind = self._jobs.get(row.id), JOB_KINDS[row.job_type]
+        known = self._jobs.get(row.id)
+        kind = JOB_KINDS[row.job_type]
         if known is not None and known.state.has_ended:
             return known
         state = _JOB_STATES.get(row.job_state, TaskState.RUNNING)
         host = clean_text(row.destination_host) if kind.is_migration else ""
         has_start = known is not None and known.state is not TaskState.QUEUED
+        started_ms = known.started_ms if known and has_start else self._started_ms(row, state)
+        vm = guid_in(row.vm) or (known.vm if known else "")
+        target = nodes.get(host.partition(".")[0].casefold(), host)
+        fraction = None if row.percent_complete is None else min(max(row.percent_complete / 100, 0.0), 1.0)
+        error = clean_text(row.error_description, 1_000) if state is TaskState.FAILED else ""
+        elapsed_ms = max(0, row.elapsed_ms)
         return JobReading(
-            f"{self._node}/{row.id}",
-            kind,
-            guid_in(row.vm) or (known.vm if known else ""),
-            self._node,
-            state,
-            known.started_ms if known and has_start else self._started_ms(row, state),
-            max(0, row.elapsed_ms),
-            nodes.get(host.partition(".")[0].casefold(), host),
-            None if row.percent_complete is None else min(max(row.percent_complete / 100, 0.0), 1.0),
-            clean_text(row.error_description, 1_000) if state is TaskState.FAILED else "",
+            f"{self._node}/{row.id}", kind, vm, self._node, state, started_ms, elapsed_ms, target, fraction, error
         )
 
     def _started_ms(self, row: JobRow, state: TaskState) -> int:

@@ -29,15 +29,15 @@ class KnownNames(msgspec.Struct, frozen=True):
     """By the volume's folder, as it's spelled."""
     witness: str = ""
 
-    def updated(self, read: KnownNames) -> KnownNames:
-        """Return the names after a reading of any extent."""
-        disks_of_vm = self.disks_of_vm | read.disks_of_vm
-        if not read.cluster:
-            return replace(self, vm_of_role=self.vm_of_role | read.vm_of_role, disks_of_vm=disks_of_vm)
+    def updated(self, latest: KnownNames) -> KnownNames:
+        """Return these names, updated with those of a new reading, which may cover only a part of the cluster."""
+        disks_of_vm = self.disks_of_vm | latest.disks_of_vm
+        if not latest.cluster:
+            return replace(self, vm_of_role=self.vm_of_role | latest.vm_of_role, disks_of_vm=disks_of_vm)
         # A role may have been created and read alone since this reading began.
-        listed = set(read.vm_of_role.values())
-        newer = {role: vm for role, vm in self.vm_of_role.items() if vm not in listed}
-        return replace(read, vm_of_role=newer | read.vm_of_role, disks_of_vm=disks_of_vm)
+        listed_vms = set(latest.vm_of_role.values())
+        newer_roles = {role: vm for role, vm in self.vm_of_role.items() if vm not in listed_vms}
+        return replace(latest, vm_of_role=newer_roles | latest.vm_of_role, disks_of_vm=disks_of_vm)
 
 
 def collected_sections(content: bytes) -> JsonObject:
@@ -52,9 +52,9 @@ def known_names(inventory: JsonObject) -> KnownNames:
     """Return the names in what the collector has written."""
     root = PsObject(inventory, "", Findings())
     roles = {
-        one.text("OwnerGroup").casefold(): guid_in(one.text("VmId"))
-        for one in root.objects("resources")
-        if one.has("VmId")
+        resource.text("OwnerGroup").casefold(): guid_in(resource.text("VmId"))
+        for resource in root.objects("resources")
+        if resource.has("VmId")
     }
     disks = {
         guid_in(vm.text("Id")): frozenset(

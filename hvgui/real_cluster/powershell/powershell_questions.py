@@ -58,13 +58,13 @@ class _Lane:
     """Whether the open question is from before this computer slept."""
     last: Heard | None = None
     took_ms: tuple[int, int] = (0, 0)
-    """Of the last two answers. The shorter one counts, so that a single stall doesn't change the pace."""
+    """How long the last two answers took. The shorter one counts, so that a single stall doesn't change the pace."""
 
     def pause_ms(self, interval_ms: int) -> int:
         if self.last is not None and self.last.failure is not None:
-            return (
-                _DENIED_PAUSE_MS if self.last.failure.is_denied else min(max(interval_ms, ROUND_MS), _LONGEST_PAUSE_MS)
-            )
+            if self.last.failure.is_denied:
+                return _DENIED_PAUSE_MS
+            return min(max(interval_ms, ROUND_MS), _LONGEST_PAUSE_MS)
         return max(interval_ms, min(_SLOWDOWN * min(self.took_ms), _LONGEST_PAUSE_MS))
 
     def patience_ms(self) -> int:
@@ -92,7 +92,8 @@ class ScriptQuestions:
             if now_ms - lane.last.asked_ms < pause_ms - FAST_ROUND_MS // 2:
                 return None
         self._count += 1
-        lane.open_since_ms, lane.is_outdated = now_ms, False
+        lane.open_since_ms = now_ms
+        lane.is_outdated = False
         self._open[self._count] = ScriptQuestion(self._count, computer, part)
         return self._open[self._count]
 
@@ -102,10 +103,13 @@ class ScriptQuestions:
         if question is None:
             return None
         lane = self._lanes[question.computer, question.part]
-        asked_ms, lane.open_since_ms = lane.open_since_ms, None
+        asked_ms = lane.open_since_ms
+        lane.open_since_ms = None
         if lane.is_outdated or asked_ms is None:
             return None
-        failure = None if _is_usable(question.part, answer.rows) else next(iter(answer.failures.values()), _EMPTY)
+        failure = None
+        if not _is_usable(question.part, answer.rows):
+            failure = next(iter(answer.failures.values()), _EMPTY)
         lane.last = Heard(question.computer, question.part, asked_ms, now_ms, answer.rows, failure, answer.failures)
         if failure is None:
             lane.took_ms = (lane.took_ms[1], now_ms - asked_ms)
@@ -155,7 +159,8 @@ class ScriptQuestions:
         for lane in self._lanes.values():
             lane.last = None
             if lane.open_since_ms is not None:
-                lane.open_since_ms, lane.is_outdated = now_ms, True
+                lane.open_since_ms = now_ms
+                lane.is_outdated = True
 
     def abandon(self) -> None:
         """Close all questions, because the script has ended."""
@@ -170,4 +175,6 @@ _EMPTY = QueryFailure(message="The answer is empty")
 def _is_usable(part: Part, rows: Rows) -> bool:
     if part is Part.CLUSTER:
         return bool(rows.nodes) and rows.roles is not None
-    return rows.summaries is not None if part is Part.STATES else rows != Rows()
+    if part is Part.STATES:
+        return rows.summaries is not None
+    return rows != Rows()

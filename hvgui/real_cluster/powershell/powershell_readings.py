@@ -25,6 +25,7 @@ from hvgui.exchange.recording.readings import (
     Silence,
     UnansweredQuery,
     VmReading,
+    VolumeReading,
 )
 from hvgui.real_cluster.powershell.powershell_counters import NodeCounters
 from hvgui.real_cluster.powershell.powershell_failures import unanswered_queries
@@ -56,6 +57,13 @@ class _Listing(NamedTuple):
     asked_ms: int
 
 
+class _LastKnown(NamedTuple):
+    """Where a VM was, and its state, in the last reading that had them."""
+
+    node: str = ""
+    state: VmState | None = None
+
+
 class Assembler:
     """Takes each answer as it comes, and makes a reading of the recent ones on request."""
 
@@ -66,7 +74,7 @@ class Assembler:
         self.unknown_roles: dict[str, str] = {}
         """The roles of the last reading that the collector hasn't read, with their owners."""
         self.role_names: dict[str, str] = {}
-        """Those of the last reading, by VM."""
+        """The names of the roles in the last reading, by VM."""
         self.identity = Rows()
         """The answer with the cluster's name and domain."""
         self.utc_offset_minutes: int | None = None
@@ -78,15 +86,16 @@ class Assembler:
         self._cluster: Heard | None = None
         self._storage: Heard | None = None
         self._roles_before: dict[str, int | None] = {}
-        self._before: dict[str, tuple[str, VmState | None]] = {}
-        """The node and the last known state of each VM."""
+        self._last_known: dict[str, _LastKnown] = {}
         self._failed: dict[tuple[str, Part], Heard] = {}
         self._logged: list[LoggedMigration] = []
 
     @property
     def cluster_nodes(self) -> tuple[NodeRow, ...]:
         """Return what the cluster has said last about its nodes."""
-        return self._cluster.rows.nodes or () if self._cluster else ()
+        if self._cluster is None:
+            return ()
+        return self._cluster.rows.nodes or ()
 
     def jobs_of(self, node: str) -> NodeJobs:
         """Return the jobs of a node."""
@@ -110,9 +119,9 @@ class Assembler:
             case Part.DOMAIN:
                 self.identity = heard.rows
             case _:
-                self._take_of_node(node, heard)
+                self._take_node_answer(node, heard)
 
-    def _take_of_node(self, node: str, heard: Heard) -> None:
+    def _take_node_answer(self, node: str, heard: Heard) -> None:
         match heard.part:
             case Part.STATES:
                 self._listings[node] = {
@@ -140,36 +149,42 @@ class Assembler:
 
     def reading(self, now_ms: int) -> LightReading:
         """Return the state of the cluster by the recent answers."""
-        cluster, storage = self._recent_rows(self._cluster, now_ms), self._recent_rows(self._storage, now_ms)
+        cluster = self._recent_rows(self._cluster, now_ms)
+        storage = self._recent_rows(self._storage, now_ms)
         nodes = self._nodes(cluster, now_ms)
-        spelled = {node.name.casefold(): node.name for node in nodes}
+        node_spellings = {node.name.casefold(): node.name for node in nodes}
         answering = [node.name for node in nodes if node.silence is None]
-        jobs = tuple(
-            job
-            for node in answering
-            for job in self.jobs_of(node).readings(spelled, {vm: one.name for vm, one in self._listings[node].items()})
-        )
+        jobs = tuple(job for node in answering for job in self._job_readings(node, node_spellings))
         vms, summaries = self._vms(nodes, self._roles(cluster), _migrating(jobs, now_ms))
         # An account that Hyper-V refuses may still read the counters.
         reached = [node.name for node in nodes if node.silence is not Silence.NO_ANSWER]
         measured = self._recent_counters(reached, Part.LOADS, now_ms)
         traffic = self._recent_counters(reached, Part.TRAFFIC, now_ms)
-        logged, self._logged = tuple(self._logged), []
-        storage = storage if cluster is not None else None
+        logged = tuple(self._logged)
+        self._logged = []
+        volumes: tuple[VolumeReading, ...] = ()
+        is_witness_online = None
+        if cluster is not None and storage is not None:
+            volumes = volume_readings(storage, self.names, node_spellings)
+            is_witness_online = witness_is_online(storage, self.names)
         return LightReading(
             now_ms,
             nodes,
             vms,
             self._loads(nodes, vms, summaries, measured, traffic),
             cluster is not None,
-            () if storage is None else volume_readings(storage, self.names, spelled),
-            None if storage is None else witness_is_online(storage, self.names),
+            volumes,
+            is_witness_online,
             jobs,
             logged,
             tuple(disk for counters in measured.values() for disk in counters.disks),
-            unanswered=self._unanswered(spelled),
+            unanswered=self._unanswered(node_spellings),
             vm_latency_seconds=self._latencies(vms, measured),
         )
+
+    def _job_readings(self, node: str, node_spellings: Mapping[str, str]) -> list[JobReading]:
+        vm_names = {vm: listing.name for vm, listing in self._listings[node].items()}
+        return self.jobs_of(node).readings(node_spellings, vm_names)
 
     def _latencies(self, vms: Iterable[VmReading], measured: Mapping[str, NodeCounters]) -> dict[str, float]:
         latencies = {}
@@ -178,10 +193,10 @@ class Assembler:
                 latencies[vm.id] = measured[vm.node].latency_seconds_of(self.names.disks_of_vm.get(vm.id, ()))
         return {vm: seconds for vm, seconds in latencies.items() if not isnan(seconds)}
 
-    def _unanswered(self, spelled: Mapping[str, str]) -> tuple[UnansweredQuery, ...]:
+    def _unanswered(self, node_spellings: Mapping[str, str]) -> tuple[UnansweredQuery, ...]:
         queries: list[UnansweredQuery] = []
         for heard in self._failed.values():
-            queries += unanswered_queries(heard, spelled.get(heard.computer.casefold(), ""))
+            queries += unanswered_queries(heard, node_spellings.get(heard.computer.casefold(), ""))
         return tuple(queries)
 
     def _take_cluster(self, heard: Heard) -> None:
@@ -190,16 +205,17 @@ class Assembler:
                 return  # Another node has answered a later question meanwhile.
             self._roles_before = {role.name: role.state for role in self._cluster.rows.roles or ()}
         self._cluster = heard
-        if gone := self._roles_before.keys() - {role.name for role in heard.rows.roles or ()}:
+        if removed_roles := self._roles_before.keys() - {role.name for role in heard.rows.roles or ()}:
             # Another VM may get the name of a role that is gone.
-            gone = set(map(str.casefold, gone))
-            left = {role: vm for role, vm in self.names.vm_of_role.items() if role not in gone}
-            self.names = replace(self.names, vm_of_role=left)
+            removed_keys = set(map(str.casefold, removed_roles))
+            vm_of_role = {role: vm for role, vm in self.names.vm_of_role.items() if role not in removed_keys}
+            self.names = replace(self.names, vm_of_role=vm_of_role)
         self.nodes = tuple(dict.fromkeys(row.name for row in heard.rows.nodes or ()))
 
     def _recent_rows(self, heard: Heard | None, now_ms: int) -> Rows | None:
-        is_recent = heard is not None and self._questions.recent(heard.computer, heard.part, now_ms) is not None
-        return heard.rows if heard is not None and is_recent else None
+        if heard is None or self._questions.recent(heard.computer, heard.part, now_ms) is None:
+            return None
+        return heard.rows
 
     def _recent_counters(self, nodes: list[str], part: Part, now_ms: int) -> dict[str, NodeCounters]:
         return {node: self._counters[node] for node in nodes if self._questions.recent(node, part, now_ms)}
@@ -209,19 +225,22 @@ class Assembler:
             return tuple(NodeReading(node, silence=self._silence(node, now_ms)) for node in self.nodes)
         rows = {row.name: row for row in cluster.nodes or ()}
         # Without this, a node that has failed would seem to answer until its question is overdue.
-        gone = {name for name, row in rows.items() if node_reading(row, None).state is NodeState.DOWN}
-        return tuple(node_reading(row, self._silence(name, now_ms, name in gone)) for name, row in rows.items())
+        down = {name for name, row in rows.items() if node_reading(row, None).state is NodeState.DOWN}
+        return tuple(node_reading(row, self._silence(name, now_ms, name in down)) for name, row in rows.items())
 
     def _silence(self, node: str, now_ms: int, is_down: bool = False) -> Silence | None:
         is_waiting = self._questions.open_since_ms(node, Part.STATES) is not None
         if self._questions.recent(node, Part.STATES, now_ms) is not None and not (is_down and is_waiting):
             return None
         last = self._questions.last(node, Part.STATES)
-        return Silence.DENIED if last and last.failure and last.failure.is_denied else Silence.NO_ANSWER
+        if last and last.failure and last.failure.is_denied:
+            return Silence.DENIED
+        return Silence.NO_ANSWER
 
     def _roles(self, cluster: Rows | None) -> dict[str, RoleRow]:
         """Return the roles by the IDs of their VMs."""
-        rows = {row.name.casefold(): row for row in (cluster.roles or () if cluster else ())}
+        role_rows = cluster.roles if cluster else None
+        rows = {row.name.casefold(): row for row in role_rows or ()}
         vm_of_role = self.names.vm_of_role
         self.unknown_roles = {name: row.owner_node for name, row in rows.items() if name not in vm_of_role}
         if not self.names.cluster:
@@ -242,40 +261,57 @@ class Assembler:
     def _vms(
         self, nodes: tuple[NodeReading, ...], roles: Mapping[str, RoleRow], migrating: Mapping[str, str]
     ) -> tuple[tuple[VmReading, ...], list[SummaryRow | None]]:
-        listed: dict[str, list[_Listing]] = {vm: [] for vm in roles}
-        for node in nodes:
-            for vm, on_node in self._listings[node.name].items() if node.silence is None else ():
-                listed.setdefault(vm, []).append(on_node)
+        listings_by_vm = self._listings_by_vm(nodes, roles)
         by_name = {node.name.casefold(): node for node in nodes}
         down = {node.name for node in nodes if node.state is NodeState.DOWN}
         has_cluster = any(node.state is not None for node in nodes)
-        vms, summaries = [], []
-        for vm in sorted(listed):
-            role, (node_before, state_before) = roles.get(vm), self._before.get(vm, ("", None))
+        vms = []
+        summaries = []
+        for vm in sorted(listings_by_vm):
+            role = roles.get(vm)
+            before = self._last_known.get(vm, _LastKnown())
             owner = None if role is None else by_name.get(role.owner_node.casefold())
-            listing = _best_listing(listed[vm], owner.name if owner else migrating.get(vm, ""), down if role else ())
-            node_name = owner.name if owner else listing.node if listing else node_before
+            expected_node = owner.name if owner else migrating.get(vm, "")
+            listing = _best_listing(listings_by_vm[vm], expected_node, down if role else ())
+            node_name = _node_name(owner, listing, before)
             if not node_name:
                 continue
             summary = listing.summary if listing else None
             role_before = None if role is None else self._roles_before.get(role.name, role.state)
             owner_state = owner.state if owner else None
             state = vm_state(
-                VmEvidence(role, summary, owner_state, state_before, node_before in down, vm in migrating, role_before)
+                VmEvidence(role, summary, owner_state, before.state, before.node in down, vm in migrating, role_before)
             )
-            if state is VmState.OFF and state_before is VmState.CRITICAL and owner is None and not has_cluster:
+            if state is VmState.OFF and before.state is VmState.CRITICAL and owner is None and not has_cluster:
                 state = None  # Only its role could tell whether it's still failed.
             is_queued = role is not None and bool(role.status_information & ROLE_IS_QUEUED)
             # A role that the cluster is still restarting passes through Failed.
             is_left_failed = state is VmState.CRITICAL and role is not None and role.state == role_before == ROLE_FAILED
-            vms.append(VmReading(vm, listing.name if listing else "", node_name, state, is_queued, is_left_failed))
+            reading = VmReading(vm, "", node_name, state, is_queued, is_left_failed)
             if listing is not None:
-                vms[-1] = self._guests.described(vms[-1], listing.summary, listing.asked_ms)
+                reading = self._guests.described(replace(reading, name=listing.name), listing.summary, listing.asked_ms)
+            vms.append(reading)
             summaries.append(summary)
-        silent = {node.name for node in nodes if node.silence is not None}
-        kept = {vm: known for vm, known in self._before.items() if known[0] in silent}
-        self._before = kept | {vm.id: (vm.node, vm.state or self._before.get(vm.id, ("", None))[1]) for vm in vms}
+        self._remember(nodes, vms)
         return tuple(vms), summaries
+
+    def _listings_by_vm(self, nodes: Iterable[NodeReading], roles: Mapping[str, RoleRow]) -> dict[str, list[_Listing]]:
+        """Return what the answering nodes list about each VM. A VM with a role is included even if none lists it."""
+        listings: dict[str, list[_Listing]] = {vm: [] for vm in roles}
+        for node in nodes:
+            if node.silence is None:
+                for vm, listing in self._listings[node.name].items():
+                    listings.setdefault(vm, []).append(listing)
+        return listings
+
+    def _remember(self, nodes: Iterable[NodeReading], vms: Iterable[VmReading]) -> None:
+        """Keep each VM's node and state for the next reading. Those of silent nodes stay as they were."""
+        silent = {node.name for node in nodes if node.silence is not None}
+        last_known = {vm: known for vm, known in self._last_known.items() if known.node in silent}
+        for vm in vms:
+            before = self._last_known.get(vm.id, _LastKnown())
+            last_known[vm.id] = _LastKnown(vm.node, vm.state or before.state)
+        self._last_known = last_known
 
     def _loads(
         self,
@@ -286,27 +322,40 @@ class Assembler:
         traffic: Mapping[str, NodeCounters],
     ) -> MeasuredLoads:
         unknown = NodeCounters()
-        of_nodes = []
+        node_rows = []
         for node in nodes:
-            loads, network = measured.get(node.name, unknown), traffic.get(node.name, unknown)
+            loads = measured.get(node.name, unknown)
+            network = traffic.get(node.name, unknown)
             rates = (network.sent_bytes_per_second, network.received_bytes_per_second)
-            of_nodes.append((loads.cpu_share, loads.free_bytes, *rates))
-        of_vms = [
+            node_rows.append((loads.cpu_share, loads.free_bytes, *rates))
+        vm_rows = [
             _vm_loads(vm, summary, measured.get(vm.node, unknown), self.names.disks_of_vm.get(vm.id, ()))
             for vm, summary in zip(vms, summaries, strict=True)
         ]
-        node_columns = np.array(of_nodes, np.float32).reshape(-1, 4).T.copy()
-        return MeasuredLoads(*node_columns, *np.array(of_vms, np.float32).reshape(-1, 5).T.copy())
+        node_columns = np.array(node_rows, np.float32).reshape(-1, 4).T.copy()
+        vm_columns = np.array(vm_rows, np.float32).reshape(-1, 5).T.copy()
+        return MeasuredLoads(*node_columns, *vm_columns)
+
+
+def _node_name(owner: NodeReading | None, listing: _Listing | None, before: _LastKnown) -> str:
+    """Return where a VM is: with the owner of its role, or else on the node that lists it, or else where it was."""
+    if owner is not None:
+        return owner.name
+    if listing is not None:
+        return listing.node
+    return before.node
 
 
 def _migrating(jobs: Iterable[JobReading], now_ms: int) -> dict[str, str]:
     """Return the node that each VM in a live migration belongs to. Other answers can be a round older than its end."""
     nodes = {}
     for job in sorted(jobs, key=lambda job: job.started_ms):
-        if job.kind is TaskKind.LIVE_MIGRATION and not job.state.has_ended:
+        if job.kind is not TaskKind.LIVE_MIGRATION:
+            continue
+        if not job.state.has_ended:
             nodes[job.vm] = job.node
-        elif job.kind is TaskKind.LIVE_MIGRATION and job.state is TaskState.SUCCEEDED:
-            nodes |= {job.vm: job.target} if now_ms - job.started_ms - job.elapsed_ms <= ROUND_MS else {}
+        elif job.state is TaskState.SUCCEEDED and now_ms - job.started_ms - job.elapsed_ms <= ROUND_MS:
+            nodes[job.vm] = job.target
     return nodes
 
 
@@ -315,11 +364,11 @@ def _best_listing(listings: list[_Listing], owner: str, down: Iterable[str]) -> 
     if len(listings) == 1 and listings[0].node == owner:
         return listings[0]
     usable = [listing for listing in listings if listing.node == owner or listing.node not in down]
-    return max(
-        usable,
-        key=lambda one: (one.node == owner, summary_state(one.summary) is VmState.RUNNING, one.asked_ms),
-        default=None,
-    )
+
+    def rank(listing: _Listing) -> tuple[bool, bool, int]:
+        return listing.node == owner, summary_state(listing.summary) is VmState.RUNNING, listing.asked_ms
+
+    return max(usable, key=rank, default=None)
 
 
 def cpu_share_by_summary(summary: SummaryRow, logical_processors: int) -> float:
@@ -344,7 +393,9 @@ def _vm_loads(
     if isnan(cpu_share):
         cpu_share = cpu_share_by_summary(summary, counters.logical_processors)
     assigned_bytes = summary.memory_megabytes * MIB if summary.memory_megabytes else nan
-    available = summary.memory_available_percent
+    available_percent = summary.memory_available_percent
+    demand_bytes = nan
     # Without Dynamic Memory, the percentage is the largest integer.
-    demand_bytes = nan if available is None or available >= 100 else assigned_bytes * (100 - available) / 100
+    if available_percent is not None and available_percent < 100:
+        demand_bytes = assigned_bytes * (100 - available_percent) / 100
     return (cpu_share, assigned_bytes, demand_bytes, *counters.traffic_of(disks))

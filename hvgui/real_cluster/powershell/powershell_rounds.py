@@ -15,7 +15,7 @@ from hvgui.real_cluster.powershell.powershell_questions import FAST_ROUND_MS, RO
 from hvgui.real_cluster.powershell.powershell_readings import Assembler
 
 _WAIT_SHARE = 0.8
-"""Of its interval, for which a round waits for answers. A later answer counts in the next reading."""
+"""The share of its interval for which a round waits for answers. A later answer counts in the next reading."""
 FIRST_WAIT_MS = 20_000
 """A new PowerShell has to load its modules and to connect, and no node is to seem silent because of that."""
 STRAGGLER_MS = 6_000
@@ -41,7 +41,8 @@ class Rounds:
         """The computers that this round has asked about the cluster."""
         self._moving: set[str] = set()
         """The nodes that VMs are leaving or going to."""
-        self._began_ms = self._read_ms = 0
+        self._began_ms = 0
+        self._read_ms = 0
         self._ends_ms: int | None = None
         self._is_first = True
         self._has_news = False
@@ -63,7 +64,8 @@ class Rounds:
 
     def begin_again(self) -> None:
         """Drop the present round, after the script has ended or the clock has jumped."""
-        self._is_first, self._ends_ms = True, None
+        self._is_first = True
+        self._ends_ms = None
         self._awaited.clear()
 
     def take(self, answer: Answer, now_ms: int) -> Heard | None:
@@ -96,17 +98,22 @@ class Rounds:
             self._begin(now_ms)
         if self._ends_ms is None or (self._awaited and now_ms < self._ends_ms):
             return None
-        self._ends_ms, self._is_first = None, False
+        self._ends_ms = None
+        self._is_first = False
         if not self._has_news and now_ms - self._read_ms < ROUND_MS:
             return None
         reading = self.assembler.reading(now_ms)
-        self._read_ms, self._has_news, self._moving = now_ms, False, _moving_nodes(reading)
+        self._read_ms = now_ms
+        self._has_news = False
+        self._moving = _moving_nodes(reading)
         self.events.notice_changes(reading)
         return reading
 
     def _begin(self, now_ms: int) -> None:
-        self._began_ms, self._tried = now_ms, [self.host]
-        self._ends_ms = now_ms + (FIRST_WAIT_MS if self._is_first else round(_WAIT_SHARE * self._interval_ms))
+        self._began_ms = now_ms
+        self._tried = [self.host]
+        wait_ms = FIRST_WAIT_MS if self._is_first else round(_WAIT_SHARE * self._interval_ms)
+        self._ends_ms = now_ms + wait_ms
         self._awaited.clear()
         last = self.questions.last(self.host, Part.CLUSTER)
         if (last is not None and last.failure is not None) or self.questions.is_late(self.host, Part.CLUSTER, now_ms):
@@ -118,11 +125,13 @@ class Rounds:
         self._ask_nodes(now_ms)
 
     def _ask_nodes(self, now_ms: int) -> None:
-        nodes, jobs_of = self.assembler.nodes, self.assembler.jobs_of
+        nodes = self.assembler.nodes
+        jobs_of = self.assembler.jobs_of
         # Which of a move's two nodes logs its blackout isn't documented.
-        unlogged = {
-            name for node in nodes for job in jobs_of(node).unlogged(now_ms).values() for name in (node, job.target)
-        }
+        unlogged: set[str] = set()
+        for node in nodes:
+            for job in jobs_of(node).unlogged(now_ms).values():
+                unlogged.update((node, job.target))
         for node in nodes:
             self._ask(node, Part.STATES, now_ms, is_fast=node in self._moving)
         for node in nodes:
@@ -168,9 +177,8 @@ class Rounds:
         """The longer ago a computer has failed to answer for the cluster, the better. So each gets its turn."""
         last = self.questions.last(host, Part.CLUSTER)
         failed_ms = last.answered_ms if last is not None and last.failure is not None else 0
-        is_quiet = self.questions.is_late(host, Part.STATES, now_ms) or not self.questions.recent(
-            host, Part.STATES, now_ms
-        )
+        is_late = self.questions.is_late(host, Part.STATES, now_ms)
+        is_quiet = is_late or not self.questions.recent(host, Part.STATES, now_ms)
         return failed_ms, is_quiet
 
     def _ask(self, computer: str, part: Part, now_ms: int, *, is_fast: bool = False, at_once: bool = False) -> None:

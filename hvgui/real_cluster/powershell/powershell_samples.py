@@ -14,7 +14,7 @@ _KEPT_READINGS = 25
 
 
 class LightSamples:
-    """Gets every light reading."""
+    """Keeps the nodes' memory from every light reading, and adds samples of the load to inventories that lack them."""
 
     def __init__(self) -> None:
         self._assigned_bytes: defaultdict[str, float] = defaultdict(float)
@@ -38,7 +38,8 @@ class LightSamples:
         hosts = set(map(node_key, entries_in(inventory, "hosts")))
         if not hosts or "samples" in inventory:
             return inventory
-        problems, vms = entries_in(inventory, "problems"), _vm_samples(reading)
+        problems = entries_in(inventory, "problems")
+        vms = _vm_samples(reading)
         samples: list[JsonObject] = []
         for node, cpu_share in zip(reading.nodes, reading.loads.node_cpu_share.tolist(), strict=True):
             if short_name(node.name) not in hosts:

@@ -39,7 +39,8 @@ HANG_MS = 120_000
 """The script's own timeouts end every question before this. Only a new process ends one that is stuck."""
 SLEEP_MS = 60_000
 """The source works every second. After a longer gap, this computer has slept or its clock was set."""
-_FIRST_RESTART_MS, _LONGEST_RESTART_MS = 1_000, 60_000
+_FIRST_RESTART_MS = 1_000
+_LONGEST_RESTART_MS = 60_000
 _STABLE_MS = 300_000
 """A PowerShell that has run this long is restarted without the delay that earlier ones have earned."""
 _OLDEST_MAJOR_VERSION = 10
@@ -79,24 +80,27 @@ class PowerShellSource:
         self._name = cluster_name.strip()
         self._origin = ReadingOrigin(self._name)
         self._start_script = start_script or partial(_start_in_windows_powershell, self._name)
-        self._clock, self._is_stepped = clock or SteadyClock(), is_stepped
+        self._clock = clock or SteadyClock()
+        self._is_stepped = is_stepped
         self._deliver: Callable[[SourceMessage], None] = lambda _: None
         self._inbox: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
         self._closed = threading.Event()
         self._thread: threading.Thread | None = None
         self._rounds = Rounds(self._name, self._send)
         services = SourceServices(
-            collector, self._clock, self._inbox.put, self._take_collector_error, self._closed, is_stepped
+            collector, self._clock, self._inbox.put, self._on_collector_error, self._closed, is_stepped
         )
         self._configuration = ConfigurationReader(self._rounds.assembler, services)
-        self._told_progress = Connecting(f"Connecting to {self._name}")
+        self._delivered_progress = Connecting(f"Connecting to {self._name}")
         self._script: RunningScript | None = None
         self._script_number = 0
         """Tells the lines of the present script from those of an earlier one."""
         self._script_output: bytes | None = b""
         """What PowerShell has said before its first answer, which tells why it didn't start. None after that."""
-        self._started_ms = self._restart_at_ms = self._worked_ms = 0
-        self._restart_ms = _FIRST_RESTART_MS
+        self._started_ms = 0
+        self._restart_at_ms = 0
+        self._worked_ms = 0
+        self._restart_delay_ms = _FIRST_RESTART_MS
         self._is_reached = False
         """Whether the cluster has answered its newest question."""
         self._has_full_reading = False
@@ -114,7 +118,8 @@ class PowerShellSource:
 
     def start(self, deliver: Callable[[SourceMessage], None]) -> None:
         """Begin to read."""
-        self._deliver, self._worked_ms = deliver, self._clock()
+        self._deliver = deliver
+        self._worked_ms = self._clock()
         self._inbox.put(self._begin)
         if not self._is_stepped:
             self._thread = threading.Thread(target=self._run, name="hvgui-powershell", daemon=True)
@@ -146,23 +151,21 @@ class PowerShellSource:
             self._thread.join(timeout=5)
 
     def work(self, wait_seconds: float = 0.0) -> None:
-        """Take what has arrived, after waiting at most so long for the first of it, and do what is due."""
+        """Process the inbox, after waiting up to `wait_seconds` for its first message, and do what is due."""
         steps = []
         with contextlib.suppress(queue.Empty):
             steps.append(self._inbox.get(timeout=wait_seconds))
             while True:
                 steps.append(self._inbox.get_nowait())
-        for step in (self._notice_sleep, *steps, self._keep_script_running, self._read):
+        for step in (self._detect_sleep, *steps, self._keep_script_running, self._read):
             if self._closed.is_set():
                 return
             try:
                 step()
             except Exception as error:  # noqa: BLE001 - one odd answer must not end the following
                 _log.exception("a step of following has failed")
-                what = f"{type(error).__name__}: {error}"
-                self._report(
-                    ConnectionTrouble(TroubleKind.OTHER, f"A reading was left out after an internal error ({what}).")
-                )
+                sentence = f"A reading was left out after an internal error ({type(error).__name__}: {error})."
+                self._report(ConnectionTrouble(TroubleKind.OTHER, sentence))
 
     # The source's thread
 
@@ -185,7 +188,7 @@ class PowerShellSource:
         except InventoryError as error:
             self._report(ConnectionTrouble(TroubleKind.NOT_FOUND, str(error)))
         else:
-            self._deliver(self._told_progress)
+            self._deliver(self._delivered_progress)
 
     def _report(self, trouble: ConnectionTrouble) -> None:
         """Deliver a trouble. Before the first reading, the user is waiting for an answer, so the source gives up."""
@@ -194,8 +197,9 @@ class PowerShellSource:
             self._closed.set()
             self._end_script()
 
-    def _notice_sleep(self) -> None:
-        now_ms, worked_ms = self._clock(), self._worked_ms
+    def _detect_sleep(self) -> None:
+        now_ms = self._clock()
+        worked_ms = self._worked_ms
         self._worked_ms = now_ms
         if (jump := jump_of(self._clock)) is not None:
             self._deliver(jump)
@@ -216,9 +220,9 @@ class PowerShellSource:
         if not self._is_probed:
             self._rounds.probe(now_ms)
         elif (reading := self._rounds.work(now_ms)) is not None:
-            self._take_light_reading(reading)
+            self._on_light_reading(reading)
 
-    def _take_light_reading(self, reading: LightReading) -> None:
+    def _on_light_reading(self, reading: LightReading) -> None:
         self._is_reached = reading.cluster_answers
         self._deliver_configuration(reading)
         if self._has_full_reading:
@@ -235,7 +239,8 @@ class PowerShellSource:
             hangs = troubles.restarting(self._origin.cluster, "has stopped responding")
             self._lose_script(hangs if self._has_full_reading else no_answer)
         elif self._script is None and now_ms >= self._restart_at_ms:
-            self._started_ms, self._script_output = now_ms, b""
+            self._started_ms = now_ms
+            self._script_output = b""
             on_output = partial(self._post_output, self._script_number)
             try:
                 self._script = self._start_script(on_output)
@@ -247,9 +252,9 @@ class PowerShellSource:
             self._script.send(question)
 
     def _post_output(self, script_number: int, output: bytes | int) -> None:
-        self._inbox.put(partial(self._take_output, script_number, output))
+        self._inbox.put(partial(self._on_output, script_number, output))
 
-    def _take_output(self, script_number: int, output: bytes | int) -> None:
+    def _on_output(self, script_number: int, output: bytes | int) -> None:
         if script_number != self._script_number:
             return
         if isinstance(output, int):
@@ -258,17 +263,17 @@ class PowerShellSource:
             self._script_output = (self._script_output + output)[:_KEPT_OUTPUT_BYTES]
         else:
             self._script_output = None
-            self._take_line(decoded(output))
+            self._on_line(decoded(output))
 
     def _exit_trouble(self, code: int) -> ConnectionTrouble:
         if self._script_output is None and self._has_full_reading:
             return troubles.restarting(self._origin.cluster, f"has exited with code {code}")
-        said = console_text(self._script_output or b"")
+        output = console_text(self._script_output or b"")
         unexplained = "without an answer. Check whether security software on this computer ends PowerShell."
-        error = script_error(self._origin.cluster, code, said, unexplained)
+        error = script_error(self._origin.cluster, code, output, unexplained)
         return troubles.trouble_of(error, TroubleKind.POWERSHELL_ENDED)
 
-    def _take_line(self, line: Answer | BadLine) -> None:
+    def _on_line(self, line: Answer | BadLine) -> None:
         if isinstance(line, BadLine):
             self._deliver(troubles.bad_line(line))
             if line.ask is None:
@@ -276,15 +281,16 @@ class PowerShellSource:
             line = Answer(line.ask, failures={"": QueryFailure(message=f"PowerShell's answer {line.fault}")})
         heard = self._rounds.take(line, self._clock())
         if heard is not None and heard.part is Part.CLUSTER and not self._is_probed:
-            self._take_probe(heard)
+            self._on_probe_answer(heard)
 
-    def _take_probe(self, heard: Heard) -> None:
+    def _on_probe_answer(self, heard: Heard) -> None:
         if heard.failure is not None:
             self._report(troubles.connecting_trouble(self._name, heard.failure))
         elif any(0 < node.major_version < _OLDEST_MAJOR_VERSION for node in heard.rows.nodes or ()):
             self._report(troubles.too_old(self._name))
         else:
-            self._is_reached = self._is_probed = True
+            self._is_reached = True
+            self._is_probed = True
 
     def _lose_script(self, trouble: ConnectionTrouble) -> None:
         now_ms = self._clock()
@@ -292,9 +298,9 @@ class PowerShellSource:
         self._rounds.questions.abandon()
         self._rounds.begin_again()
         if now_ms - self._started_ms >= _STABLE_MS:
-            self._restart_ms = _FIRST_RESTART_MS
-        self._restart_at_ms = now_ms + self._restart_ms
-        self._restart_ms = min(2 * self._restart_ms, _LONGEST_RESTART_MS)
+            self._restart_delay_ms = _FIRST_RESTART_MS
+        self._restart_at_ms = now_ms + self._restart_delay_ms
+        self._restart_delay_ms = min(2 * self._restart_delay_ms, _LONGEST_RESTART_MS)
         self._report(trouble)
 
     def _end_script(self) -> None:
@@ -311,9 +317,9 @@ class PowerShellSource:
         if self._has_full_reading:
             for full in self._configuration.readings_before(reading):
                 self._deliver(full)
-        if self._configuration.progress != self._told_progress:
-            self._told_progress = self._configuration.progress
-            self._deliver(self._told_progress)
+        if self._configuration.progress != self._delivered_progress:
+            self._delivered_progress = self._configuration.progress
+            self._deliver(self._delivered_progress)
 
     def _open_with(self, reading: LightReading) -> None:
         """Deliver an outline as soon as the cluster's name is known, because the name selects its recording."""
@@ -334,6 +340,8 @@ class PowerShellSource:
         if not self._configuration.has_read_all:
             self._deliver(outline_of(reading, self._origin, assembler.identity, assembler.role_names))
 
-    def _take_collector_error(self, error: InventoryError) -> None:
+    def _on_collector_error(self, error: InventoryError) -> None:
         trouble = troubles.trouble_of(error, TroubleKind.FULL_READING)
-        self._report(replace(trouble, kind=TroubleKind.FULL_READING) if self._has_full_reading else trouble)
+        if self._has_full_reading:
+            trouble = replace(trouble, kind=TroubleKind.FULL_READING)
+        self._report(trouble)

@@ -68,7 +68,9 @@ def node_reading(row: NodeRow, silence: Silence | None) -> NodeReading:
     """Return a node as the cluster describes it."""
     is_quarantined = bool(row.status_information & _QUARANTINED)
     is_isolated = bool(row.status_information & _ISOLATED) and not is_quarantined
-    state = NodeState.ISOLATED if is_isolated else None if row.state is None else _NODE_STATES.get(row.state)
+    state = None if row.state is None else _NODE_STATES.get(row.state)
+    if is_isolated:
+        state = NodeState.ISOLATED
     drain = _DRAIN_STATES.get(row.node_drain_status, DrainState.NONE)
     has_vote = None if row.dynamic_weight is None else row.dynamic_weight > 0
     return NodeReading(row.name, state, drain, is_quarantined, has_vote, silence)
@@ -86,11 +88,14 @@ def summary_state(summary: SummaryRow) -> VmState | None:
 
 def vm_state(vm: VmEvidence) -> VmState | None:
     """Return the one state of a VM, or None if it's unknown."""
-    role, state = vm.role, None if vm.summary is None else summary_state(vm.summary)
+    role = vm.role
+    state = None if vm.summary is None else summary_state(vm.summary)
     is_wanted = role is None or (role.persistent_state and role.state != ROLE_FAILED)
     if role is not None and vm.owner_state is NodeState.DOWN:
         # The node's last answer can be from before it failed.
-        return VmState.CRITICAL if role.persistent_state or role.state == ROLE_FAILED else _at_rest(vm.before)
+        if role.persistent_state or role.state == ROLE_FAILED:
+            return VmState.CRITICAL
+        return _off_or_saved(vm.before)
     if vm.is_migrating and is_wanted and vm.before is VmState.RUNNING and state is not VmState.PAUSED_CRITICAL:
         return VmState.RUNNING
     if role is None or (state is not None and state.holds_memory):
@@ -107,40 +112,48 @@ def _role_state(vm: VmEvidence, role: RoleRow) -> VmState | None:
     if is_unmonitored or role.state not in range(ROLE_PENDING + 1):
         return None
     if role.state == ROLE_ONLINE:
-        return None if vm.before in (VmState.PAUSED, VmState.PAUSED_CRITICAL) else VmState.RUNNING
+        if vm.before in (VmState.PAUSED, VmState.PAUSED_CRITICAL):
+            return None
+        return VmState.RUNNING
     if role.state == ROLE_PENDING:
-        if not role.persistent_state:
-            return VmState.STOPPING
-        return VmState.RUNNING if vm.before is VmState.RUNNING else VmState.STARTING
+        return _pending_state(vm, role)
     if role.persistent_state and vm.before is VmState.RUNNING and vm.role_before != role.state:
         return VmState.RUNNING  # A live migration takes the role offline for a quarter of a second.
-    return None if role.state == ROLE_PARTLY_ONLINE else _at_rest(vm.before)
+    return None if role.state == ROLE_PARTLY_ONLINE else _off_or_saved(vm.before)
 
 
-def _at_rest(before: VmState | None) -> VmState:
-    return VmState.SAVED if before in (VmState.SAVED, VmState.SAVING) else VmState.OFF
+def _pending_state(vm: VmEvidence, role: RoleRow) -> VmState:
+    if not role.persistent_state:
+        return VmState.STOPPING
+    if vm.before is VmState.RUNNING:
+        return VmState.RUNNING
+    return VmState.STARTING
+
+
+def _off_or_saved(before: VmState | None) -> VmState:
+    if before in (VmState.SAVED, VmState.SAVING):
+        return VmState.SAVED
+    return VmState.OFF
 
 
 def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> tuple[VolumeReading, ...]:
     """Return the shared volumes of the latest full reading. `nodes` has the nodes by their case-folded names."""
     resources = {row.name.casefold(): row for row in rows.resources or ()}
     volumes = {folder_of(row.name).casefold(): row for row in rows.volumes or ()}
-    free = {row.path.rstrip("\\").casefold(): row.free_megabytes for row in rows.partitions or () if row.path}
+    free_megabytes = {row.path.rstrip("\\").casefold(): row.free_megabytes for row in rows.partitions or () if row.path}
     readings = []
     for folder, resource_name in names.resource_of_volume.items():
         resource = resources.get(resource_name)
         volume = volumes.get(folder.casefold()) or volumes.get(resource_name)
+        owner = "" if resource is None else nodes.get(resource.owner_node.casefold(), "")
         is_online = None if resource is None else _RESOURCE_IS_ONLINE.get(resource.state or 0)
-        state = _volume_state(volume)
-        megabytes = None if volume is None else free.get(volume.volume_name.rstrip("\\").casefold())
-        readings.append(
-            VolumeReading(
-                folder,
-                VolumeState.OFFLINE if is_online is False else state,
-                "" if resource is None else nodes.get(resource.owner_node.casefold(), ""),
-                None if megabytes is None or is_online is False else megabytes * MIB,
-            )
-        )
+        if is_online is False:
+            readings.append(VolumeReading(folder, VolumeState.OFFLINE, owner, None))
+            continue
+        partition = None if volume is None else volume.volume_name.rstrip("\\").casefold()
+        megabytes = None if partition is None else free_megabytes.get(partition)
+        free_bytes = None if megabytes is None else megabytes * MIB
+        readings.append(VolumeReading(folder, _volume_state(volume), owner, free_bytes))
     return tuple(readings)
 
 

@@ -82,10 +82,10 @@ def lost(cluster: str, failure: QueryFailure | None) -> ConnectionTrouble:
     return _with_reason(trouble, failure)
 
 
-def restarting(cluster: str, what: str) -> ConnectionTrouble:
-    """Return the trouble with a PowerShell that has ended or hangs."""
+def restarting(cluster: str, predicate: str) -> ConnectionTrouble:
+    """Return the trouble with a PowerShell that has ended or hangs. `predicate` is like "has stopped responding"."""
     return ConnectionTrouble(
-        TroubleKind.POWERSHELL_ENDED, f"The PowerShell that reads {cluster} {what}. hvgui is restarting it."
+        TroubleKind.POWERSHELL_ENDED, f"The PowerShell that reads {cluster} {predicate}. hvgui is restarting it."
     )
 
 

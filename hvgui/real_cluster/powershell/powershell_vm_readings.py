@@ -28,8 +28,8 @@ class VmReadingPlan:
 
     def request(self, node: str, vm: str, *, is_urgent: bool) -> None:
         """Ask for a reading of a VM that begins after now."""
-        of_node = self._wanted.setdefault(node, {})
-        of_node[vm] = is_urgent or of_node.get(vm, False)
+        urgency_by_vm = self._wanted.setdefault(node, {})
+        urgency_by_vm[vm] = is_urgent or urgency_by_vm.get(vm, False)
 
     def notice_news(self, reading: LightReading, unknown_roles: Mapping[str, str], names: KnownNames) -> None:
         """Ask once for each VM and role that no reading has. `unknown_roles` has the owner of each."""
@@ -55,7 +55,8 @@ class VmReadingPlan:
         """Yield the options of each reading that is to begin now."""
         for node in list(self._wanted):
             if node not in self._running and len(self._running) < _MAX_NODES_AT_ONCE:
-                vms = self._running[node] = self._wanted.pop(node)
+                vms = self._wanted.pop(node)
+                self._running[node] = vms
                 yield CollectorOptions(0, reads_history=False, only_node=node, only_vms=tuple(sorted(vms)))
 
     def end(self, node: str, read_vms: tuple[str, ...]) -> None:
@@ -69,4 +70,5 @@ def _candidates(role: str, owner: str, reading: LightReading, names: KnownNames)
     """Return the VMs that a role may belong to."""
     with_role = set(names.vm_of_role.values())
     vms = [vm for vm in reading.vms if vm.node.casefold() == owner.casefold() and vm.id not in with_role]
-    return [vm for vm in vms if role in usual_role_names(vm.name)] or vms
+    named_like_role = [vm for vm in vms if role in usual_role_names(vm.name)]
+    return named_like_role or vms
