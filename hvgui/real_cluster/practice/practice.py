@@ -21,7 +21,8 @@ from hvgui.requests.core.request import Request
 
 __all__ = ["PracticeSource", "SimulatedCluster", "practice_record"]
 
-READING_SECONDS, MOVING_READING_SECONDS = 2.0, 1.0
+READING_SECONDS = 2.0
+MOVING_READING_SECONDS = 1.0
 FULL_READING_MS = 15 * 60_000
 _CAUGHT_UP_SECONDS = 900.0
 """After the computer has slept, the simulation catches up on so much time, and skips the rest."""
@@ -29,7 +30,7 @@ _log = logging.getLogger(__name__)
 
 
 class PracticeSource:
-    """See ReadingSource."""
+    """A `ReadingSource` that simulates the practice cluster on a thread of its own."""
 
     def __init__(self, clock_ms: Callable[[], int] | None = None) -> None:
         # The simulation catches up with a smaller jump, so its durations stay true.
@@ -79,7 +80,9 @@ class PracticeSource:
     def read(self, deliver: Callable[[SourceMessage], None]) -> float:
         """Catch up with the clock, deliver the readings, and return the seconds until the next ones are due."""
         now_ms = self._clock_ms()
-        self._running = simulated, program = self._running or self._begin(now_ms)
+        if self._running is None:
+            self._running = self._begin(now_ms)
+        simulated, program = self._running
         if (jump := jump_of(self._clock_ms)) is not None:
             simulated.clock_ahead_ms += jump.jump_ms
             deliver(jump)
@@ -89,8 +92,10 @@ class PracticeSource:
         if not 0.0 <= behind_seconds <= _CAUGHT_UP_SECONDS:
             simulated.set_clock(now_ms)
         self._apply_requests(simulated)
-        if (self._wants_full or abs(now_ms - self._read_fully_ms) >= FULL_READING_MS) and simulated.cluster_answers:
-            self._wants_full, self._read_fully_ms = False, now_ms
+        is_full_reading_due = self._wants_full or abs(now_ms - self._read_fully_ms) >= FULL_READING_MS
+        if is_full_reading_due and simulated.cluster_answers:
+            self._wants_full = False
+            self._read_fully_ms = now_ms
             deliver(simulated.full_reading())
         deliver(simulated.log_reading())
         deliver(simulated.light_reading())
@@ -117,7 +122,8 @@ class PracticeSource:
         while not self._closed.is_set():
             began = time.monotonic()
             try:
-                seconds, has_read = self.read(deliver), True
+                seconds = self.read(deliver)
+                has_read = True
             except Exception as error:  # noqa: BLE001 - the window must learn why no reading comes
                 _log.exception("the practice cluster has failed")
                 sentence = f"The practice cluster has stopped after an internal error ({error!r}). Open it again."

@@ -48,7 +48,7 @@ _SAMPLE_SECONDS = 10
 
 
 class SimulatedCluster:
-    """Has no thread, and its time only passes in `advance`."""
+    """A simulation that gives readings like those of a real cluster. Its time only passes in `advance`."""
 
     def __init__(
         self, record: ClusterRecord, seed: int = 0, start_ms: int = DEFAULT_START_MS, utc_offset_minutes: int = 0
@@ -165,7 +165,8 @@ class SimulatedCluster:
 
     def full_reading(self) -> FullReading:
         """Return the inventory. As in a real one, it lacks the hardware and the VMs of nodes that don't answer."""
-        record, answering = self.world.cluster.record(), self._answering()
+        record = self.world.cluster.record()
+        answering = self._answering()
         silent = {node.name for node in self._noticed.values() if node.id not in answering}
         nodes = tuple(self._noticed.get(node.id, node) for node in record.nodes)
         record = replace(record, nodes=nodes, vms=tuple(map(self._as_listed, record.vms)))
@@ -180,9 +181,12 @@ class SimulatedCluster:
         return datetime.fromtimestamp((self._jobs.in_ms(time_ns) + self.clock_ahead_ms) // 1000, zone)
 
     def _as_listed(self, vm: VirtualMachine) -> VirtualMachine:
-        dated = (replace(one, created=one.created or self._moment(one.taken_ns).isoformat()) for one in vm.snapshots)
-        vm = replace(vm, reported=replace(vm.reported, are_checkpoints_read=True))
-        return replace(vm, state=VmState.RUNNING if self._seems_online(vm) else vm.state, snapshots=tuple(dated))
+        snapshots = tuple(
+            replace(snapshot, created=snapshot.created or self._moment(snapshot.taken_ns).isoformat())
+            for snapshot in vm.snapshots
+        )
+        state = VmState.RUNNING if self._seems_online(vm) else vm.state
+        return replace(vm, reported=replace(vm.reported, are_checkpoints_read=True), state=state, snapshots=snapshots)
 
     def _sample_table(self, node: NodeId) -> Value:
         cluster = self.world.cluster
@@ -197,7 +201,9 @@ class SimulatedCluster:
 
     def light_reading(self) -> LightReading:
         """Return the states, loads and jobs. It's not completed."""
-        cluster, answering, has_roles = self.world.cluster, self._answering(), self.cluster_answers
+        cluster = self.world.cluster
+        answering = self._answering()
+        has_roles = self.cluster_answers
         nodes = tuple(_node_reading(node, node.id in answering, has_roles) for node in self._noticed.values())
         members = (vm for vm in cluster.vms.values() if vm.owner in self._noticed)
         vms = [vm for vm in members if vm.owner in answering or (has_roles and vm.highly_available)]
@@ -222,12 +228,15 @@ class SimulatedCluster:
 
     def _seems_online(self, vm: VirtualMachine) -> bool:
         """Return whether a VM has failed with its node, and the cluster hasn't declared that node down yet."""
-        node = self._noticed.get(vm.owner) if vm.state is VmState.CRITICAL and not vm.is_failed else None
+        if vm.state is not VmState.CRITICAL or vm.is_failed:
+            return False
+        node = self._noticed.get(vm.owner)
         return node is not None and node.state is not NodeState.DOWN and not self.world.cluster.nodes[node.id].has_power
 
     def _vm_reading(self, vm: VirtualMachine, *, answers: bool, is_queued: bool) -> VmReading:
         node = self._noticed[vm.owner]
-        name, state = (vm.name, vm.state) if answers else ("", self._role_state(vm, node))
+        name = vm.name if answers else ""
+        state = vm.state if answers else self._role_state(vm, node)
         reading = VmReading(vm.guid.lower(), name, node.name, state, is_queued, vm.is_failed)
         if answers and vm.is_running:
             reading = self._with_guest(reading, vm)
@@ -269,26 +278,27 @@ class SimulatedCluster:
         vm_rows = np.array([vm.id for vm in vms], np.int64)
         answers = np.zeros(len(sample.node_cpu_share), np.bool_)
         answers[list(answering)] = True
-        node_answers, vm_answers = answers[node_rows], answers[self.world.guests.owner[vm_rows]]
+        node_answers = answers[node_rows]
+        vm_answers = answers[self.world.guests.owner[vm_rows]]
         installed_bytes = np.zeros(len(answers))
         installed_bytes[node_rows] = [node.memory_bytes for node in self._noticed.values()]
         # Hyper-V only knows the demand of a running guest with Dynamic Memory.
         has_demand = (self.world.memory.has_dynamic_memory & (sample.vm_memory_bytes > 0))[vm_rows]
         return MeasuredLoads(
-            _told(sample.node_cpu_share, node_rows, node_answers),
-            _told(installed_bytes - sample.node_memory_bytes, node_rows, node_answers),
-            _told(sample.node_sent_bytes_per_second, node_rows, node_answers),
-            _told(sample.node_received_bytes_per_second, node_rows, node_answers),
-            _told(sample.vm_cpu_share, vm_rows, vm_answers),
-            _told(sample.vm_memory_bytes, vm_rows, vm_answers),
-            _told(sample.vm_memory_demand_bytes, vm_rows, vm_answers & has_demand),
-            _told(_disk_bytes_per_second(sample), vm_rows, vm_answers),
-            _told(sample.vm_iops, vm_rows, vm_answers),
+            _measured_or_nan(sample.node_cpu_share, node_rows, node_answers),
+            _measured_or_nan(installed_bytes - sample.node_memory_bytes, node_rows, node_answers),
+            _measured_or_nan(sample.node_sent_bytes_per_second, node_rows, node_answers),
+            _measured_or_nan(sample.node_received_bytes_per_second, node_rows, node_answers),
+            _measured_or_nan(sample.vm_cpu_share, vm_rows, vm_answers),
+            _measured_or_nan(sample.vm_memory_bytes, vm_rows, vm_answers),
+            _measured_or_nan(sample.vm_memory_demand_bytes, vm_rows, vm_answers & has_demand),
+            _measured_or_nan(_disk_bytes_per_second(sample), vm_rows, vm_answers),
+            _measured_or_nan(sample.vm_iops, vm_rows, vm_answers),
         )
 
 
-def _told(column: Column, rows: NDArray[np.int64], is_told: NDArray[np.bool_]) -> LoadColumn:
-    return np.where(is_told, column[rows], np.nan).astype(np.float32)
+def _measured_or_nan(column: Column, rows: NDArray[np.int64], is_measured: NDArray[np.bool_]) -> LoadColumn:
+    return np.where(is_measured, column[rows], np.nan).astype(np.float32)
 
 
 def _node_reading(node: Node, answers: bool, cluster_answers: bool) -> NodeReading:
@@ -300,7 +310,8 @@ def _node_reading(node: Node, answers: bool, cluster_answers: bool) -> NodeReadi
 
 def _disk_bytes_per_second(sample: MetricsSample) -> Column:
     """Return the traffic of each guest to all its disks."""
-    activity, vm_count = sample.disks, len(sample.vm_iops)
+    activity = sample.disks
+    vm_count = len(sample.vm_iops)
     if not isinstance(activity, DiskActivity):
         return np.zeros(vm_count)
     shared = np.bincount(activity.entry_vm, activity.entry_bytes_per_second, vm_count)
@@ -309,7 +320,8 @@ def _disk_bytes_per_second(sample: MetricsSample) -> Column:
 
 def _disk_loads(sample: MetricsSample, vms: list[VirtualMachine]) -> tuple[DiskLoad, ...]:
     """Spread the traffic of each guest evenly over the disks that it uses."""
-    rates, iops = _disk_bytes_per_second(sample).tolist(), sample.vm_iops.tolist()
+    rates = _disk_bytes_per_second(sample).tolist()
+    iops = sample.vm_iops.tolist()
     loads = []
     for vm in vms:
         used = disks_in_use(vm.disks)
@@ -328,7 +340,8 @@ def _without_nodes(entries: Value, names: set[str]) -> Value:
 def _sampled_vm(vm: VirtualMachine) -> Value:
     """Return a VM's part of the collector's sample, with the averages of its load."""
     load = vm.load
-    reads, writes = load.disk_iops.usual * load.disk_read_share, load.disk_iops.usual * (1 - load.disk_read_share)
+    reads = load.disk_iops.usual * load.disk_read_share
+    writes = load.disk_iops.usual * (1 - load.disk_read_share)
     return {
         "Id": vm.guid,
         "ReadIops": round(reads, 1),

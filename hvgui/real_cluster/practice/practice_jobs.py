@@ -41,7 +41,7 @@ class SimulatedJobs(Silent):
         self._unlogged: dict[str, bool] = {}
         """The live migrations whose pause hasn't been told, by key, and whether a reading has shown their end."""
         self._guids: dict[VmId, str] = {}
-        """Of the VMs of running tasks, because a canceled import removes its VM."""
+        """The GUIDs of the VMs of running tasks. They are kept because a canceled import removes its VM."""
 
     def in_ms(self, time_ns: int) -> int:
         """Return a moment of the simulation as readings have it."""
@@ -61,7 +61,8 @@ class SimulatedJobs(Silent):
 
     def done_at_once(self, kind: TaskKind, vm: VirtualMachine) -> None:
         """Note work that takes no time in the simulation, but for which Hyper-V has a job."""
-        now_ns, task = self._world.now_ns, TaskId(next(self._instant_ids))
+        now_ns = self._world.now_ns
+        task = TaskId(next(self._instant_ids))
         self.task_ended(
             Task(task, kind, vm.id, vm.owner, vm.owner, TaskState.SUCCEEDED, Phase.ENDED, now_ns, now_ns, now_ns)
         )
@@ -73,7 +74,8 @@ class SimulatedJobs(Silent):
 
     def forget_old(self) -> None:
         """Remove the jobs that have lingered long enough, and those of nodes that have lost their power."""
-        cluster, oldest_ns = self._world.cluster, self._world.now_ns - nanoseconds(LINGER_SECONDS)
+        cluster = self._world.cluster
+        oldest_ns = self._world.now_ns - nanoseconds(LINGER_SECONDS)
         running = {node.id for node in cluster.nodes.values() if node.has_power}
         self._finished = [
             (task, job) for task, job in self._finished if (task.ended_ns or 0) > oldest_ns and task.source in running
@@ -84,9 +86,11 @@ class SimulatedJobs(Silent):
     def listed(self, answering: Container[NodeId]) -> tuple[JobReading, ...]:
         """Return the finished and the running jobs of these nodes."""
         # The simulation reports a migration only when its clients have recovered, but its job is over before that.
-        tasks = (*(each.task for each in self._world.recoveries.values()), *self._world.cluster.tasks.values())
+        recovering = (recovery.task for recovery in self._world.recoveries.values())
+        tasks = (*recovering, *self._world.cluster.tasks.values())
         finished = (job for task, job in self._finished if task.source in answering)
-        return (*finished, *(self._job(task) for task in tasks if _has_job(task) and task.source in answering))
+        running = (self._job(task) for task in tasks if _has_job(task) and task.source in answering)
+        return (*finished, *running)
 
     def take_logged(self, answering: Container[NodeId]) -> tuple[LoggedMigration, ...]:
         """Return each pause once, a reading after the one that has shown the end of its job."""
@@ -102,10 +106,13 @@ class SimulatedJobs(Silent):
         return tuple(logged)
 
     def _job(self, task: Task) -> JobReading:
-        world, cluster = self._world, self._world.cluster
+        world = self._world
+        cluster = world.cluster
         started_ns = task.started_ns or 0
         progress = next(iter(migration_progress(world, task.id)), None)
-        counters = _counters(progress) if progress and task.kind is TaskKind.LIVE_MIGRATION else None
+        counters = None
+        if progress and task.kind is TaskKind.LIVE_MIGRATION:
+            counters = _counters(progress)
         guid = cluster.vms[task.vm].guid if task.vm in cluster.vms else self._guids.get(task.vm, "")
         return JobReading(
             f"{guid}/{task.id}/{started_ns}",
@@ -129,7 +136,7 @@ def _has_job(task: Task) -> bool:
 def _counters(progress: MigrationProgress) -> CopyCounters | None:
     if progress.phase is Phase.SETUP:
         return None
-    read_bytes = sum(each.memory_bytes for each in progress.passes)
+    read_bytes = sum(copy_pass.memory_bytes for copy_pass in progress.passes)
     if progress.phase is not Phase.COPYING:
         rest_bytes = progress.passes[-1].rest_bytes if progress.passes else 0
         return CopyCounters(progress.pass_number, rest_bytes, read_bytes, progress.sent_bytes, is_blackout=True)
@@ -143,7 +150,9 @@ def _done_share(progress: MigrationProgress | None, counters: CopyCounters | Non
     if progress is None:
         return None
     if counters is None:
-        done_bytes, rest_bytes = progress.sent_bytes, progress.rest_bytes
+        done_bytes = progress.sent_bytes
+        rest_bytes = progress.rest_bytes
     else:
-        done_bytes, rest_bytes = counters.read_bytes, progress.remaining_memory_bytes
+        done_bytes = counters.read_bytes
+        rest_bytes = progress.remaining_memory_bytes
     return min(99, 100 * done_bytes // max(1, done_bytes + rest_bytes)) / 100

@@ -35,11 +35,15 @@ from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 
 ROUNDS_PER_CRASH = 6
 """A node fails at the end of the first round, and then once in so many."""
-_FIRST_PAUSE_SECONDS, _PAUSE_SECONDS = 8.0, 25.0
-_POLL_SECONDS, _PATIENCE_SECONDS = 2.0, 1200.0
+_FIRST_PAUSE_SECONDS = 8.0
+_PAUSE_SECONDS = 25.0
+_POLL_SECONDS = 2.0
+_PATIENCE_SECONDS = 1200.0
 _LARGE_BYTES = 24 * GIB
 """Migrating a VM with so much memory takes long enough to watch it."""
-_BACKUP_NAME, _NEW_DISK_NAME, _IMPORTED_NAME = "Backup", "scratch", "DEMO01"
+_BACKUP_NAME = "Backup"
+_NEW_DISK_NAME = "scratch"
+_IMPORTED_NAME = "DEMO01"
 
 Episode = Iterator[float]
 
@@ -48,7 +52,8 @@ class PracticeProgram:
     """Lets the time of a simulated cluster pass, and makes things happen meanwhile."""
 
     def __init__(self, simulated: SimulatedCluster, seed: int) -> None:
-        self._simulated, self._cluster = simulated, simulated.world.cluster
+        self._simulated = simulated
+        self._cluster = simulated.world.cluster
         self._random = Random(seed)
         self._waits = self._rounds()
         self._wait_seconds = 0.0
@@ -64,9 +69,17 @@ class PracticeProgram:
 
     def _rounds(self) -> Episode:
         yield _FIRST_PAUSE_SECONDS
-        usual = (self._migrate, self._back_up, self._drain, self._silence, self._add_disk, self._import, self._demand)
+        episodes = (
+            self._migrate,
+            self._back_up,
+            self._drain,
+            self._silence,
+            self._add_disk,
+            self._import,
+            self._raise_memory_demand,
+        )
         for number in count():
-            for episode in usual:
+            for episode in episodes:
                 yield from episode()
                 yield _PAUSE_SECONDS
             if number % ROUNDS_PER_CRASH == 0:
@@ -76,17 +89,17 @@ class PracticeProgram:
     # Episodes
 
     def _migrate(self) -> Episode:
-        vm = self._some_vm(lambda vm: vm.assigned_bytes >= _LARGE_BYTES)
-        target = None if vm is None else self._some_node(but=vm.owner)
-        if vm is not None and target is not None and self._ask(LiveMigrate(vm.id, target.id)):
+        vm = self._random_vm(lambda vm: vm.assigned_bytes >= _LARGE_BYTES)
+        target = None if vm is None else self._random_node(excluded=vm.owner)
+        if vm is not None and target is not None and self._try(LiveMigrate(vm.id, target.id)):
             yield from self._until_idle(vm.id)
             yield _PAUSE_SECONDS
             if vm.id in self._cluster.vms_on(target.id):
                 yield from self._move_home([vm])
 
     def _back_up(self) -> Episode:
-        vm = self._some_vm(lambda vm: len(vm.disks) > 1 and not vm.snapshots)
-        if vm is None or not self._ask(TakeSnapshot(vm.id, _BACKUP_NAME)):
+        vm = self._random_vm(lambda vm: len(vm.disks) > 1 and not vm.snapshots)
+        if vm is None or not self._try(TakeSnapshot(vm.id, _BACKUP_NAME)):
             return
         yield from self._until_idle(vm.id)
         busy = replace(vm.load, disk_iops=LoadCurve(level=2500.0, noise=0.15), disk_bytes_per_io=65_536.0)
@@ -94,40 +107,41 @@ class PracticeProgram:
         snapshots = self._cluster.vms[vm.id].snapshots if vm.id in self._cluster.vms else ()
         for snapshot in snapshots:
             if snapshot.name == _BACKUP_NAME:
-                yield from self._insist(vm.id, DeleteSnapshot(vm.id, snapshot.id))
+                yield from self._retry_until_accepted(vm.id, DeleteSnapshot(vm.id, snapshot.id))
 
     def _drain(self) -> Episode:
         node = self._node_to_spare()
         if node is None:
             return
         vms = self._vms_on(node.id)
-        if self._ask(DrainNode(node.id)):
+        if self._try(DrainNode(node.id)):
             yield from self._until(lambda: self._cluster.nodes[node.id].drain is not DrainState.IN_PROGRESS)
             yield 45.0
-            if self._ask(ResumeNode(node.id)):
+            if self._try(ResumeNode(node.id)):
                 yield from self._move_home(vms)
 
     def _silence(self) -> Episode:
-        node = self._some_node()
+        node = self._random_node()
         if node is not None:
             self._simulated.silence(node.name)
             yield 60.0
             self._simulated.answer_again(node.name)
 
     def _add_disk(self) -> Episode:
-        vm = self._some_vm(lambda vm: len(vm.disks) == 1 and not vm.snapshots)
+        vm = self._random_vm(lambda vm: len(vm.disks) == 1 and not vm.snapshots)
         if vm is None:
             return
         disk = NewDisk(DiskKind.FIXED, _NEW_DISK_NAME, 40 * GIB, vm.disks[0].volume)
-        if self._ask(AddDisks(vm.id, (disk,), format=True)):
+        if self._try(AddDisks(vm.id, (disk,), format=True)):
             yield from self._until_idle(vm.id)
             yield 60.0
-            for added in self._cluster.vms[vm.id].disks if vm.id in self._cluster.vms else ():
+            disks = self._cluster.vms[vm.id].disks if vm.id in self._cluster.vms else ()
+            for added in disks:
                 if added.name.partition(".")[0] == _NEW_DISK_NAME:
-                    yield from self._insist(vm.id, RemoveDisk(vm.id, added.slot, delete_file=True))
+                    yield from self._retry_until_accepted(vm.id, RemoveDisk(vm.id, added.slot, delete_file=True))
 
     def _import(self) -> Episode:
-        model = self._some_vm(lambda vm: len(vm.disks) == 1 and not vm.snapshots and not vm.anti_affinity)
+        model = self._random_vm(lambda vm: len(vm.disks) == 1 and not vm.snapshots and not vm.anti_affinity)
         if model is None:
             return
         outcome = self._simulated.apply(ImportVm(_exported(model, random_guid(self._random)), then_start=True))
@@ -136,16 +150,17 @@ class PracticeProgram:
         vm = self._cluster.tasks[outcome.task].vm
         yield from self._until_idle(vm)
         yield 90.0
-        if self._ask(ShutDownVm(vm)):
+        if self._try(ShutDownVm(vm)):
             yield from self._until_idle(vm)
-        self._ask(TurnOffVm(vm))
+        self._try(TurnOffVm(vm))
         yield _PAUSE_SECONDS
-        yield from self._insist(vm, DeleteVm(vm, delete_files=True))
+        yield from self._retry_until_accepted(vm, DeleteVm(vm, delete_files=True))
 
-    def _demand(self) -> Episode:
-        vm = self._some_vm(lambda vm: vm.memory.settings.dynamic)
+    def _raise_memory_demand(self) -> Episode:
+        vm = self._random_vm(lambda vm: vm.memory.settings.dynamic)
         if vm is not None:
-            level, now_seconds = vm.load.memory.usual, in_seconds(self._simulated.world.now_ns)
+            level = vm.load.memory.usual
+            now_seconds = in_seconds(self._simulated.world.now_ns)
             rise = LoadCurve(CurveKind.RAMP, level, 1.3 - level, 45.0, now_seconds, noise=0.01)
             yield from self._with_load(vm, replace(vm.load, memory=rise), 100.0)
 
@@ -154,33 +169,33 @@ class PracticeProgram:
         if node is None:
             return
         vms = self._vms_on(node.id)
-        if self._ask(CrashNode(node.id)):
+        if self._try(CrashNode(node.id)):
             yield from self._until(lambda: is_quiet(self._simulated.world))
             yield 60.0
-            self._ask(PowerOnNode(node.id))
+            self._try(PowerOnNode(node.id))
             yield from self._until(lambda: self._cluster.nodes[node.id].is_up)
             yield _PAUSE_SECONDS
             yield from self._move_home(vms)
 
     # Steps
 
-    def _ask(self, request: Request) -> bool:
+    def _try(self, request: Request) -> bool:
         return self._simulated.apply(request).accepted
 
-    def _insist(self, vm: VmId, request: Request) -> Episode:
+    def _retry_until_accepted(self, vm: VmId, request: Request) -> Episode:
         """Make a request as soon as it's accepted, and wait for its end."""
-        yield from self._until(lambda: vm not in self._cluster.vms or self._ask(request))
+        yield from self._until(lambda: vm not in self._cluster.vms or self._try(request))
         yield from self._until_idle(vm)
 
     def _with_load(self, vm: VirtualMachine, load: Load, seconds: float) -> Episode:
-        if self._ask(SetLoad(vm.id, load)):
+        if self._try(SetLoad(vm.id, load)):
             yield seconds
-            yield from self._insist(vm.id, SetLoad(vm.id, vm.load))
+            yield from self._retry_until_accepted(vm.id, SetLoad(vm.id, vm.load))
 
     def _move_home(self, vms: Iterable[VirtualMachine]) -> Episode:
         """Move VMs to the owners that these records have."""
         for vm in vms:
-            self._ask(LiveMigrate(vm.id, vm.owner, queue=True))
+            self._try(LiveMigrate(vm.id, vm.owner, queue=True))
         yield from self._until(lambda: not self._cluster.tasks)
 
     def _until_idle(self, vm: VmId) -> Episode:
@@ -194,18 +209,18 @@ class PracticeProgram:
 
     # Choices
 
-    def _some_vm(self, fits: Callable[[VirtualMachine], bool]) -> VirtualMachine | None:
+    def _random_vm(self, fits: Callable[[VirtualMachine], bool]) -> VirtualMachine | None:
         vms = [vm for vm in self._cluster.vms.values() if vm.is_running and vm.task is None and fits(vm)]
         return self._random.choice(vms) if vms else None
 
-    def _some_node(self, but: NodeId | None = None) -> Node | None:
-        nodes = [node for node in self._cluster.nodes.values() if node.takes_vms and node.id != but]
+    def _random_node(self, excluded: NodeId | None = None) -> Node | None:
+        nodes = [node for node in self._cluster.nodes.values() if node.takes_vms and node.id != excluded]
         return self._random.choice(nodes) if nodes else None
 
     def _node_to_spare(self) -> Node | None:
-        """Nobody takes a node out while another one is."""
-        is_whole = all(node.state is NodeState.UP for node in self._cluster.nodes.values())
-        return self._some_node() if is_whole else None
+        """Return a node to take out, or None while another one is out: no administrator would do that."""
+        are_all_up = all(node.state is NodeState.UP for node in self._cluster.nodes.values())
+        return self._random_node() if are_all_up else None
 
     def _vms_on(self, node: NodeId) -> list[VirtualMachine]:
         return [self._cluster.vms[vm] for vm in sorted(self._cluster.vms_on(node))]

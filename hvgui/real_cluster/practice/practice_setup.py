@@ -22,9 +22,12 @@ from hvgui.exchange.building.workloads import KnownGuest, assumed_cold_zero_shar
 PRACTICE_NAME = "PRACTICE"
 PRACTICE_SEED = 2027
 """It's always the same, so that the VMs keep their IDs when a recording is continued."""
-_TRUE_SPEED_SHARE, _TRUE_WRITE_SHARE = 0.83, 0.6
-"""Of the speed of migrations and of the changes to memory that a forecast assumes."""
-_TRUE_SETUP_SECONDS, _TRUE_RESUME_SECONDS = 3.9, 0.07
+_TRUE_SPEED_SHARE = 0.83
+"""How fast migrations really are, as a share of the speed that a forecast assumes."""
+_TRUE_WRITE_SHARE = 0.6
+"""How fast guests really change their memory, as a share of what a forecast assumes."""
+_TRUE_SETUP_SECONDS = 3.9
+_TRUE_RESUME_SECONDS = 0.07
 _BACKUP_AGE_SECONDS = 7 * 3600
 _MIGRATIONS_AT_ONCE = 4
 
@@ -77,13 +80,13 @@ def practice_record(second_of_day: float = MORNING_SECONDS) -> ClusterRecord:
         stream_bytes_per_second=usual.stream_bytes_per_second * _TRUE_SPEED_SHARE,
         compression_core_bytes_per_second=usual.compression_core_bytes_per_second * _TRUE_SPEED_SHARE,
     )
-    vms = tuple(_cared_for(vm, second_of_day) for vm in record.vms)
+    vms = tuple(_practice_vm(vm, second_of_day) for vm in record.vms)
     migration = replace(record.migration, simultaneous=_MIGRATIONS_AT_ONCE)
     nodes = tuple(replace(node, live_migrations=_MIGRATIONS_AT_ONCE) for node in record.nodes)
     return replace(record, profile=replace(record.profile, timings=timings), migration=migration, nodes=nodes, vms=vms)
 
 
-def _cared_for(vm: VirtualMachine, second_of_day: float) -> VirtualMachine:
+def _practice_vm(vm: VirtualMachine, second_of_day: float) -> VirtualMachine:
     protection = VmProtection(is_unreplicated=True, backup_age_seconds=_BACKUP_AGE_SECONDS)
     # With the regions of its kind, a VM would be up to half off its forecast, which no calibration could mend.
     guest = KnownGuest(vm.memory_bytes, round(vm.load.memory.usual * vm.memory_bytes), vm.load.cpu.usual)
