@@ -59,7 +59,10 @@ def why_not_together(requests: Sequence[Request], cluster: Cluster) -> str:
 
 def _unanswered(request: Request, cluster: Cluster) -> Iterator[Problem]:
     involved = kind_for(request).nodes_of(request, cluster)
-    for node in (cluster.nodes[each] for each in sorted(involved) if each in cluster.nodes):
+    for node_id in sorted(involved):
+        node = cluster.nodes.get(node_id)
+        if node is None:
+            continue
         if node.unanswered_since_ns is not None or node.state not in (NodeState.UP, NodeState.PAUSED):
             yield Problem("no-answer", f"{node.name} doesn't answer, or isn't up.", "Wait until it's back.")
 
@@ -78,7 +81,8 @@ def objections_to_step(step: RunbookStep, request: Request, cluster: Cluster) ->
     """Return why the commands that were generated for an allowed request mustn't be sent."""
     # The only VM that a step may remove is the planned one that its own import has created.
     lines = [line for line in step.run if line.strip() != REMOVE_PLANNED_VM]
-    code, vm = "\n".join(map(code_of, lines)), kind_for(request).vm_of(request, cluster)
+    code = "\n".join(map(code_of, lines))
+    vm = kind_for(request).vm_of(request, cluster)
     is_known = set(_COMMAND.findall(code)) <= set(kind_for(request).changing_commands.split())
     is_by_id = vm is None or quoted(vm.guid) in literals_and_comments(step.run)
     if is_known and is_by_id and not _FORCING.search(code):

@@ -67,14 +67,14 @@ class GoalInReading:
     @property
     def is_answered(self) -> bool:
         """Whether the cluster and all nodes that know about the goal have answered."""
-        asked = {name.casefold() for name in self.goal.nodes}
+        involved_nodes = {name.casefold() for name in self.goal.nodes}
         if self.vm is not None:
             if self.vm.is_last_known or self.vm.state is None:
                 return False
-            asked.add(self.vm.node.casefold())
+            involved_nodes.add(self.vm.node.casefold())
         for node in self.reading.nodes:
             # The cluster answers for a node that is down: nothing runs there.
-            if node.name.casefold() in asked and node.silence and node.state is not NodeState.DOWN:
+            if node.name.casefold() in involved_nodes and node.silence and node.state is not NodeState.DOWN:
                 return False
         return self.reading.cluster_answers
 

@@ -54,8 +54,8 @@ class _Basis(NamedTuple):
     configuration: ClusterRecord
 
 
-class _Wish(NamedTuple):
-    """A question for a proposal."""
+class _ProposalQuery(NamedTuple):
+    """A caller's query for a proposal, with the future that gets it."""
 
     requests: tuple[Request, ...]
     values: Mapping[str, str]
@@ -69,20 +69,23 @@ class ChangeGate:
 
     def __init__(self, session: FollowedSession, sender: StepSender) -> None:
         self.user = signed_in_user()
-        self._session, self._sender = session, sender
-        self._is_allowed = self._is_closed = False
+        self._session = session
+        self._sender = sender
+        self._is_allowed = False
+        self._is_closed = False
         self._unanswered: set[Future[Any]] = set()
         self._journal = StepJournal(session, sender.find)
         self._drained_vms = DrainedVms()
-        self._preparing: list[tuple[int, _Wish]] = []
+        self._preparing: list[tuple[int, _ProposalQuery]] = []
         self._newest: Future[StepProposal] | None = None
         self._unsent: _Basis | None = None
         """Only the newest proposal can be sent."""
-        session.on_update, session.on_end = self._take, self._close
+        session.on_update = self._on_update
+        session.on_end = self._close
 
     @property
     def steps(self) -> tuple[CarriedStep, ...]:
-        """Return all in the recording, the oldest first. It's another tuple whenever one has changed."""
+        """Return all steps in the recording, the oldest first. It's a new tuple whenever one has changed."""
         return self._journal.steps
 
     @property
@@ -101,15 +104,15 @@ class ChangeGate:
         """Make the cluster read only again. Steps in progress go on."""
         self._is_allowed = False
 
-    def prepare(self, asked: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
+    def prepare(self, requested: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
         """Return a proposal from the next reading. `values` answer the step's questions. Nothing is sent."""
-        wish = _Wish(requests_in(asked), dict(values or {}), Future(), is_preview=False)
-        return self._post(wish.answer, partial(self._prepare, wish))
+        query = _ProposalQuery(requests_in(requested), dict(values or {}), Future(), is_preview=False)
+        return self._post(query.answer, partial(self._prepare, query))
 
-    def preview(self, asked: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
-        """Return the same while the cluster is read only. It can never be sent, also not once changes are allowed."""
-        wish = _Wish(requests_in(asked), dict(values or {}), Future(), is_preview=True)
-        return self._post(wish.answer, partial(self._prepare, wish))
+    def preview(self, requested: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
+        """Like `prepare`, but for a read-only cluster. A preview can never be sent, even if changes get allowed."""
+        query = _ProposalQuery(requests_in(requested), dict(values or {}), Future(), is_preview=True)
+        return self._post(query.answer, partial(self._prepare, query))
 
     def send(self, proposal: StepProposal) -> Future[str]:
         """Send all steps of a confirmed proposal, or none if its forecast no longer holds. Returns the first's ID."""
@@ -126,7 +129,7 @@ class ChangeGate:
         if self._is_closed:
             answer.cancel()
         else:
-            self._session.post(partial(_failing_with, answer, work))
+            self._session.post(partial(_run_or_fail, answer, work))
         return answer
 
     def _close(self) -> None:
@@ -136,24 +139,25 @@ class ChangeGate:
         self._sender.close()
         self._journal.hear_results()
 
-    def _take(self, update: Update) -> None:
+    def _on_update(self, update: Update) -> None:
         if update.reading.cluster_answers:
             self._drained_vms.take(update.record, update.reading.time_ms)
         self._journal.take(update)
         preparing, self._preparing = self._preparing, []
-        for asked_ms, wish in preparing:
+        for asked_ms, query in preparing:
             if update.reading.time_ms < asked_ms:
-                self._preparing.append((asked_ms, wish))
-            elif not wish.answer.cancelled():
-                _failing_with(wish.answer, partial(self._forecast, wish))
+                self._preparing.append((asked_ms, query))
+            elif not query.answer.cancelled():
+                _run_or_fail(query.answer, partial(self._forecast, query))
 
     # The guards
 
-    def _present(self, requests: Sequence[Request], *, is_preview: bool = False) -> tuple[Update, Cluster]:
+    def _checked_reading(self, requests: Sequence[Request], *, is_preview: bool = False) -> tuple[Update, Cluster]:
         """Return the last reading, or raise LabError with the first reason why the requests can't be sent now."""
         if not is_preview:
             self._require_allowed_and_recorded()
-        status, last = self._session.following, self._session.follower.last
+        status = self._session.following
+        last = self._session.follower.last
         if last is None or not status.is_connected or self._age_ms(last.reading.time_ms) > MAX_READING_AGE_MS:
             raise LabError(f"Nothing is sent while {status.cluster} doesn't answer. Wait until it's back.")
         cluster = Cluster(last.record)
@@ -198,53 +202,59 @@ class ChangeGate:
 
     # Proposing
 
-    def _prepare(self, wish: _Wish) -> None:
-        self._unsent, self._newest = None, wish.answer
-        last, cluster = self._present(wish.requests, is_preview=wish.is_preview)
+    def _prepare(self, query: _ProposalQuery) -> None:
+        self._unsent = None
+        self._newest = query.answer
+        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
         if self._session.is_in_past:
             raise LabError("Nothing is sent while the past is shown. Select Now first.")
-        kind = kind_for(wish.requests[0])
+        kind = kind_for(query.requests[0])
         now = self._session.follower.clock.moment(self._session.now_ms())
-        wish = wish._replace(requests=tuple(kind.completed(request, cluster, now) for request in wish.requests))
+        query = query._replace(requests=tuple(kind.completed(request, cluster, now) for request in query.requests))
         if kind.is_forecast:
-            self._preparing.append((self._session.now_ms(), wish))
+            self._preparing.append((self._session.now_ms(), query))
         else:
-            self._offer(wish, last, cluster, proposal_without_forecast(wish.requests, cluster))
+            self._offer(query, last, cluster, proposal_without_forecast(query.requests, cluster))
 
-    def _forecast(self, wish: _Wish) -> None:
-        last, cluster = self._present(wish.requests, is_preview=wish.is_preview)
-        self._try_out(wish.requests, wish.values, wish.answer, partial(self._offer, wish, last, cluster))
+    def _forecast(self, query: _ProposalQuery) -> None:
+        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        self._simulate(query.requests, query.values, query.answer, partial(self._offer, query, last, cluster))
 
-    def _try_out(
-        self, asked: Asked, values: Mapping[str, str], answer: Future[_T], then: Callable[[StepProposal], None]
+    def _simulate(
+        self,
+        requests: tuple[Request, ...],
+        values: Mapping[str, str],
+        answer: Future[_T],
+        on_proposal: Callable[[StepProposal], None],
     ) -> None:
         """Have a worker make a proposal from the last reading. What goes wrong ends up in `answer`."""
-        work = partial(proposal_from_state, asked=asked, values=values, drained_vms=dict(self._drained_vms.by_node))
-        made = self._session.calculate_on_present(work)
+        drained_vms = dict(self._drained_vms.by_node)
+        work = partial(proposal_from_state, requested=requests, values=values, drained_vms=drained_vms)
+        calculation = self._session.calculate_on_present(work)
 
-        def go_on() -> None:
-            if made.cancelled():
+        def on_calculated() -> None:
+            if calculation.cancelled():
                 answer.cancel()
             else:
-                _failing_with(answer, lambda: then(made.result()))
+                _run_or_fail(answer, lambda: on_proposal(calculation.result()))
 
-        made.add_done_callback(lambda _: self._session.post(go_on))
+        calculation.add_done_callback(lambda _: self._session.post(on_calculated))
 
-    def _offer(self, wish: _Wish, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
+    def _offer(self, query: _ProposalQuery, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
         self._require_free(proposal, cluster)
         proposal = as_read(proposal, cluster)
         remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks))
-        if not wish.is_preview and wish.answer is self._newest and not wish.answer.cancelled():
-            self._unsent = _Basis(proposal, last.reading.time_ms, cluster, wish.values, last.configuration)
-        resolve_future(wish.answer, proposal)
+        if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
+            self._unsent = _Basis(proposal, last.reading.time_ms, cluster, query.values, last.configuration)
+        resolve_future(query.answer, proposal)
 
     def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
         kind = kind_of(proposal.goal)
         # A drain whose command Windows has refused isn't the one that is running.
-        own = [step for step in self.steps if step.is_open and not step.has_unsettled_error]
-        own += [step for step in self.steps if self._has_begun_present_pause(step)]
-        is_own = any(step.sent.user == self.user and kind.stops(proposal.goal, step.sent.goal) for step in own)
+        running = [step for step in self.steps if step.is_open and not step.has_unsettled_error]
+        running += [step for step in self.steps if self._has_begun_present_pause(step)]
+        is_own = any(step.sent.user == self.user and kind.stops(proposal.goal, step.sent.goal) for step in running)
         yield from kind.interruptions(proposal.request, cluster, is_own=is_own)
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             yield earlier_step_warning(earlier)
@@ -263,27 +273,28 @@ class ChangeGate:
         if basis is None or basis.proposal is not proposal:
             raise LabError("Nothing was sent, because this step has been sent or replaced. Prepare it again.")
         self._unsent = None
-        last, cluster, change = self._checked(basis)
+        last, cluster, change = self._recheck(basis)
 
         def send_if_harmless(fresh: StepProposal) -> None:
             if not is_no_worse(as_read(fresh, cluster), proposal):
                 raise _outdated_by(change)
-            newest, _, _ = self._checked(basis)  # The forecast has taken a moment.
+            newest, _, _ = self._recheck(basis)  # The forecast has taken a moment.
             self._send(proposal, newest.record, answer)
 
         if change:
-            self._try_out(proposal.requests, basis.values, answer, send_if_harmless)
+            self._simulate(proposal.requests, basis.values, answer, send_if_harmless)
         else:
             self._send(proposal, last.record, answer)
 
-    def _checked(self, basis: _Basis) -> tuple[Update, Cluster, str]:
+    def _recheck(self, basis: _Basis) -> tuple[Update, Cluster, str]:
         """Go through all guards. Return the last reading, and a clause on a change that may be harmless."""
-        last, cluster = self._present(basis.proposal.requests)
+        last, cluster = self._checked_reading(basis.proposal.requests)
         if self._age_ms(basis.read_ms) > MAX_FORECAST_AGE_MS:
             raise LabError("Nothing was sent, because the forecast is more than two minutes old. Check again.")
         other_change = ""
         for request in basis.proposal.requests:
-            earlier, now = ForecastBasis(request, basis.cluster), ForecastBasis(request, cluster)
+            earlier = ForecastBasis(request, basis.cluster)
+            now = ForecastBasis(request, cluster)
             if change := earlier.refusing_change(now):
                 raise _outdated_by(change)
             other_change = other_change or earlier.other_change(now)
@@ -318,7 +329,7 @@ def _outdated_by(change: str) -> LabError:
     return LabError(f"Nothing was sent, because {change} since the forecast. Check again.")
 
 
-def _failing_with(answer: Future[_T], work: Callable[[], None]) -> None:
+def _run_or_fail(answer: Future[_T], work: Callable[[], None]) -> None:
     try:
         work()
     except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked

@@ -94,9 +94,9 @@ class StepJournal:
     def hear_results(self) -> None:
         """Record what has arrived. The scripts' own output is gone by now."""
         while not self._results.empty():
-            self._hear(*self._results.get())
+            self._on_result(*self._results.get())
 
-    def _hear(self, step_id: str, result: ScriptResult) -> None:
+    def _on_result(self, step_id: str, result: ScriptResult) -> None:
         known = self._by_id[step_id]
         if result.end is ScriptEnd.LOST and known.answer is not None:
             return  # An earlier hvgui has heard it.
@@ -123,13 +123,14 @@ class StepJournal:
     def take(self, update: Update) -> None:
         """Settle what a light reading can settle."""
         if not self.has_earlier_steps:
-            self._continue(self._session.recorded_steps())
+            self._load_earlier_steps(self._session.recorded_steps())
         for step in list(self._open.values()):
             self._note_circumstances(step, update)
             self._judge(step, update)
 
     def _judge(self, step: OpenStep, update: Update) -> None:
-        goal, read_ms = step.sent.goal, update.reading.time_ms
+        goal = step.sent.goal
+        read_ms = update.reading.time_ms
         settings_read_ms = self._settings_read_ms(goal)
         evidence = kind_of(goal).evidence(goal, update.reading, self._session.follower.configuration)
         question = (step.sent.id, settings_read_ms)
@@ -153,7 +154,8 @@ class StepJournal:
         return next((vm.node for vm in last.reading.vms if vm.id == goal.vm), goal.node)
 
     def _note_circumstances(self, step: OpenStep, update: Update) -> None:
-        sent, vm = step.sent, step.sent.goal.vm
+        sent = step.sent
+        vm = sent.goal.vm
         later = takewhile(lambda other: other.sent is not sent, reversed(self.steps))
         later_goals = (other.sent.goal for other in later if other.state is not RealStepState.FAILED)
         step.is_canceled = any(kind_of(goal).stops(goal, sent.goal) for goal in later_goals)
@@ -165,7 +167,7 @@ class StepJournal:
             if job.vm == vm and job.error and job.started_ms >= sent.time_ms - _CLOCKS_DIFFER_MS:
                 step.job_error = job.error
 
-    def _continue(self, records: Iterable[StepRecord]) -> None:
+    def _load_earlier_steps(self, records: Iterable[StepRecord]) -> None:
         """Steps that an earlier hvgui has left open are only settled, and never sent again."""
         self._by_id = carried_steps(records)
         self.steps = tuple(self._by_id.values())
@@ -178,7 +180,8 @@ class StepJournal:
         self.hear_results()
 
     def _reopen(self, known: CarriedStep) -> None:
-        step = self._open[known.sent.id] = OpenStep(known.sent, quiet_from_ms=self._session.now_ms())
+        step = OpenStep(known.sent, quiet_from_ms=self._session.now_ms())
+        self._open[known.sent.id] = step
         step.has_lost_contact = known.end is not None and known.end.cause is StepCause.NO_ANSWER
         if known.answer is None:
             self._end(step, StepCause.HVGUI_ENDED)

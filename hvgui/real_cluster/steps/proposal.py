@@ -58,7 +58,7 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     answers: tuple[str, ...] = ()
     """The lines that give the step's parameters their values."""
     id: str = msgspec.field(default_factory=lambda: uuid.uuid4().hex)
-    """That of the step, once it's sent."""
+    """The ID that the step has once it's sent."""
     outlook: Remark | None = None
     """The sentence that takes the place of the forecast's own."""
     saved_vms: frozenset[VmId] = frozenset()
@@ -83,27 +83,27 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
         return qualified("\n".join((*self.answers, *self.step.run)))
 
 
-def requests_in(asked: Asked) -> tuple[Request, ...]:
+def requests_in(requested: Asked) -> tuple[Request, ...]:
     """Return one request or several as a tuple."""
-    if isinstance(asked, tuple):
-        return asked
-    return (asked,)
+    if isinstance(requested, tuple):
+        return requested
+    return (requested,)
 
 
 def proposal_from_state(
     data: bytes,
     _on_progress: ProgressCallback,
-    asked: Asked,
+    requested: Asked,
     values: Mapping[str, str],
     drained_vms: Mapping[NodeId, frozenset[VmId]] | None = None,
 ) -> StepProposal:
     """Try allowed requests together on a saved state. `values` answer their steps' questions. Raises LabError."""
-    requests = requests_in(asked)
+    requests = requests_in(requested)
     if len(requests) == 1:
-        asked = requests[0]  # Alone, it gets a range.
+        requested = requests[0]  # Alone, it gets a range.
     world = saved_world.restore(data)
     before = world.cluster.fork()
-    expected = forecast(world, asked)
+    expected = forecast(world, requested)
     if expected.result != "succeeded":
         raise LabError(f"Nothing was sent, because the forecast isn't a success. {expected.message}")
     seconds = _SETTLING_SECONDS
@@ -126,13 +126,15 @@ def proposal_without_forecast(requests: Sequence[Request], cluster: Cluster) -> 
     proposals = []
     for request in requests:
         vm = kind_for(request).vm_of(request, cluster)
-        step = with_result_checks(step_of(request, cluster), request, cluster, cluster, None if vm is None else vm.id)
+        vm_id = None if vm is None else vm.id
+        step = with_result_checks(step_of(request, cluster), request, cluster, cluster, vm_id)
         proposals.append(_proposal(request, StepTrial(replace(step, number=1), cluster, cluster, {}), {}))
     return _together(proposals)
 
 
 def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> StepProposal:
-    kind, before = kind_for(request), trial.before
+    kind = kind_for(request)
+    before = trial.before
     step = kind.on_its_own(request, trial)
     if problems := objections_to_step(step, request, before):
         raise LabError(str(problems[0]))

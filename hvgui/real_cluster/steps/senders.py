@@ -43,7 +43,9 @@ def signed_in_user() -> str:
         user = getpass.getuser()
     except (OSError, KeyError):
         return "an unknown user"
-    return f"{domain}\\{user}" if (domain := os.environ.get("USERDOMAIN")) else user
+    if domain := os.environ.get("USERDOMAIN"):
+        return f"{domain}\\{user}"
+    return user
 
 
 class PowerShellSender:
@@ -100,4 +102,6 @@ def _result(outcome: Future[Outcome]) -> ScriptResult:
     if (error := outcome.exception()) is not None:
         return ScriptResult(ScriptEnd.REFUSED, str(error))
     problems = blockers(outcome.result().problems)
-    return ScriptResult(ScriptEnd.ERROR, str(problems[0])) if problems else ScriptResult(ScriptEnd.FINISHED)
+    if problems:
+        return ScriptResult(ScriptEnd.ERROR, str(problems[0]))
+    return ScriptResult(ScriptEnd.FINISHED)

@@ -59,7 +59,9 @@ class OpenStep:
             self.quiet_from_ms = read_ms
         if evidence is StepEvidence.NO_ANSWER:
             self.has_lost_contact = True
-            return StepCause.NO_ANSWER if read_ms - max(self.answered_ms, self.sent.time_ms) >= SILENCE_MS else None
+            if read_ms - max(self.answered_ms, self.sent.time_ms) >= SILENCE_MS:
+                return StepCause.NO_ANSWER
+            return None
         self._note_answer(read_ms)
         if self.result is None:
             return self._cause_while_script_runs(evidence, read_ms)
@@ -96,9 +98,14 @@ class OpenStep:
             return StepCause.CONFIRMED
         if seen_ms < self.given_up_ms(end):
             return None
+        return self._failure_cause(evidence, end)
+
+    def _failure_cause(self, evidence: StepEvidence, end: ScriptEnd) -> StepCause:
         if evidence is StepEvidence.SOURCE_IS_DOWN:
             return StepCause.VM_FAILED
-        return StepCause.CANCELED if self.is_canceled else _FAILURES.get(end, StepCause.NO_EFFECT)
+        if self.is_canceled:
+            return StepCause.CANCELED
+        return _FAILURES.get(end, StepCause.NO_EFFECT)
 
     def _is_done(self, evidence: StepEvidence, end: ScriptEnd) -> bool:
         if end is ScriptEnd.FINISHED:

@@ -140,7 +140,8 @@ def step_rows(cluster: str, steps: Iterable[CarriedStep], clock: WindowClock) ->
     """Yield the heading and a row for each step, for `write_csv`."""
     yield ("Sent", "User", "Cluster", "Step", "VM ID", "State", "Ended", "Result", "Commands")
     for step in steps:
-        sent, state = step.sent, "canceled" if step.is_canceled else step.state.value
+        sent = step.sent
+        state = "canceled" if step.is_canceled else step.state.value
         began = clock.moment(sent.time_ms).isoformat(timespec="seconds")
         ended = "" if step.end is None else clock.moment(step.end.time_ms).isoformat(timespec="seconds")
         yield (began, sent.user, cluster, sent.title, sent.goal.vm, state, ended, step.result, sent.commands)

@@ -28,7 +28,7 @@ if sys.platform == "win32":
     def _hold(_output: IO[bytes]) -> None:
         """Windows doesn't rename a file that a process has open."""
 
-    def _try_to_take(path: Path) -> None:
+    def _probe_lock(path: Path) -> None:
         path.rename(path)
 
 else:
@@ -38,7 +38,7 @@ else:
         """A process that inherits the file keeps this lock until it ends."""
         fcntl.flock(output, fcntl.LOCK_EX)
 
-    def _try_to_take(path: Path) -> None:
+    def _probe_lock(path: Path) -> None:
         with path.open("rb") as output:
             fcntl.flock(output, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
@@ -46,7 +46,8 @@ else:
 SEND_WITHIN_MS = 120_000
 """A script that hasn't reached its command by then sends nothing."""
 _KEPT_CHARACTERS = 20_000
-_LOOK_SECONDS = 0.1
+_POLL_SECONDS = 0.1
+_STAGES_AFTER_SENDING = ("error", "unverified", "finished")
 _STAGE_LINE = re.compile(r"^hvgui-step (\w+)(?: (.*?))?\r?$", re.MULTILINE)
 _ESCAPE = re.compile(r"\\u([0-9a-f]{4})")
 
@@ -62,16 +63,19 @@ class ScriptResult(msgspec.Struct, frozen=True):
 def script_result(output: str, exit_code: int | None) -> ScriptResult:
     """Return the result of a script that has ended."""
     stages = _STAGE_LINE.findall(output)
-    said = _unescaped(_STAGE_LINE.sub("", output)).strip()[-_KEPT_CHARACTERS:]
+    printed = _unescaped(_STAGE_LINE.sub("", output)).strip()[-_KEPT_CHARACTERS:]
     # A warning of Windows can contain a name that looks like such a line.
     has_sent = any(stage == "sending" for stage, _ in stages)
-    if stages and stages[-1][0] in (("error", "unverified", "finished") if has_sent else ("refused",)):
-        return ScriptResult(ScriptEnd(stages[-1][0]), _unescaped(stages[-1][1]), said)
+    final_stages = _STAGES_AFTER_SENDING if has_sent else ("refused",)
+    if stages:
+        last_stage, error = stages[-1]
+        if last_stage in final_stages:
+            return ScriptResult(ScriptEnd(last_stage), _unescaped(error), printed)
     # PowerShell exits with 1 if it can't begin: a policy blocks scripts, or a module is missing. So does a process that
     # is killed on Windows, but that has no error to tell.
-    if not stages and exit_code == 1 and said:
-        return ScriptResult(ScriptEnd.REFUSED, said.splitlines()[0], said)
-    return ScriptResult(ScriptEnd.LOST, output=said)
+    if not stages and exit_code == 1 and printed:
+        return ScriptResult(ScriptEnd.REFUSED, printed.splitlines()[0], printed)
+    return ScriptResult(ScriptEnd.LOST, output=printed)
 
 
 def _unescaped(text: str) -> str:
@@ -129,8 +133,8 @@ class StepProcesses:
         thread.start()
 
     def _watch(self, folder: Path, process: subprocess.Popen[bytes] | None, on_result: OnResult) -> None:
-        while _is_written(folder / "output") if process is None else process.poll() is None:
-            if self._is_closed.wait(_LOOK_SECONDS):
+        while _is_running(folder, process):
+            if self._is_closed.wait(_POLL_SECONDS):
                 if process is not None:
                     process.returncode = 0  # Otherwise Python warns that it's still running, which is intended.
                 return
@@ -146,10 +150,18 @@ def _folder_of(step_id: str) -> Path:
     return Path(tempfile.gettempdir()) / f"hvgui-step-{step_id}"
 
 
-def _is_written(output: Path) -> bool:
+def _is_running(folder: Path, process: subprocess.Popen[bytes] | None) -> bool:
+    """Return whether a script is still running. Without a process, it's one that an earlier hvgui has started."""
+    if process is None:
+        return _is_being_written(folder / "output")
+    return process.poll() is None
+
+
+def _is_being_written(output: Path) -> bool:
     """Return whether the PowerShell that has this file as its output is still running."""
     try:
-        _try_to_take(output)
+        _probe_lock(output)
     except OSError as error:
-        return isinstance(error, PermissionError if sys.platform == "win32" else BlockingIOError)
+        lock_error = PermissionError if sys.platform == "win32" else BlockingIOError
+        return isinstance(error, lock_error)
     return False

@@ -1,1 +1,1 @@
-"""One class for each kind of real step. `kind` says what each has to answer, and `catalogue` lists them."""
+"""One class for each kind of real step. `kind.py` says what each has to answer, and `catalogue.py` lists them."""

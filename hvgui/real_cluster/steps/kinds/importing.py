@@ -73,7 +73,7 @@ class ImportStep(KindOfStep[ImportVm]):
         return StepEvidence.REACHED
 
     def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """It also looks at the files."""
+        """Its script also checks the files, which no reading shows."""
         return end is ScriptEnd.UNVERIFIED
 
 
@@ -88,6 +88,10 @@ def imported_settings(cluster: Cluster, vm: VirtualMachine, *, is_started: bool)
 
 def _is_imported(goal: StepGoal, vm: VirtualMachine) -> bool:
     """Hyper-V chooses the ID, and somebody else may create a VM of this name meanwhile."""
-    return vm.name == goal.name.strip() and all(
-        any(disk.path.casefold().startswith(f"{folder.casefold()}\\") for disk in vm.disks) for folder in goal.paths
-    )
+    if vm.name != goal.name.strip():
+        return False
+    return all(_has_disk_in(folder, vm) for folder in goal.paths)
+
+
+def _has_disk_in(folder: str, vm: VirtualMachine) -> bool:
+    return any(disk.path.casefold().startswith(f"{folder.casefold()}\\") for disk in vm.disks)

@@ -26,9 +26,9 @@ R = TypeVar("R", bound=Request)
 AS_RUNBOOK = "Rehearse it in a lab, and save it as a runbook."
 
 
-def only_as_runbook(what: str) -> Problem:
+def only_as_runbook(action: str) -> Problem:
     """Return the refusal of something that hvgui leaves to runbooks."""
-    return Problem("runbook-only", f"hvgui doesn't {what} on a real cluster.", AS_RUNBOOK)
+    return Problem("runbook-only", f"hvgui doesn't {action} on a real cluster.", AS_RUNBOOK)
 
 
 class StepTrial(NamedTuple):
@@ -51,7 +51,7 @@ class StepQuestion(NamedTuple):
 
 
 class KindOfStep(abc.ABC, Generic[R]):
-    """It has no state. Until a step is sent, it's asked about a request, and from then on about the recorded goal."""
+    """The rules for one kind of step. They get its request until it is sent, and its recorded goal from then on."""
 
     recorded_as: ClassVar[RealStepKind]
     request_type: ClassVar[type[Request]]

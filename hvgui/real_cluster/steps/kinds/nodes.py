@@ -56,7 +56,8 @@ class DrainStep(KindOfStep[DrainNode]):
         return earlier.kind is goal.kind or super().waits_for(goal, vm_name, earlier)
 
     def on_its_own(self, request: DrainNode, trial: StepTrial) -> RunbookStep:
-        step, cluster = trial.step, trial.before
+        step = trial.step
+        cluster = trial.before
         node = quoted(cluster.nodes[request.node].name)
         saves_no_other = _saves_no_other(cluster, still_there(cluster, request.node))
         return replace(
@@ -94,7 +95,7 @@ class DrainStep(KindOfStep[DrainNode]):
         return reached_if(seen.node.state is NodeState.PAUSED and seen.node.drain is DrainState.COMPLETED)
 
     def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """It also checks that the VMs run."""
+        """Its script also checks that the VMs run."""
         return end is ScriptEnd.UNVERIFIED
 
 
@@ -120,7 +121,8 @@ class ResumeStep(KindOfStep[ResumeNode]):
         return earlier.kind is not RealStepKind.CANCEL_MIGRATION and super().waits_for(goal, vm_name, earlier)
 
     def on_its_own(self, request: ResumeNode, trial: StepTrial) -> RunbookStep:
-        step, cluster = trial.step, trial.before
+        step = trial.step
+        cluster = trial.before
         if not request.failback:
             resume = request.powershell(cluster)
             return replace(step, run=tuple(line.replace(resume, f"{resume} -Failback NoFailback") for line in step.run))
@@ -129,7 +131,9 @@ class ResumeStep(KindOfStep[ResumeNode]):
         if not returning:
             return step
         check = f"{_saves_no_other(cluster, returning)} -Among {quoted_list(vm.role_name for vm in returning)}"
-        return replace(step, before=(*step.before, check), remarks=(*step.remarks, *self._saving(request, trial)))
+        return replace(
+            step, before=(*step.before, check), remarks=(*step.remarks, *self._saving_warnings(request, trial))
+        )
 
     def _may_return(self, request: ResumeNode, trial: StepTrial) -> list[VirtualMachine]:
         """No reading tells what the cluster will fail back. Unless the drain was seen, it may be any VM."""
@@ -142,7 +146,7 @@ class ResumeStep(KindOfStep[ResumeNode]):
     def saved_vms(self, request: ResumeNode, trial: StepTrial) -> list[VmId]:
         return [vm.id for vm in self._may_return(request, trial) if is_saved_by_drains(trial.before, vm)]
 
-    def _saving(self, request: ResumeNode, trial: StepTrial) -> Iterator[str]:
+    def _saving_warnings(self, request: ResumeNode, trial: StepTrial) -> Iterator[str]:
         saved = self.saved_vms(request, trial)
         if not saved:
             return
@@ -199,7 +203,7 @@ class ResumeStep(KindOfStep[ResumeNode]):
         return reached_if(seen.node.state is NodeState.UP)
 
     def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """It also checks the VMs that return, and no light reading shows drives."""
+        """Its script also checks the VMs that return, and no light reading shows drives."""
         if end is ScriptEnd.ERROR:
             return goal.ends_storage_maintenance
         return end is ScriptEnd.UNVERIFIED

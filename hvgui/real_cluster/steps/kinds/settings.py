@@ -74,7 +74,8 @@ class MemoryStep(KindOfSettingsStep[SetMemory]):
 
     def way_back(self, request: SetMemory, cluster: Cluster) -> str:
         vm = self.known_vm(request, cluster)
-        old, new = vm.memory.settings, request.settings
+        old = vm.memory.settings
+        new = request.settings
         is_wider = new.least_bytes < old.least_bytes or new.most_bytes > old.most_bytes
         if vm.state.holds_memory and old.dynamic and is_wider:
             return f"There is no way back while {vm.name} runs: its minimum can only fall, and its maximum only rise."
@@ -102,7 +103,8 @@ def _memory_texts(memory: MemorySettings) -> dict[str, str]:
 def _memory_values(memory: MemorySettings) -> tuple[int | None, ...]:
     """Return the settings as exactly as Set-VMMemory gets them."""
     megabytes = (size // MIB for size in (memory.startup_bytes, memory.least_bytes, memory.most_bytes))
-    return (*megabytes, memory.buffer_percent if memory.dynamic else None, memory.weight // 100)
+    buffer_percent = memory.buffer_percent if memory.dynamic else None
+    return (*megabytes, buffer_percent, memory.weight // 100)
 
 
 class CheckpointStep(KindOfSettingsStep[TakeSnapshot]):
