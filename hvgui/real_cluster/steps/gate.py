@@ -55,7 +55,7 @@ class _Basis(NamedTuple):
 
 
 class _ProposalQuery(NamedTuple):
-    """A caller's query for a proposal, with the future that gets it."""
+    """A pending call of `prepare` or `preview`, with the future for its proposal."""
 
     requests: tuple[Request, ...]
     values: Mapping[str, str]
