@@ -27,7 +27,7 @@ from counted_cluster import FIRST_VM, CountedCluster
 from hvgui.exchange.inventory.collector import USUAL_OPTIONS
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.powershell_full_readings import collected_inventory
+from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
 from powershell_program import POWERSHELL
 
 NODES, VMS, OPERATION_MS = sized((16, 500, 50), (1, 2, 0))

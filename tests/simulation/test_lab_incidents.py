@@ -17,7 +17,7 @@ from hvgui.exchange.inventory.writing import inventory_of, write_inventory
 from hvgui.lab.health.check import first_look
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.simulation import WrongArgumentError
 from stepped_source import SteppedSource

@@ -20,7 +20,7 @@ from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.error_handling import GarbageCollector
 from hvgui.lab.file.connection import LabWriter
 from hvgui.lab.running.session import Session
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import StepSender
 from lockstep import LockstepBot, keep_in_step
 from newcomer import Newcomer

@@ -125,7 +125,7 @@ def _source(cluster: str | None) -> ReadingSource:
         return PracticeSource()
     from hvgui.exchange.inventory.collector import checked_name
     from hvgui.exchange.inventory.format.powershell_json import InventoryError
-    from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
+    from hvgui.real_cluster.powershell.source import PowerShellSource
 
     try:
         return PowerShellSource(checked_name(cluster))

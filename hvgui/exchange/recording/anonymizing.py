@@ -38,7 +38,7 @@ from hvgui.exchange.recording.differences import ReadingDifference
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.inventories import InventoryWriter
-from hvgui.exchange.recording.readings import FullReading, LogReading
+from hvgui.exchange.recording.live_readings import FullReading, LogReading
 from hvgui.exchange.recording.recording import MALFORMED, Recording
 from hvgui.exchange.recording.rewriting import clock_rows, write_recording
 from hvgui.exchange.recording.row_reader import RecordedRows

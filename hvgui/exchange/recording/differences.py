@@ -19,8 +19,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.exchange.recording.load_codes import Codes, pack_codes, places, unpack_codes
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,
     LoggedMigration,
@@ -29,6 +28,7 @@ from hvgui.exchange.recording.readings import (
     VmReading,
     VolumeReading,
 )
+from hvgui.exchange.recording.load_codes import Codes, pack_codes, places, unpack_codes
 from hvgui.exchange.recording.rows import VERSION, Row, RowKind, encoded
 from hvgui.exchange.recording.samples import (
     NODE_GUEST_MEMORY,

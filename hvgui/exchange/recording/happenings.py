@@ -11,7 +11,7 @@ import enum
 import msgspec
 
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.exchange.recording.readings import CopyCounters
+from hvgui.exchange.recording.live_readings import CopyCounters
 
 
 class Change(enum.Enum):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from hvgui.exchange.recording.inventories import parts_of
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.live_readings import FullReading
 
 
 class ClusterIdentity(msgspec.Struct, frozen=True):

@@ -20,8 +20,8 @@ from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.own_file import described, other_cluster_in
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rewriting import rewrite
 from hvgui.exchange.recording.row_reader import RecordedRows

@@ -31,7 +31,7 @@ from hvgui.exchange.recording.histories import (
     with_vms_on,
 )
 from hvgui.exchange.recording.inventories import full_reading_in, utc_offset_in, with_past_of
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, NUMBERED, SERIAL_BITS, Row, RowKind
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Sample, average_in, vms_in

@@ -9,7 +9,7 @@ from typing import Protocol, runtime_checkable
 import msgspec
 
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 
 
 class ReadingOrigin(msgspec.Struct, frozen=True):

@@ -13,7 +13,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading, VolumeReading
+from hvgui.exchange.recording.live_readings import LightReading, NodeReading, VmReading, VolumeReading
 from hvgui.exchange.recording.samples import DAY_MS
 
 MIN_GAP_MS = 45_000

@@ -19,7 +19,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.happenings import Change, DrainOutcome, Happening, JobOutcome, SeenChange
-from hvgui.exchange.recording.readings import LightReading, NodeReading, Silence, VmReading
+from hvgui.exchange.recording.live_readings import LightReading, NodeReading, Silence, VmReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges, StateComparer
 

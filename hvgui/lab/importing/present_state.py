@@ -17,7 +17,7 @@ from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, nanoseconds
-from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading, VolumeReading
+from hvgui.exchange.recording.live_readings import LightReading, NodeReading, VmReading, VolumeReading
 from hvgui.lab.importing.ongoing_failure import without_silence_of
 
 _ASSUMED_BYTES = 2 * GIB

@@ -27,8 +27,8 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.performance_history import recorded_series
-from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past
 from hvgui.lab.importing.measured_copies import with_measured_copies

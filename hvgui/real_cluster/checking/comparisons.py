@@ -15,11 +15,11 @@ from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.inventory.format.enumerations import PASSING_STATES, VM_STATES
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.checking.collector_checks import CollectedNode, collected_nodes
 from hvgui.real_cluster.checking.report import ConnectionCheck
-from hvgui.real_cluster.powershell.powershell_lines import Rows
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, disk_family, folder_of
+from hvgui.real_cluster.powershell.known_names import KnownNames, disk_family, folder_of
+from hvgui.real_cluster.powershell.lines import Rows
 
 _REMEDY = "Check again while nothing changes. If they still differ, report the problem with the anonymized result."
 _LASTING_STATES = (VmState.RUNNING, VmState.OFF, VmState.SAVED, VmState.PAUSED)

@@ -8,7 +8,8 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.real_cluster.checking.report import ConnectionCheck
-from hvgui.real_cluster.powershell.powershell_failures import (
+from hvgui.real_cluster.powershell.lines import Answer, Part, Rows
+from hvgui.real_cluster.powershell.query_failures import (
     FailureCause,
     cause_of,
     error_id,
@@ -16,8 +17,7 @@ from hvgui.real_cluster.powershell.powershell_failures import (
     remedy_for,
     windows_words,
 )
-from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, Rows
-from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 
 _FIELDS = {field.encode_name: field.name for field in msgspec.structs.fields(Rows)}
 _RESULTS = {

@@ -34,11 +34,11 @@ from hvgui.real_cluster.checking.comparisons import counter_comparisons, reading
 from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
 from hvgui.real_cluster.checking.single_round import SingleRound, StartScript
-from hvgui.real_cluster.powershell.powershell_lines import Part
-from hvgui.real_cluster.powershell.powershell_names import collected_sections, known_names
-from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
-from hvgui.real_cluster.powershell.powershell_queries import CLUSTER_PARTS, WATCH_QUERIES
-from hvgui.real_cluster.powershell.powershell_troubles import RPC_REMEDY
+from hvgui.real_cluster.powershell.connection_troubles import RPC_REMEDY
+from hvgui.real_cluster.powershell.known_names import collected_sections, known_names
+from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.script_process import ScriptProcess
+from hvgui.real_cluster.powershell.watch_queries import CLUSTER_PARTS, WATCH_QUERIES
 
 _NODE_PARTS = tuple(part for part in Part if part not in CLUSTER_PARTS)
 _STATES_OF_VMS = WATCH_QUERIES["Summaries"]

@@ -6,16 +6,16 @@ import queue
 from collections.abc import Callable, Iterable
 
 from hvgui.exchange.inventory.collector import console_text, script_error
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.checking.report import OnProgress
-from hvgui.real_cluster.powershell.powershell_addresses import NodeAddresses
-from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, decoded
-from hvgui.real_cluster.powershell.powershell_names import KnownNames
-from hvgui.real_cluster.powershell.powershell_process import OnOutput, RunningScript
-from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
-from hvgui.real_cluster.powershell.powershell_questions import ScriptQuestions
-from hvgui.real_cluster.powershell.powershell_readings import Assembler
-from hvgui.real_cluster.powershell.powershell_source import HANG_MS
+from hvgui.real_cluster.powershell.assembler import Assembler
+from hvgui.real_cluster.powershell.known_names import KnownNames
+from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFailure, decoded
+from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript
+from hvgui.real_cluster.powershell.script_questions import ScriptQuestions
+from hvgui.real_cluster.powershell.source import HANG_MS
+from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 
 StartScript = Callable[[OnOutput], RunningScript]
 _POLL_SECONDS = 0.1

@@ -9,7 +9,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     LightReading,
     MeasuredLoads,
     NodeReading,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.exchange.recording.happenings import Change, SeenChange
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.following.completing import is_up
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from hvgui.cluster.records.joined_logs import joined_excerpts, without_floods
 from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
-from hvgui.exchange.recording.readings import LogReading
+from hvgui.exchange.recording.live_readings import LogReading
 
 QUIET_RECORD_MS = 15 * 60_000
 """That nothing was logged is only recorded so often. After a crash of hvgui, that time is read again."""

@@ -25,7 +25,7 @@ from hvgui.exchange.recording.happenings import (
     JobOutcome,
     SeenChange,
 )
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.lab.importing.present_state import with_reading
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock, with_first_day

@@ -26,7 +26,7 @@ from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.state.world import Recorder, World
 from hvgui.exchange.recording.happenings import CopiedPass, FixedForecast
-from hvgui.exchange.recording.readings import JobReading, LightReading
+from hvgui.exchange.recording.live_readings import JobReading, LightReading
 from hvgui.lab.forecasts.forecast import HORIZON_SECONDS, MAX_SECONDS_FOLLOWED, MODEL_SHARE, forecast
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, Forecasts

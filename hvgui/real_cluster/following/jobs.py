@@ -14,7 +14,7 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import TaskId
 from hvgui.exchange.recording.happenings import DrainOutcome, FixedForecast, Happening, JobOutcome, JobPoint
-from hvgui.exchange.recording.readings import CopyCounters, JobReading, LightReading, NodeReading
+from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LightReading, NodeReading
 from hvgui.real_cluster.following.completing import is_up
 from hvgui.real_cluster.following.copy_course import measured_passes
 

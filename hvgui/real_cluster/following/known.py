@@ -6,7 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.exchange.inventory.merging.merge import merged_inventory
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.real_cluster.following.completing import completed
 
 

@@ -13,7 +13,7 @@ from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.importing.recorded import import_full_reading, with_earlier_nodes
 from hvgui.lab.messages.errors import LabError
@@ -22,8 +22,8 @@ from hvgui.lab.messages.measured_work import MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.follower import Follower
 from hvgui.real_cluster.following.known import KnownCluster
+from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.narration import Narrator
-from hvgui.real_cluster.following.samples import measured_sample
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 KEPT_EVENTS = 1_000

@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.exchange.recording.readings import LoadColumn
+from hvgui.exchange.recording.live_readings import LoadColumn
 from hvgui.lab.messages.frames import FigureHistory, MemoryByVm, VmFigures
 from hvgui.real_cluster.following.past import RecordedPast
 

@@ -13,7 +13,7 @@ from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting
 from hvgui.exchange.recording.inventories import utc_offset_in
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.steady_clock import computer_offset_minutes
 

@@ -30,8 +30,8 @@ from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.identity import ClusterIdentity
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.own_file import own_file
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import (
@@ -76,11 +76,11 @@ from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
 from hvgui.real_cluster.following.known import merged
 from hvgui.real_cluster.following.learning import Learning
+from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_moment
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
 from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.following.recording_clock import RecordingClock
-from hvgui.real_cluster.following.samples import measured_sample
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 LOST_AFTER_MS = 30_000

@@ -2,5 +2,5 @@
 
 Begin with `source.py`, which owns the script's process and the thread. `rounds.py` decides what to ask and when,
 `lines.py` has the format of questions and answers, and `assembler.py` makes light readings of the answers.
-`configuration.py` runs the collector for full readings.
+`configuration_reader.py` runs the collector for full readings.
 """

@@ -1,5 +1,5 @@
 """The practice cluster: a simulation that is only seen through readings.
 
-`practice.py` is its source of readings, `practice_setup.py` says what it consists of, `practice_cluster.py` turns the
-simulation into readings, and `practice_program.py` makes things happen on it.
+`practice.py` is its source of readings, `definition.py` says what it consists of, `simulated_cluster.py` turns the
+simulation into readings, and `episodes.py` makes things happen on it.
 """

@@ -14,9 +14,9 @@ from hvgui.engine.run import Outcome
 from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
 from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.lab.messages.errors import fail_future, resolve_future
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
-from hvgui.real_cluster.practice.practice_program import PracticeProgram
-from hvgui.real_cluster.practice.practice_setup import PRACTICE_NAME, PRACTICE_SEED, practice_record
+from hvgui.real_cluster.practice.definition import PRACTICE_NAME, PRACTICE_SEED, practice_record
+from hvgui.real_cluster.practice.episodes import PracticeProgram
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
 
 __all__ = ["PracticeSource", "SimulatedCluster", "practice_record"]

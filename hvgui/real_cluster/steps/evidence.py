@@ -11,7 +11,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.recording.readings import JobReading, LightReading
+from hvgui.exchange.recording.live_readings import JobReading, LightReading
 from hvgui.exchange.recording.step_records import StepGoal
 
 ON_THE_WAY = (VmState.STARTING, VmState.RESTORING, VmState.STOPPING, VmState.SAVING)

@@ -8,7 +8,7 @@ from hvgui.exchange.recording.source import SourceMessage
 from hvgui.gui.shell.opening import Opened
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import PracticeSource
-from hvgui.real_cluster.practice.practice_cluster import DEFAULT_START_MS
+from hvgui.real_cluster.practice.simulated_cluster import DEFAULT_START_MS
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.senders import PracticeSender
 from pictures.scene import Scene

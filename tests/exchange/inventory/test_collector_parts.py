@@ -12,7 +12,7 @@ from collected_inventories import without_a_row
 from collector_runs import needs_powershell
 from counted_cluster import FIRST_VM, CountedCluster
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind
-from hvgui.real_cluster.powershell.powershell_full_readings import collected_inventory
+from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
 
 pytestmark = needs_powershell
 IN_PARTS = CollectorOptions(0, in_parts=True)

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from hvgui.exchange.recording import condensing
 from hvgui.exchange.recording import recorder as recorder_module
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.row_reader import RecordedRows
@@ -25,7 +25,7 @@ from recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record,
 WRITER = """
 import os, sys
 from pathlib import Path
-from hvgui.exchange.recording.readings import LightReading, MeasuredLoads, VmReading
+from hvgui.exchange.recording.live_readings import LightReading, MeasuredLoads, VmReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.source import ReadingOrigin
 

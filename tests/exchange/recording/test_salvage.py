@@ -9,7 +9,7 @@ import pytest
 
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import PAGE_BYTES, VERSION, RowKind

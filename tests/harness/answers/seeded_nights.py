@@ -16,7 +16,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.incident import IncidentCause
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.engine.run import is_quiet
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork

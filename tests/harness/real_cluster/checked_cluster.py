@@ -9,8 +9,8 @@ from typing import Any
 
 from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
-from hvgui.real_cluster.powershell.powershell_lines import ScriptQuestion
-from hvgui.real_cluster.powershell.powershell_process import OnOutput
+from hvgui.real_cluster.powershell.lines import ScriptQuestion
+from hvgui.real_cluster.powershell.script_process import OnOutput
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from scripted_cluster import ImitatedScript, small_record
 from simulated_wmi import SimulatedWmi

@@ -10,8 +10,8 @@ from unittest.mock import patch
 
 from collector_runs import COLLECTOR, QUIET
 from hvgui.exchange.inventory import collector
-from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
-from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
+from hvgui.real_cluster.powershell.script_process import ScriptProcess
+from hvgui.real_cluster.powershell.source import PowerShellSource
 from powershell_program import command_with
 
 FIRST_VM = "aaaaaaaa-0000-4000-8000-000000000001"

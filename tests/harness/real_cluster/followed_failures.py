@@ -23,12 +23,12 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.last_known import last_known_of
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.following.samples import measured_sample
+from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork

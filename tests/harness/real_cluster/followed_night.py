@@ -8,7 +8,7 @@ from hvgui import Lab
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from stepped_source import SteppedSource
 
 READING_SECONDS = 10

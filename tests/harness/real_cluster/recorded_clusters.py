@@ -17,7 +17,7 @@ from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.exchange.recording.happenings import JobOutcome
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     CopyCounters,
     FullReading,
     JobReading,

@@ -32,11 +32,11 @@ from hvgui.exchange.building.samples import (
     build_sample,
 )
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, Told
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage
-from hvgui.real_cluster.powershell.powershell_lines import ScriptQuestion
-from hvgui.real_cluster.powershell.powershell_process import SCRIPT_NAME, OnOutput, ScriptProcess
-from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
+from hvgui.real_cluster.powershell.lines import ScriptQuestion
+from hvgui.real_cluster.powershell.script_process import SCRIPT_NAME, OnOutput, ScriptProcess
+from hvgui.real_cluster.powershell.source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.shipped import shipped_file
 from powershell_program import command_with

@@ -20,7 +20,7 @@ from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, Windo
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.history.incident_logs import excerpt_table
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.exchange.recording.readings import JobReading, LightReading, VmReading
+from hvgui.exchange.recording.live_readings import JobReading, LightReading, VmReading
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 
 Row = dict[str, Any]

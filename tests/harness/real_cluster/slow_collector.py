@@ -6,7 +6,7 @@ import json
 from typing import Any
 
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind, Told
-from hvgui.real_cluster.powershell.powershell_configuration import _ClosedError
+from hvgui.real_cluster.powershell.configuration_reader import _ClosedError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from scripted_cluster import ScriptedCluster
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.source import ReadingOrigin, SourceMessage
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 

@@ -9,7 +9,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import SanId
 from hvgui.lab.incidents.simulated_logs.node_logs import MAX_EVENTS_PER_LOG, SimulatedNodeLogs
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

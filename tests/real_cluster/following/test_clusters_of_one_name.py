@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.exchange.recording.identity import ClusterIdentity
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster

@@ -11,7 +11,7 @@ from followed_night import VICTIM, FollowedNight
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.exchange.recording.clock_history import ClockHistory
-from hvgui.exchange.recording.readings import LogReading
+from hvgui.exchange.recording.live_readings import LogReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
@@ -20,7 +20,7 @@ from hvgui.lab.incidents.imported_logs import logged_account
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.recording_clock import RecordingClock
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.powershell_lines import Part
+from hvgui.real_cluster.powershell.lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record

@@ -10,8 +10,8 @@ from hvgui.lab.health.check import check_health
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.following.session import LOST_AFTER_MS, FollowedSession
+from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from hvgui.real_cluster.practice.practice_setup import practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode

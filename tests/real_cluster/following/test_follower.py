@@ -19,7 +19,7 @@ from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.happenings import Change
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,
     LoggedMigration,
@@ -33,8 +33,8 @@ from hvgui.real_cluster.following.clock import WindowClock, with_first_day
 from hvgui.real_cluster.following.completing import state_text, without_answers
 from hvgui.real_cluster.following.follower import Follower
 from hvgui.real_cluster.following.jobs import LOG_WAIT_MS
+from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.record_changes import changes_between
-from hvgui.real_cluster.following.samples import measured_sample
 from hvgui.real_cluster.following.stable_ids import StableIds
 from imperfect_inventories import write_readings
 from small_cluster import small_record, small_vm

@@ -13,9 +13,9 @@ import pytest
 from collector_runs import COLLECTOR, needs_powershell
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsLog
 from hvgui.real_cluster.checking.query_checks import query_checks
-from hvgui.real_cluster.powershell.powershell_events import EventWatch
-from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.powershell_questions import Heard
+from hvgui.real_cluster.powershell.event_watch import EventWatch
+from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion, decoded
+from hvgui.real_cluster.powershell.script_questions import Heard
 from scripted_cluster import SCRIPT, ImitatedScript, RealScript
 
 DAY_MS = 86_400_000

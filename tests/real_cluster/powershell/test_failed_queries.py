@@ -12,7 +12,7 @@ from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.source import TroubleKind
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.powershell_troubles import trouble_of
+from hvgui.real_cluster.powershell.connection_troubles import trouble_of
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from scripted_cluster import ScriptedCluster, small_record
 from simulated_wmi import RAW

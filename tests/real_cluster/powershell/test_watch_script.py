@@ -13,9 +13,9 @@ import pytest
 import tree_sitter
 import tree_sitter_powershell
 
-from hvgui.real_cluster.powershell.powershell_jobs import JOB_KINDS
-from hvgui.real_cluster.powershell.powershell_lines import Part, Rows
-from hvgui.real_cluster.powershell.powershell_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.lines import Part, Rows
+from hvgui.real_cluster.powershell.node_jobs import JOB_KINDS
+from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 from powershell_checker import code
 from scripted_cluster import QUERIES, SCRIPT
 

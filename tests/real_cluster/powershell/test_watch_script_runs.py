@@ -12,7 +12,7 @@ import pytest
 
 from collector_runs import needs_powershell
 from hvgui.cluster.values.ids import NodeId
-from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion
+from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm

@@ -11,13 +11,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.recording.readings import FullReading, LightReading, LogReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.source import SourceMessage
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.real_cluster.practice.definition import PRACTICE_SEED
+from hvgui.real_cluster.practice.episodes import PracticeProgram
 from hvgui.real_cluster.practice.practice import PracticeSource, SimulatedCluster, practice_record
-from hvgui.real_cluster.practice.practice_cluster import DEFAULT_START_MS
-from hvgui.real_cluster.practice.practice_program import PracticeProgram
-from hvgui.real_cluster.practice.practice_setup import PRACTICE_SEED
+from hvgui.real_cluster.practice.simulated_cluster import DEFAULT_START_MS
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.create_and_delete import DeleteVm

@@ -14,7 +14,14 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
-from hvgui.exchange.recording.readings import JobReading, LightReading, MeasuredLoads, NodeReading, Silence, VmReading
+from hvgui.exchange.recording.live_readings import (
+    JobReading,
+    LightReading,
+    MeasuredLoads,
+    NodeReading,
+    Silence,
+    VmReading,
+)
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.exchange.recording.step_records import StepGoal
 from hvgui.real_cluster.steps.evidence import StepEvidence as Shown

@@ -12,7 +12,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.recording.readings import JobReading
+from hvgui.exchange.recording.live_readings import JobReading
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.session import FollowedSession

@@ -37,7 +37,7 @@ from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.practice.practice import practice_record
-from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.migration.live_migration import LiveMigrate

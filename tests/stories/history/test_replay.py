@@ -13,7 +13,7 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell import replaying
 from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
 from hvgui.gui.widgets.question import Question
-from hvgui.real_cluster.practice.practice_setup import practice_record
+from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.requests.nodes.failures import CrashNode
 from replayed_outages import cluster_with, vm_on
 from user_actions import select_object, visible_widget

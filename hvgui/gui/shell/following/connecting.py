@@ -25,7 +25,7 @@ Connection = tuple[FollowedSession, ChangeGate]
 
 def follow_cluster(cluster: str, report: Callable[[object], None]) -> Connection:
     """Return a real cluster after its first readings. Raises LabError with the cause and the remedy."""
-    from hvgui.real_cluster.powershell.powershell_source import PowerShellSource  # noqa: PLC0415  only for a real one
+    from hvgui.real_cluster.powershell.source import PowerShellSource  # noqa: PLC0415  only for a real one
 
     return _follow(PowerShellSource(cluster), PowerShellSender(cluster), report)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, WorkEnding
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.exchange.recording.readings import NodeReading
+from hvgui.exchange.recording.live_readings import NodeReading
 from hvgui.exchange.recording.state_changes import StateChanges
 from hvgui.lab.incidents.from_readings.courses import ReadDrain, ReadMoment, ReadPart, read_at
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from hvgui.exchange.recording.step_records import StepGoal
+from hvgui.real_cluster.steps.kinds.drain_and_resume import DrainStep, ResumeStep
 from hvgui.real_cluster.steps.kinds.importing import ImportStep
 from hvgui.real_cluster.steps.kinds.kind import KindOfStep
 from hvgui.real_cluster.steps.kinds.migration import CancelMigrationStep, MigrateStep
-from hvgui.real_cluster.steps.kinds.nodes import DrainStep, ResumeStep
 from hvgui.real_cluster.steps.kinds.power import ShutDownStep, StartVmStep
-from hvgui.real_cluster.steps.kinds.settings import AddDiskStep, CheckpointStep, MemoryStep
+from hvgui.real_cluster.steps.kinds.vm_changes import AddDiskStep, CheckpointStep, MemoryStep
 from hvgui.requests.core.request import Request
 
 _KINDS: tuple[KindOfStep[Any], ...] = (

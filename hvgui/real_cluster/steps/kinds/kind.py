@@ -14,7 +14,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.lab.messages.errors import LabError

@@ -7,12 +7,12 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import DrainState
-from hvgui.exchange.recording.readings import LightReading
-from hvgui.real_cluster.powershell.powershell_addresses import NodeAddresses
-from hvgui.real_cluster.powershell.powershell_events import EventWatch
-from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, QueryFailure, ScriptQuestion
-from hvgui.real_cluster.powershell.powershell_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
-from hvgui.real_cluster.powershell.powershell_readings import Assembler
+from hvgui.exchange.recording.live_readings import LightReading
+from hvgui.real_cluster.powershell.assembler import Assembler
+from hvgui.real_cluster.powershell.event_watch import EventWatch
+from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure, ScriptQuestion
+from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.script_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
 
 _WAIT_SHARE = 0.8
 """The share of its interval for which a round waits for answers. A later answer counts in the next reading."""

@@ -15,7 +15,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.metrics import migration_progress
 from hvgui.engine.state.world import Silent, World
-from hvgui.exchange.recording.readings import CopyCounters, JobReading, LoggedMigration
+from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LoggedMigration
 
 LINGER_SECONDS = 300
 """How long Hyper-V lists a finished job."""

@@ -7,8 +7,8 @@ from math import isnan
 
 import pytest
 
-from hvgui.real_cluster.powershell.powershell_counters import NodeCounters
-from hvgui.real_cluster.powershell.powershell_lines import (
+from hvgui.real_cluster.powershell.known_names import disk_family
+from hvgui.real_cluster.powershell.lines import (
     MAX_LINE_BYTES,
     Answer,
     BadLine,
@@ -17,7 +17,7 @@ from hvgui.real_cluster.powershell.powershell_lines import (
     decoded,
     lines_of,
 )
-from hvgui.real_cluster.powershell.powershell_names import disk_family
+from hvgui.real_cluster.powershell.node_counters import NodeCounters
 
 PATH = "C:\\ClusterStorage\\Volume1\\Büro (alt)\\a.vhdx"
 INSTANCE = "C:-ClusterStorage-Volume1-Büro [alt]-a.vhdx"

@@ -6,10 +6,10 @@ import enum
 from collections.abc import Iterator
 
 from hvgui.exchange.inventory.format.powershell_json import clean_text
-from hvgui.exchange.recording.readings import UnansweredQuery
-from hvgui.real_cluster.powershell.powershell_lines import Part, QueryFailure
-from hvgui.real_cluster.powershell.powershell_queries import COUNTERS, EVENT_LOGS, WATCH_QUERIES, WatchQuery
-from hvgui.real_cluster.powershell.powershell_questions import Heard
+from hvgui.exchange.recording.live_readings import UnansweredQuery
+from hvgui.real_cluster.powershell.lines import Part, QueryFailure
+from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.watch_queries import COUNTERS, EVENT_LOGS, WATCH_QUERIES, WatchQuery
 
 _LONGEST_MESSAGE = 600
 

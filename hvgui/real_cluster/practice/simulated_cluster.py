@@ -23,7 +23,7 @@ from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.inventory.format.powershell_json import Value
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     DiskLoad,
     FullReading,
     LightReading,
@@ -37,7 +37,7 @@ from hvgui.exchange.recording.readings import (
 )
 from hvgui.lab.incidents.simulated_logs.node_logs import SimulatedNodeLogs
 from hvgui.lab.incidents.simulated_logs.writer import WindowsLogWriter
-from hvgui.real_cluster.practice.practice_jobs import SimulatedJobs
+from hvgui.real_cluster.practice.simulated_jobs import SimulatedJobs
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.snapshots import TakeSnapshot

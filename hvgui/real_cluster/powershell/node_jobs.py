@@ -9,10 +9,10 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.exchange.inventory.format.powershell_json import as_number, clean_text
 from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.recording.readings import CopyCounters, JobReading, LoggedMigration
-from hvgui.real_cluster.powershell.powershell_lines import BlackoutRow, CopyRow, JobRow
-from hvgui.real_cluster.powershell.powershell_names import instance_key
-from hvgui.real_cluster.powershell.powershell_questions import Heard
+from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LoggedMigration
+from hvgui.real_cluster.powershell.known_names import instance_key
+from hvgui.real_cluster.powershell.lines import BlackoutRow, CopyRow, JobRow
+from hvgui.real_cluster.powershell.script_questions import Heard
 
 JOB_KINDS = {
     12: TaskKind.START,

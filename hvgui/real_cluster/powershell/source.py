@@ -23,17 +23,17 @@ from hvgui.exchange.inventory.collector import (
     script_error,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recording.readings import LightReading, LogReading
+from hvgui.exchange.recording.live_readings import LightReading, LogReading
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
 from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
-from hvgui.real_cluster.powershell import powershell_troubles as troubles
-from hvgui.real_cluster.powershell.powershell_configuration import ConfigurationReader, SourceServices
-from hvgui.real_cluster.powershell.powershell_full_readings import Collector, collected_inventory
-from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.powershell_outline import name_of_cluster, outline_of
-from hvgui.real_cluster.powershell.powershell_process import OnOutput, RunningScript, ScriptProcess
-from hvgui.real_cluster.powershell.powershell_questions import Heard
-from hvgui.real_cluster.powershell.powershell_rounds import Rounds
+from hvgui.real_cluster.powershell import connection_troubles as troubles
+from hvgui.real_cluster.powershell.configuration_reader import ConfigurationReader, SourceServices
+from hvgui.real_cluster.powershell.full_reading_plan import Collector, collected_inventory
+from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
+from hvgui.real_cluster.powershell.outline import name_of_cluster, outline_of
+from hvgui.real_cluster.powershell.rounds import Rounds
+from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript, ScriptProcess
+from hvgui.real_cluster.powershell.script_questions import Heard
 
 HANG_MS = 120_000
 """The script's own timeouts end every question before this. Only a new process ends one that is stuck."""

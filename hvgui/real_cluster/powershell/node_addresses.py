@@ -10,8 +10,8 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
-from hvgui.real_cluster.powershell.powershell_failures import cause_of
-from hvgui.real_cluster.powershell.powershell_lines import Answer, Rows, ScriptQuestion
+from hvgui.real_cluster.powershell.lines import Answer, Rows, ScriptQuestion
+from hvgui.real_cluster.powershell.query_failures import cause_of
 
 _IP_ADDRESS = re.compile(r"[\d.]+")
 

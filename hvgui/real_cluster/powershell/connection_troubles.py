@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
-from hvgui.real_cluster.powershell.powershell_failures import REMEDIES, FailureCause, cause_of, windows_words
-from hvgui.real_cluster.powershell.powershell_lines import BadLine, QueryFailure
+from hvgui.real_cluster.powershell.lines import BadLine, QueryFailure
+from hvgui.real_cluster.powershell.query_failures import REMEDIES, FailureCause, cause_of, windows_words
 
 _KINDS = {
     ReadingObstacle.NO_POWERSHELL: TroubleKind.NO_POWERSHELL,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hvgui.real_cluster.powershell.powershell_lines import Part
+from hvgui.real_cluster.powershell.lines import Part
 
 COUNTERS = "Win32_PerfRawData_"
 EVENT_LOGS = "event logs"

@@ -9,9 +9,9 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.recording.readings import NodeReading, Silence, VolumeReading
-from hvgui.real_cluster.powershell.powershell_lines import NodeRow, RoleRow, Rows, SummaryRow, VolumeRow
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, folder_of
+from hvgui.exchange.recording.live_readings import NodeReading, Silence, VolumeReading
+from hvgui.real_cluster.powershell.known_names import KnownNames, folder_of
+from hvgui.real_cluster.powershell.lines import NodeRow, RoleRow, Rows, SummaryRow, VolumeRow
 
 ROLE_ONLINE, ROLE_OFFLINE, ROLE_FAILED, ROLE_PARTLY_ONLINE, ROLE_PENDING = range(5)
 ROLE_IS_QUEUED, _ROLE_IS_UNMONITORED = 4, 256

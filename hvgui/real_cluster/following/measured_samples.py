@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.metrics import Column, MeasuredDisks, MetricsSample, disk_key
-from hvgui.exchange.recording.readings import DiskLoad, LightReading, LoadColumn
+from hvgui.exchange.recording.live_readings import DiskLoad, LightReading, LoadColumn
 
 
 def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) -> MetricsSample:

@@ -15,13 +15,13 @@ from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, 
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, node_key, vm_key
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.source import Connecting
-from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, collected_sections, known_names
-from hvgui.real_cluster.powershell.powershell_readings import Assembler
-from hvgui.real_cluster.powershell.powershell_samples import LightSamples
-from hvgui.real_cluster.powershell.powershell_vm_readings import VmReadingPlan
+from hvgui.real_cluster.powershell.assembler import Assembler
+from hvgui.real_cluster.powershell.full_reading_plan import Collector, FullReadingPlan
+from hvgui.real_cluster.powershell.known_names import KnownNames, collected_sections, known_names
+from hvgui.real_cluster.powershell.light_samples import LightSamples
+from hvgui.real_cluster.powershell.vm_reading_plan import VmReadingPlan
 
 STALL_MS = 20_000
 """Each delivery is imported and recorded. So a later full reading only comes in parts if it stalls for so long."""

@@ -19,12 +19,12 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.collector import CollectorStep, ReadingObstacle, obstacle_error
-from hvgui.exchange.recording.readings import FullReading, LightReading, MeasuredLoads, Silence
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, MeasuredLoads, Silence
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, SourceMessage, TroubleKind
-from hvgui.real_cluster.powershell.powershell_full_readings import FullReadingPlan
-from hvgui.real_cluster.powershell.powershell_lines import Part
-from hvgui.real_cluster.powershell.powershell_process import ScriptProcess
-from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
+from hvgui.real_cluster.powershell.full_reading_plan import FullReadingPlan
+from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.script_process import ScriptProcess
+from hvgui.real_cluster.powershell.source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode

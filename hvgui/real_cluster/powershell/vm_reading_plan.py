@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from hvgui.exchange.inventory.collector import CollectorOptions
-from hvgui.exchange.recording.readings import LightReading, VmReading
-from hvgui.real_cluster.powershell.powershell_full_readings import FullReadingPlan
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, usual_role_names
+from hvgui.exchange.recording.live_readings import LightReading, VmReading
+from hvgui.real_cluster.powershell.full_reading_plan import FullReadingPlan
+from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
 
 _MAX_NODES_AT_ONCE = 4
 _MAX_NEW_VMS = 20

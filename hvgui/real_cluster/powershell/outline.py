@@ -12,9 +12,9 @@ from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
-from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.source import ReadingOrigin
-from hvgui.real_cluster.powershell.powershell_lines import Rows
+from hvgui.real_cluster.powershell.lines import Rows
 
 _ADDRESS = re.compile(r"[\d.]+|.*:.*")
 _OLDEST_FUNCTIONAL_LEVEL = 9

@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.recording.readings import (
+from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,
     LoggedMigration,
@@ -27,14 +27,14 @@ from hvgui.exchange.recording.readings import (
     VmReading,
     VolumeReading,
 )
-from hvgui.real_cluster.powershell.powershell_counters import NodeCounters
-from hvgui.real_cluster.powershell.powershell_failures import unanswered_queries
-from hvgui.real_cluster.powershell.powershell_guests import GuestWatch
-from hvgui.real_cluster.powershell.powershell_jobs import NodeJobs
-from hvgui.real_cluster.powershell.powershell_lines import NodeRow, Part, RoleRow, Rows, SummaryRow
-from hvgui.real_cluster.powershell.powershell_names import KnownNames, usual_role_names
-from hvgui.real_cluster.powershell.powershell_questions import ROUND_MS, Heard, ScriptQuestions
-from hvgui.real_cluster.powershell.powershell_states import (
+from hvgui.real_cluster.powershell.guest_watch import GuestWatch
+from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
+from hvgui.real_cluster.powershell.lines import NodeRow, Part, RoleRow, Rows, SummaryRow
+from hvgui.real_cluster.powershell.node_counters import NodeCounters
+from hvgui.real_cluster.powershell.node_jobs import NodeJobs
+from hvgui.real_cluster.powershell.query_failures import unanswered_queries
+from hvgui.real_cluster.powershell.script_questions import ROUND_MS, Heard, ScriptQuestions
+from hvgui.real_cluster.powershell.wmi_states import (
     ROLE_FAILED,
     ROLE_IS_QUEUED,
     VmEvidence,

@@ -11,9 +11,9 @@ from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.incident_logs import excerpt_in
-from hvgui.exchange.recording.readings import LightReading
-from hvgui.real_cluster.powershell.powershell_lines import Part
-from hvgui.real_cluster.powershell.powershell_questions import Heard
+from hvgui.exchange.recording.live_readings import LightReading
+from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.script_questions import Heard
 
 AFTER_CHANGE_MS = 120_000
 """Windows logs some events, such as a stop error's code, a while after the node answers again."""
