@@ -143,8 +143,8 @@ class Window(Protocol):
     def carry_out(self, command: Command) -> None:
         """Run a command on the selection."""
 
-    def run_command(self, command_id: str, page: str = "") -> None:
-        """Run the command of another feature, and open its dialog at a page."""
+    def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
+        """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
 
     def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
         """Open the dialog in which the user enters what a range doesn't know."""

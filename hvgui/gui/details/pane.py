@@ -18,6 +18,7 @@ from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.features.capacity.tab import CapacityTab
+from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
 from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
@@ -63,7 +64,6 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
-    from hvgui.gui.features.failover.quorum.tab import QuorumTab
     from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
     from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
@@ -128,6 +128,7 @@ class DetailsPane(QWidget):
         self.overview.colours.hide()
         self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), home)
         self.health.hide()
+        self._forward_selection(self.health)
         self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), home)
         self.capacity.hide()
         cluster_view.health.changed.connect(self._show_badge)
@@ -142,7 +143,6 @@ class DetailsPane(QWidget):
         self._snapshots: SnapshotsTab | None = None
         self._map: NetworkMapTab | None = None
         self._disks: DisksTab | None = None
-        self._quorum = LazyTab("quorum", self._new_quorum_tab, home)
         self._tips = LazyTab("tips", self._new_tips_tab, home)
         self._forward_selection(self.overview)
         # It has to hear the events from the beginning.
@@ -151,7 +151,7 @@ class DetailsPane(QWidget):
         self._own_events = LazyTab("own events", self._new_own_events, home)
         self._own_events.hide()
         self.happened = LazyTab("what happened", self._new_happened_page, home)
-        for widget in (self._summary, self._quorum, self._tips, self._events, self.happened):
+        for widget in (self._summary, self._tips, self._events, self.happened):
             widget.hide()
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)
@@ -231,6 +231,9 @@ class DetailsPane(QWidget):
             self.show_finding(verdict.finding)
         elif verdict.tab == "what if":
             self.what_if_wanted.emit()
+        elif verdict.tab == "quorum":
+            self.tab_wanted.emit(Ref(Kind.CLUSTER), self.health.objectName())
+            self.health.page.show_part(HealthPart.VOTES)
         else:
             self.tab_wanted.emit(verdict.ref, verdict.tab)
 
@@ -256,8 +259,6 @@ class DetailsPane(QWidget):
             self.summary.show_ref(self._cluster_view, self._ref)
         if self._map is not None and self._map.isVisible() and refresh:
             self._map.refresh()
-        if self._quorum.isVisible() and refresh:
-            self._quorum.contents.refresh()
         if self._tips.isVisible() and refresh:
             self._tips.contents.refresh(refresh)
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
@@ -364,8 +365,6 @@ class DetailsPane(QWidget):
             yield self._snapshots_tab(), tr("Snapshots")
         if page.map:
             yield self._map_tab(), tr("Map")
-        if page.quorum:
-            yield self._quorum, tr("Quorum")
         if page.tips:
             yield self._tips, tr("Balance")
         if page.events:
@@ -420,7 +419,7 @@ class DetailsPane(QWidget):
         return self.tables[kind.id]
 
     def _forward_selection(
-        self, tab: TableView | OverviewTab | NetworkMapTab | QuorumTab | TipsTab | VolumeTab
+        self, tab: TableView | OverviewTab | NetworkMapTab | HealthTab | TipsTab | VolumeTab
     ) -> None:
         tab.chosen.connect(self.chosen)
         tab.opened.connect(self.opened)
@@ -465,13 +464,6 @@ class DetailsPane(QWidget):
         events.opened.connect(self.opened)
         events.said.connect(self.said)
         return events
-
-    def _new_quorum_tab(self, parent: QWidget) -> QuorumTab:
-        from hvgui.gui.features.failover.quorum.tab import QuorumTab  # noqa: PLC0415  not before it is wanted
-
-        tab = QuorumTab(self._cluster_view, parent)
-        self._forward_selection(tab)
-        return tab
 
     def _new_tips_tab(self, parent: QWidget) -> TipsTab:
         from hvgui.gui.features.balancing.tips_tab import TipsTab  # noqa: PLC0415  not before it is wanted
@@ -598,8 +590,6 @@ class DetailsPane(QWidget):
             self.pool.refresh()
         elif self._map is not None and current is self._map:
             self._map.show_ref(self._ref)
-        elif current is self._quorum:
-            self._quorum.contents.refresh()
         elif self._snapshots is not None and current is self._snapshots:
             self._snapshots.show_ref(self._ref)
 
@@ -623,7 +613,6 @@ class ObjectTabs(msgspec.Struct, frozen=True):
     graphs: bool = False
     memory: bool = False
     snapshots: bool = False
-    quorum: bool = False
     tips: bool = False
     """Whether there is a tab with load balancing recommendations."""
     map: bool = False
@@ -726,7 +715,6 @@ PAGES: dict[Kind, ObjectTabs] = {
         health=True,
         capacity=True,
         properties=True,
-        quorum=True,
         tips=True,
     ),
     Kind.SERVICES: ObjectTabs(((VM_TABLE, _all_vms),)),

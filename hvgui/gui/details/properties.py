@@ -22,7 +22,6 @@ from hvgui.cluster.rules.versions import platform_title, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.features.balancing.properties import is_of_interest, load_balancing_sections, power_rows
-from hvgui.gui.features.failover.quorum.votes import count_votes, vote_of
 from hvgui.gui.features.storage import properties as storage_properties
 from hvgui.gui.features.vms.processor_labels import integration_rows, logical_text, slat_text, vcpu_text
 from hvgui.gui.model.cluster_view import ClusterView
@@ -48,6 +47,7 @@ from hvgui.gui.model.labels.vms import identity_rows, is_last_known, node_name, 
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.vm_facts import VM_FACTS
+from hvgui.gui.model.votes import vote_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.vm_columns import clients_of, storage_of
 from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
@@ -356,7 +356,6 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
             tr("Quorum and heartbeats"),
             (
                 (tr("Quorum model"), tr(label(cluster_view.standing.model))),
-                (tr("Votes"), count_votes(cluster, cluster_view.standing).sentence),
                 (tr("Heartbeats"), heartbeat_sentence(cluster)),
             ),
         ),

@@ -118,7 +118,7 @@ _PRELOADED_DIALOGS = (
 )
 _PRELOADED_TABS = (
     "hvgui.gui.features.vms.checkpoints.tab",
-    "hvgui.gui.features.failover.quorum.tab",
+    "hvgui.gui.features.health.votes_panel",
     "hvgui.gui.features.balancing.tips_tab",
     "hvgui.exchange.runbook.request_checks",
     "hvgui.exchange.runbook.steps",
@@ -130,6 +130,7 @@ _PRELOADED_TABS = (
     "hvgui.gui.features.history.incidents.page",
     "hvgui.gui.features.network.map_tab",
     "hvgui.gui.features.health.what_if.panel",
+    "hvgui.gui.features.health.validation_panel",
 )
 _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""

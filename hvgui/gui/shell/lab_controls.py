@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Frame, Pace
 
 _CLOSED = ("console", "branches dialog", "import dialog", "maintenance progress")
-_ENDED = ("validation", "plan window", "add node dialog")
+_ENDED = ("plan window", "add node dialog")
 """These windows ask or report something when the user closes them, but not when their lab is closed."""
 
 

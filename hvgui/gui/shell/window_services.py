@@ -311,8 +311,9 @@ class WindowServices(QObject):
         if panes is None:
             self._read_guide(topic_of_page(self._window.opening_page.first, None))
         else:
-            tab, health = panes.details.shown_tab, panes.details.health
-            shown = health.page.what_if if tab is health and health.page.shows_what_if else tab
+            shown = panes.details.shown_tab
+            if shown is panes.details.health:
+                shown = panes.details.health.page.shown_panel
             self._read_guide(topic_of_page(shown, panes.details.ref.kind))
 
     def read_guide(self, topic: str, words: str) -> None:
@@ -427,9 +428,19 @@ class WindowServices(QObject):
         """Run a command on the selection."""
         self._window.registry.give(command)
 
-    def run_command(self, command_id: str, page: str = "") -> None:
-        """Run the command of another feature, and open its dialog at a page."""
-        self._window.registry.give(self._window.registry.actions[command_id].command, page)
+    def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
+        """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
+        context = self._window.context
+        registry = self._window.registry
+        if not refs:
+            registry.give(registry.actions[command_id].command, page)
+            return
+        selected, context.refs = context.refs, refs
+        try:
+            registry.give(registry.actions[command_id].command, page)
+        finally:
+            context.refs = selected
+            registry.refresh()
 
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""

@@ -44,9 +44,10 @@ class FailureScene(Scene):
         self._skip_to(260)
         self._settle(5000)  # for the outlines, which come from a forecast
         self._take("outage", panes.page)
-        panes.show_tab(cluster, "quorum")
+        self._app.window.services.run_command("cluster.health", "votes")
         self._settle(1500)
         self._take("quorum", panes.page)
+        self._app.window.services.run_command("cluster.health")
         panes.show_tab(cluster, panes.details.overview.objectName())
 
     def _take_drain(self) -> None:
@@ -71,7 +72,7 @@ class FailureScene(Scene):
         self._wait(lambda: not what_if.run.is_busy and not panes.cluster_view.health.is_checking)
         self._settle(1000)
         self._take("what-if", panes.page)
-        what_if.back.click()
+        what_if.close_wanted.emit()
 
     def _take_failover_settings(self) -> None:
         window = self._open("vm.settings", SettingsWindow)

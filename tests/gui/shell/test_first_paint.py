@@ -16,8 +16,8 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.events import Event, Level
 from hvgui.exchange.building.sample_catalog import sample_infos
 from hvgui.gui.features.capacity.tab import CapacityTab
-from hvgui.gui.features.failover.quorum.tab import QuorumTab
 from hvgui.gui.features.health.tab import HealthTab
+from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Slices
@@ -138,12 +138,12 @@ def test_pages_of_health_and_capacity_are_not_built_with_the_lab(window: MainWin
 
 
 @pytest.mark.thorough
-def test_quorum_tab_is_built_when_it_is_opened_and_has_its_own_help(window: MainWindow) -> None:
+def test_votes_are_built_when_they_are_opened_and_have_their_own_help(window: MainWindow) -> None:
     details = window.panes.details
-    assert details.findChild(QuorumTab) is None
-    window.panes.show_tab(Ref(Kind.CLUSTER), "quorum")
-    assert isinstance(details.shown_tab, QuorumTab)
-    assert topic_of_page(details.shown_tab, Kind.CLUSTER) == "quorum"
+    assert details.findChild(VotesPanel) is None
+    window.services.run_command("cluster.health", "votes")
+    assert isinstance(details.health.page.shown_panel, VotesPanel)
+    assert topic_of_page(details.health.page.shown_panel, Kind.CLUSTER) == "quorum"
 
 
 @pytest.mark.thorough

@@ -11,7 +11,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.features.failover.quorum.tab import QuorumTab
+from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
@@ -207,7 +207,7 @@ def test_server_is_added_and_removed(
 def test_node_icons_never_refer_to_a_removed_node(
     qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
 ) -> None:
-    picture, tab = NetworkMap(office_facts), QuorumTab(office_facts)
+    picture, tab = NetworkMap(office_facts), VotesPanel(office_facts)
     for widget in (picture, tab):
         qtbot.addWidget(widget)
         office_facts.refreshed.connect(widget.refresh)

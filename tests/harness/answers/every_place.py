@@ -28,9 +28,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.gui.details.failure_forecast import failure_forecast_of, node_forecast_of
-from hvgui.gui.features.failover.quorum.votes import count_votes
 from hvgui.gui.features.health.what_if.answer import badness_of, rating_of, scenario_brief
 from hvgui.gui.features.overview import top_line
+from hvgui.gui.model.votes import count_votes
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.maintenance.can_lose import tolerance

@@ -240,7 +240,7 @@ class Tour:
             self._until(lambda: not panel.run.is_busy)
             self._settle(panel)
             self._look(panel)
-            panel.back.click()
+            panel.close_wanted.emit()
 
     def _look(self, window: QWidget) -> None:
         if isValid(window) and window.isVisible():

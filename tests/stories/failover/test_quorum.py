@@ -21,7 +21,7 @@ from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.gui.features.failover.quorum.tab import QuorumTab
+from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -30,14 +30,12 @@ from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from lockstep import finish_deferred_work
 from small_cluster import small_record, small_vm
 from user_actions import (
     cluster_of,
     label_text,
     main_button,
     press,
-    reveal,
     run_command,
     select_object,
     send_job,
@@ -67,15 +65,9 @@ def _pause(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing)
 
 
-def _quorum_tab(app: Application) -> QuorumTab:
-    panes = app.window.panes
-    assert panes is not None
-    reveal(panes, Ref(Kind.CLUSTER))
-    panes.details.open_tab("quorum")
-    finish_deferred_work()
-    tab = panes.details.shown_tab
-    assert isinstance(tab, QuorumTab)
-    return tab
+def _quorum_tab(app: Application) -> VotesPanel:
+    run_command(app, "cluster.health#votes")
+    return visible_widget(app, VotesPanel)
 
 
 def _crash(qtbot: QtBot, app: Application, node: int) -> None:
@@ -237,7 +229,7 @@ def test_a_right_click_in_the_votes_opens_the_commands_of_the_node(qtbot: QtBot,
     tab = _quorum_tab(app)
     box = tab.diagram.boxes.places[1].center().toPoint()
     qtbot.mouseClick(tab.diagram, Qt.MouseButton.LeftButton, pos=box)
-    tab.diagram.menu_wanted.emit(tab.diagram.mapToGlobal(QPoint(box)))
+    tab.diagram.menu_wanted.emit(tab.diagram.mapToGlobal(QPoint(box)), node_ref(1))
     menu = app.window.findChildren(QMenu, "context menu")[-1]
     assert "What if it fails" in [one.text() for one in menu.actions()]
     menu.close()

@@ -61,7 +61,8 @@ def test_a_node_that_answers_without_quorum_doesnt_speak_for_the_cluster(follow)
     assert state_text(view, Ref(Kind.NODES)) == "No answer"
     for kind in (Kind.VOLUME, Kind.LUN, Kind.NETWORK):
         assert state_text(view, Ref(kind, 0)) == "Unknown"
-    assert _drawn(followed, _CLUSTER, "Quorum").count("Unknown|1 vote (last known)") == 5
+    followed.window.services.run_command("cluster.health", "votes")
+    assert _drawn(followed, _CLUSTER, "Health").count("Unknown|1 vote (last known)") == 5
     properties = _drawn(followed, _CLUSTER, "Properties")
     assert "Nodes up|Unknown" in properties
     assert "The votes aren't known" in properties

@@ -20,6 +20,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.health.what_if.scenarios import ScenarioKind
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -80,7 +81,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     card = page.cards.cards[0]
     card.click()
     panel = visible_widget(app, WhatIfPanel)
-    assert panel.bar.isVisible() and card.is_open and not page.list.isVisible()
+    assert panel.bar.isVisible() and not card.isVisible() and not page.list.isVisible()
     assert _answer(qtbot, panel).startswith("If HV01 fails, its VMs restart, but DC01 and DC02 run together")
     assert panel.answer.brief.rating is card.card.rating
     assert not panel.bar.isVisible()
@@ -103,7 +104,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     app.window.panes.show_tab(Ref(Kind.CLUSTER), "health")
     assert panel.isVisible() and not panel.run.is_busy
     qtbot.keyClick(panel.kind, Qt.Key.Key_Escape)
-    assert page.list.isVisible() and not card.is_open and not panel.isVisible()
+    assert page.list.isVisible() and card.isVisible() and not panel.isVisible()
 
 
 @pytest.mark.thorough
@@ -112,7 +113,7 @@ def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
 ) -> None:
     inventory = drawn_inventory(0, node_count=2, flaws=())
     OMISSIONS["without the state of one VM"](inventory)
-    panel = _open(furnished(lab_of(inventory, tmp_path).world.cluster.record()), node_ref(0), "node.what-if")
+    panel = _open(furnished(lab_of(inventory, tmp_path).world.cluster.record()), node_ref(0), "cluster.what-if")
     _answer(qtbot, panel)
     assert panel.status.whole_text() == "2 of 2 unknown"
 
@@ -120,17 +121,19 @@ def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
 @pytest.mark.thorough
 def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 2))
-    panel = _open(app, node_ref(1), "node.what-if")
+    panel = _open(app, node_ref(1), "cluster.what-if")
     _answer(qtbot, panel)
     assert [choice.title for choice in panel.scenario.choices] == ["NODE2 fails", "NODE1 fails"]
     assert panel.scenario.currentText() == "NODE2 fails"
     assert [choice.value for choice in panel.kind.choices if choice.reason] == [ScenarioKind.PLACE]
 
     panel.try_it.click()
+    dialog = visible_widget(app, FailureDialog)
+    assert dialog.job.draft.subject == (node_ref(1),)
+    assert app.window.context.refs == (Ref(Kind.CLUSTER),)
+    dialog.buttons.main.click()
+    dialog.reject()
     qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(1)].is_up)
-    assert not panel.isVisible(), "the overview shows what happens"
-    assert app.window.panes is not None
-    app.window.panes.show_tab(Ref(Kind.CLUSTER), "health")
     qtbot.waitUntil(lambda: panel.scenario.count() == 1)
     assert _answer(qtbot, panel) == "If NODE1 fails, the cluster loses quorum."
 

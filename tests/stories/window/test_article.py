@@ -16,9 +16,9 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.analysis.validation_dialog import ValidationDialog
 from hvgui.gui.features.balancing.tips_tab import TipsTab
 from hvgui.gui.features.failures.dialog import FailureDialog
+from hvgui.gui.features.health.validation_panel import ValidationPanel
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
@@ -334,7 +334,7 @@ def _the_lab(user: Newcomer) -> None:
     _step(user, 1)
     assert list(user.sees(NetworkMapTab).map.places.machines) == ["iSCSI target", "DC01", "CLIENT01"]
     _step(user, 2)
-    dialog = user.sees(ValidationDialog)
+    dialog = user.sees(ValidationPanel)
     user.until(lambda: dialog.finished_run is not None)
     assert dialog.results.tree.findItems("iSCSI traffic", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
 

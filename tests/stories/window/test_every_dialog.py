@@ -34,7 +34,6 @@ _NOT_YET = frozenset(
         "PageDialog",
         "AddNodeDialog",
         "_PagedDialog",
-        "ValidationDialog",
         "PlanWindow",
         "MaintenanceWindow",
         "ConsoleWindow",

@@ -91,7 +91,7 @@ def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     panes = day.app.window.panes
     assert panes is not None
     day.qtbot.waitUntil(lambda: "lost quorum" in panes.page.status_line.text)
-    for tab in ("summary", "quorum"):
+    for tab in ("summary", "health"):
         panes.details.open_tab(tab)
         day.look(f"quorum loss, {tab}")
     day.do("undo", Ref(Kind.CLUSTER), "edit.undo", until=lambda: cluster_of(day.app).nodes[NodeId(1)].is_up)

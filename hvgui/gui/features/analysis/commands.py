@@ -1,4 +1,4 @@
-"""Commands for validation, reports and runbooks."""
+"""Commands for reports and runbooks."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hvgui.gui.commands.command import CLUSTER_MENU, FILE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.opens import calls
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.style.translate import tr
 
@@ -45,16 +45,7 @@ def _view_report(context: CommandContext) -> None:
         context.window.show_message(wrong)
 
 
-VALIDATION_COMMANDS = (
-    Command(
-        "cluster.validate",
-        "Validate",
-        CLUSTER_MENU,
-        icon="circle-check",
-        run=opens("features.analysis.validation_dialog:ValidationDialog", place=OpenMode.ONCE),
-        reason=no_lab,
-        explanation="Tests nodes, networks, storage and the cluster configuration, and creates a report.",
-    ),
+REPORT_COMMANDS = (
     Command(
         "cluster.report",
         "View last validation report",

@@ -31,7 +31,7 @@ from hvgui.gui.widgets.controls import link_button
 
 _FORM_WIDTH = 320
 _CARDS_IN_A_ROW = 4
-_AROUND_CARDS = 50
+_AROUND_CARDS = 56
 
 
 def failure_dialog(context: CommandContext) -> Steps:
@@ -66,9 +66,9 @@ class FailureDialog(JobDialog[FailureJob]):
     def __init__(
         self, context: CommandContext, view: ClusterView, job: FailureJob, form: FailureForm, graphs: FailureGraphs
     ) -> None:
+        self.graphs = graphs  # The opening size depends on it.
         super().__init__(context, job, form, graphs, _FORM_WIDTH)
         self.form = form
-        self.graphs = graphs
         self._view = view
         self._outage_answer: tuple[object, Brief] | None = None
         self.answer.findings.show_at_first(1)  # The picture and the chart need the room.
@@ -83,7 +83,7 @@ class FailureDialog(JobDialog[FailureJob]):
 
     @property
     def opening_size(self) -> QSize:
-        cards_width = large_cards_width(_CARDS_IN_A_ROW, self.fontMetrics().height())
+        cards_width = large_cards_width(_CARDS_IN_A_ROW, self.graphs.picture.cards.inks.line)
         return super().opening_size.expandedTo(QSize(self.min_form_width + cards_width + _AROUND_CARDS, 0))
 
     def read_draft(self) -> FailureDraft:

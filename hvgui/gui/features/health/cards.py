@@ -32,8 +32,6 @@ class AnswerCard(QAbstractButton):
     def __init__(self, card: HealthCard, parent: QWidget) -> None:
         super().__init__(parent)
         self.card = card
-        self.is_open = False
-        """Whether its detail is shown below the cards."""
         self.setObjectName(f"card {card.key}")
         self.setAttribute(Qt.WidgetAttribute.WA_Hover)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
@@ -61,13 +59,6 @@ class AnswerCard(QAbstractButton):
         self.setAccessibleName(f"{card.question}: {card.answer}")
         self.setAccessibleDescription(f"{card.detail}\n{self.toolTip()}".strip())
 
-    def set_open(self, *, is_open: bool) -> None:
-        """Mark it while its detail is shown."""
-        if is_open != self.is_open:
-            self.is_open = is_open
-            self._arrow.show_tone(*(("accent", "chevron-down") if is_open else ("muted", "chevron-right")))
-            self.update()
-
     def sizeHint(self) -> QSize:
         return QWidget.sizeHint(self)
 
@@ -79,7 +70,7 @@ class AnswerCard(QAbstractButton):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        paint_panel(self, is_marked=self.is_open or self.hasFocus() or self.underMouse())
+        paint_panel(self, is_marked=self.hasFocus() or self.underMouse())
 
 
 class CardRow(QWidget):

@@ -23,6 +23,7 @@ from hvgui.gui.features.health.cards import CardRow
 from hvgui.gui.features.health.dialogs import accept_risk, basis_dialog
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.gui.features.health.fixes import LabFixes
+from hvgui.gui.features.health.parts import HealthPart, PartSwitch
 from hvgui.gui.features.health.side_panels import BasisLine, BasisPanel, LatestOutagePanel, SincePanel
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.cluster_view import ClusterView
@@ -31,6 +32,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, san_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices, soon
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
+from hvgui.gui.model.votes import count_votes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox
 from hvgui.gui.widgets.fix_question import fix_question
@@ -39,6 +41,8 @@ from hvgui.requests.health.report import HealthCard, HealthFinding, HealthObject
 from hvgui.requests.health.risks import reopen
 
 if TYPE_CHECKING:
+    from hvgui.gui.features.health.validation_panel import ValidationPanel
+    from hvgui.gui.features.health.votes_panel import VotesPanel
     from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 
 _EDGE, _GAP = 16, 10
@@ -54,6 +58,8 @@ class HealthPage(QWidget):
 
     command_wanted = Signal(str)
     """Emitted with the ID of a command to run on the cluster."""
+    votes_built = Signal(object)
+    """Emitted with the diagram of the votes, in which nodes can be selected."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         """`tab_bar` comes before it in the order of the Tab key."""
@@ -61,6 +67,8 @@ class HealthPage(QWidget):
         self._context, self._bridge, self._monitor = context, cluster_view.bridge, cluster_view.health
         self._cluster_view = cluster_view
         self.fixes = LabFixes(self._bridge, self)
+        self.part = HealthPart.FINDINGS
+        self.switch = PartSwitch(self)
         self.cards = CardRow(self)
         self.list = FixFirstPanel(self._monitor, self.fixes, self)
         self._side = QScrollArea(self)
@@ -76,15 +84,18 @@ class HealthPage(QWidget):
         side.setAutoFillBackground(False)
         self._side.viewport().setAutoFillBackground(False)
         self.what_if: WhatIfPanel | None = None
-        """Takes the place of the findings and the side panels while it's open."""
+        """Built when it's first shown, like the next two."""
+        self.votes: VotesPanel | None = None
+        self.validation: ValidationPanel | None = None
         self._below = hbox((self.list, 1), self._side, spacing=_GAP)
-        self.setLayout(vbox(self.cards, (self._below, 1), margins=(_EDGE, 11, _EDGE, _GAP), spacing=_GAP))
+        self.setLayout(vbox(self.switch, self.cards, (self._below, 1), margins=(_EDGE, 2, _EDGE, _GAP), spacing=_GAP))
         self._inputs: tuple[BasisLine, ...] | None = None
         self._are_marks_old = True
         self._finding_marks = Slices("find sources", self)
         self._soon = soon("refresh health", self, self.refresh)
         self._tab_bar = tab_bar
         self._stops: list[QWidget] = []
+        self.switch.chosen.connect(self._on_part_chosen)
         self.cards.chosen.connect(self._follow_card)
         for part in (self.list, self.outage, self.since, self.basis):
             part.asked.connect(self._carry_out)
@@ -100,7 +111,7 @@ class HealthPage(QWidget):
         report, cluster = self._monitor.report, self._bridge.cluster
         is_imported = bool(cluster.readings.by_date)
         self.cards.show_cards(() if report is None else report.cards)
-        self._mark_open_card()
+        self._mark_parts()
         self.list.why_not = reason_of(self._bridge.timeline)
         self.list.refresh()
         self._show_outage()
@@ -116,14 +127,88 @@ class HealthPage(QWidget):
 
     def select(self, key: str) -> None:
         """Select a finding, and give it the focus."""
-        self.close_what_if()
+        self.show_part(HealthPart.FINDINGS)
         self.list.select(key)
         self._order_tab_stops()
 
+    # The parts
+
     @property
-    def shows_what_if(self) -> bool:
-        """Whether What if is open in place of the findings."""
-        return self.what_if is not None and not self.what_if.isHidden()
+    def shown_panel(self) -> QWidget:
+        """What the present part shows."""
+        return self._panels()[self.part] or self.list
+
+    @property
+    def first_stop(self) -> QWidget:
+        """What gets the focus when the tab does."""
+        if self.part is HealthPart.FINDINGS:
+            return self.list.rows.get(self.list.selected, self.list.report)
+        if self.part is HealthPart.WHAT_IF:
+            return self.build_what_if().kind
+        return self.switch.buttons[self.part]
+
+    def _panels(self) -> dict[HealthPart, QWidget | None]:
+        return {
+            HealthPart.FINDINGS: self.list,
+            HealthPart.WHAT_IF: self.what_if,
+            HealthPart.VOTES: self.votes,
+            HealthPart.VALIDATION: self.validation,
+        }
+
+    def show_part(self, part: HealthPart) -> None:
+        """Show one part in place of the others."""
+        if part is HealthPart.VOTES:
+            self._build_votes()
+        elif part is HealthPart.VALIDATION:
+            self._build_validation()
+        self.part = part
+        self.switch.buttons[part].setChecked(True)
+        for other, panel in self._panels().items():
+            if panel is not None and other is not part:
+                panel.hide()
+        self._side.setVisible(part is HealthPart.FINDINGS)
+        self.cards.setVisible(part is HealthPart.FINDINGS)
+        self.shown_panel.show()
+        self._order_tab_stops()
+
+    def validate(self) -> None:
+        """Show Validate, and run its tests."""
+        panel = self._build_validation()
+        self.show_part(HealthPart.VALIDATION)
+        if not panel.work.is_busy:
+            panel.run_tests()
+        panel.results.tree.setFocus()
+
+    def _on_part_chosen(self, part: HealthPart) -> None:
+        if part is HealthPart.WHAT_IF and self.part is not part:
+            self.open_what_if()
+            self.switch.buttons[part].setFocus()
+        else:
+            self.show_part(part)
+
+    def _mark_parts(self) -> None:
+        count = count_votes(self._bridge.cluster, self._cluster_view.standing)
+        self.switch.show_tone(HealthPart.VOTES, count.tone, count.sentence)
+
+    def _build_votes(self) -> None:
+        from hvgui.gui.features.health.votes_panel import VotesPanel  # noqa: PLC0415  not before it is wanted
+
+        if self.votes is None:
+            self.votes = VotesPanel(self._cluster_view, self)
+            self.votes.settings_wanted.connect(self._open_quorum_settings)
+            self._below.addWidget(self.votes, 1)
+            self.votes_built.emit(self.votes.diagram)
+
+    def _open_quorum_settings(self) -> None:
+        self._context.window.run_command("cluster.settings", "quorum")
+
+    def _build_validation(self) -> ValidationPanel:
+        from hvgui.gui.features.health.validation_panel import ValidationPanel  # noqa: PLC0415  the same
+
+        if self.validation is None:
+            self.validation = ValidationPanel(self._bridge, self)
+            self._below.addWidget(self.validation, 1)
+        return self.validation
 
     def build_what_if(self) -> WhatIfPanel:
         """Return What if. It's built when it's first wanted, because it brings the engine along."""
@@ -132,8 +217,7 @@ class HealthPage(QWidget):
         if self.what_if is None:
             self.what_if = WhatIfPanel(self._context, self._cluster_view, self)
             self.what_if.hide()
-            self.what_if.close_wanted.connect(self._back_to_card)
-            self.what_if.kind_changed.connect(self._mark_open_card)
+            self.what_if.close_wanted.connect(self._back_to_findings)
             self._below.addWidget(self.what_if, 1)
         return self.what_if
 
@@ -142,35 +226,15 @@ class HealthPage(QWidget):
         from hvgui.gui.features.health.what_if.scenarios import ScenarioKind  # noqa: PLC0415
 
         panel = self.build_what_if()
-        self.list.hide()
-        self._side.hide()
-        panel.show()
+        self.show_part(HealthPart.WHAT_IF)
         cases = (button.card.case for button in self.cards.cards if button.card.key == "node")
         likely_worst = next((case.nodes[0] for case in cases if case is not None), None)
         panel.open(ScenarioKind.PLACE if of_places else ScenarioKind.NODE, node, likely_worst=likely_worst)
         self._order_tab_stops()
 
-    def close_what_if(self) -> None:
-        """Show the findings."""
-        if self.what_if is not None:
-            self.what_if.hide()
-            self.list.show()
-            self._side.show()
-            self._mark_open_card()
-
-    def _back_to_card(self) -> None:
-        for button in self.cards.cards:
-            if button.is_open:
-                button.setFocus()
-        self.close_what_if()
-
-    def _mark_open_card(self) -> None:
-        key = ""
-        if self.what_if is not None and self.shows_what_if:
-            has_site_card = any(button.card.key == "site" for button in self.cards.cards)
-            key = "site" if has_site_card and self.what_if.is_of_places else "node"
-        for button in self.cards.cards:
-            button.set_open(is_open=button.card.key == key)
+    def _back_to_findings(self) -> None:
+        self.show_part(HealthPart.FINDINGS)
+        self.switch.buttons[HealthPart.FINDINGS].setFocus()
 
     def _find_marks(self, cluster: Cluster) -> Iterator[None]:
         marks: list[SourceMark] = []
@@ -183,8 +247,11 @@ class HealthPage(QWidget):
         self._refresh_soon()
 
     def _order_tab_stops(self) -> None:
-        stops = [*self.cards.cards, *self.list.tab_stops, *self.outage.links, *self.since.links, *self.basis.links]
-        stops += () if self.what_if is None else self.what_if.tab_stops
+        stops: list[QWidget] = [*self.switch.buttons.values(), *self.cards.cards, *self.list.tab_stops]
+        stops += [*self.outage.links, *self.since.links, *self.basis.links]
+        for panel in (self.what_if, self.votes, self.validation):
+            if panel is not None:
+                stops += panel.tab_stops
         stops = [stop for stop in stops if stop.focusPolicy() != Qt.FocusPolicy.NoFocus]
         if stops != self._stops:
             self._stops = stops
@@ -215,8 +282,6 @@ class HealthPage(QWidget):
             self._context.window.reveal(Ref(Kind.STORAGE))
         elif card.key not in ("node", "site"):
             self.command_wanted.emit(_COMMANDS_OF_CARDS[card.key])
-        elif any(button.is_open and button.card.key == card.key for button in self.cards.cards):
-            self.close_what_if()
         else:
             self.open_what_if(of_places=card.key == "site")
 

@@ -19,6 +19,7 @@ from hvgui.requests.health.report import HealthReport, HealthSeverity
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.features.health.page import HealthPage
+    from hvgui.gui.features.health.votes_panel import VoteDiagram
     from hvgui.gui.model.cluster_view import ClusterView
 
 _MAX_COUNT = 99
@@ -29,6 +30,10 @@ class HealthTab(QWidget):
 
     command_wanted = Signal(str)
     """See HealthPage.command_wanted."""
+    chosen = Signal(object)
+    """Forwarded from the diagram of the votes, like the next two signals."""
+    opened = Signal(object)
+    menu_wanted = Signal(object)
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         super().__init__(parent)
@@ -56,8 +61,14 @@ class HealthTab(QWidget):
 
             self._page = HealthPage(self._context, self.cluster_view, self._tab_bar, self)
             self._page.command_wanted.connect(self.command_wanted)
+            self._page.votes_built.connect(self._forward_selection)
             self._column.addWidget(self._page)
         return self._page
+
+    def _forward_selection(self, diagram: VoteDiagram) -> None:
+        diagram.chosen.connect(self.chosen)
+        diagram.opened.connect(self.opened)
+        diagram.menu_wanted.connect(self.menu_wanted)
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -70,12 +81,8 @@ class HealthTab(QWidget):
         self.page.show()
 
     def focusInEvent(self, event: QFocusEvent) -> None:
-        """Pass the focus on to the selected finding, or to What if."""
-        if self.page.what_if is not None and self.page.shows_what_if:
-            self.page.what_if.kind.setFocus(event.reason())
-            return
-        findings = self.page.list
-        findings.rows.get(findings.selected, findings.report).setFocus(event.reason())
+        """Pass the focus on to the part that is shown."""
+        self.page.first_stop.setFocus(event.reason())
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the background of the panels."""

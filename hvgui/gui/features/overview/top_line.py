@@ -207,7 +207,7 @@ class VerdictLine(QWidget):
             menu.addAction(why)
             menu.addSeparator()
             show = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
-            title = {"what if": tr("What if..."), "quorum": tr("Show quorum"), "health": tr("Show Health")}.get(
+            title = {"what if": tr("What if..."), "quorum": tr("Show votes"), "health": tr("Show Health")}.get(
                 verdict.tab, show
             )
             menu.addAction(escape_mnemonic(title)).setData(verdict)

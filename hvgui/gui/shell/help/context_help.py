@@ -18,7 +18,6 @@ _STEPS = "carry-out-a-step"
 
 TOPIC_OF_CODE = {
     "details.corrections": "measured-and-assumed#Correct a value",
-    "features.analysis": "check-health#Validate",
     "features.analysis.health_report_dialog": "cluster-commands#Check a cluster's health",
     "features.analysis.release_comparison": "differences",
     "features.balancing": "load-balancing",
@@ -27,6 +26,8 @@ TOPIC_OF_CODE = {
     "features.failover.quorum": _QUORUM,
     "features.failover.resiliency_dialogs": "isolated-nodes",
     "features.health": "check-health",
+    "features.health.validation_panel": "check-health#Validate",
+    "features.health.votes_panel": _QUORUM,
     "features.health.what_if": "what-if",
     "features.history": "timeline",
     "features.history.event_log": _WINDOW,

@@ -11,7 +11,6 @@ from hvgui.gui.features.failover import resiliency_commands
 from hvgui.gui.features.failover.quorum import commands as quorum_commands
 from hvgui.gui.features.failures import commands as failure_commands
 from hvgui.gui.features.health import commands as health_commands
-from hvgui.gui.features.health.what_if import commands as what_if_commands
 from hvgui.gui.features.history import task_commands, undo_commands
 from hvgui.gui.features.history.incidents import commands as incident_commands
 from hvgui.gui.features.migration import commands as migrate_commands
@@ -57,7 +56,7 @@ COMMANDS: tuple[Command, ...] = (
     *failover_commands.COMMANDS,
     *health_commands.COMMANDS,
     *capacity_commands.COMMANDS,
-    *runbook_commands.VALIDATION_COMMANDS,
+    *runbook_commands.REPORT_COMMANDS,
     *incident_commands.COMMANDS,
     *paged_commands.COMMANDS,
     *failover_commands.CLUSTER_COMMANDS,
@@ -65,15 +64,12 @@ COMMANDS: tuple[Command, ...] = (
     *add_node_commands.MAINTENANCE_COMMANDS,
     *failure_commands.COMMANDS,
     *tip_commands.COMMANDS,
-    *what_if_commands.COMMANDS,
     *add_node_commands.CLUSTER_COMMANDS,
     *add_node_commands.SERVICE_COMMANDS,
     *quorum_commands.NODE_COMMANDS,
     *resiliency_commands.NODE_COMMANDS,
     *add_node_commands.SERVER_COMMANDS,
     *tip_commands.NODE_COMMANDS,
-    *what_if_commands.NODE_COMMANDS,
-    *what_if_commands.PLACE_COMMANDS,
     *network_commands.COMMANDS,
     *storage_commands.COMMANDS,
     *pool_commands.COMMANDS,

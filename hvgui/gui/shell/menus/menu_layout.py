@@ -78,7 +78,7 @@ _VM: Layout = (
     *(LINE, "vm.settings"),
 )
 _NODE: Layout = (
-    *("node.drain", "node.fail-back", "node.what-if", LINE, *_NEW_VMS, "node.change-memory", LINE),
+    *("node.drain", "node.fail-back", "cluster.what-if", LINE, *_NEW_VMS, "node.change-memory", LINE),
     _simulate(
         *(*_FAILURE, "san.paths", LINE),
         *("node.misconfigure", "node.overload", LINE, "cluster.compare"),
@@ -112,7 +112,7 @@ _CLUSTER: Layout = (
     ),
     *(LINE, "cluster.settings"),
 )
-_PLACE = (*_FAILURE, "place.what-if")
+_PLACE = (*_FAILURE, "cluster.what-if")
 _LUN = ("csv.add", "lun.add-share", "volume.extend", LINE, *_FAILURE, LINE, "lun.settings")
 _SAN = (*_FAILURE, "san.paths", LINE, "san.settings")
 _DRIVE = (*_FAILURE, "drive.replace")

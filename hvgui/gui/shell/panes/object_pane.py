@@ -400,7 +400,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
     Kind.NODE: (
         _either(("node.drain", "Drain"), ("node.resume", "Resume")),
-        _button("node.what-if", "What if it fails"),
+        _button("cluster.what-if", "What if it fails"),
         _button("node.settings", "Settings", goes_last=True),
     ),
     Kind.SERVICES: (
@@ -425,7 +425,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
     Kind.PLACE: (
         _FAIL_OR_RESTORE,
-        _button("place.what-if", "What if it fails"),
+        _button("cluster.what-if", "What if it fails"),
         _button("view.export-list", "Export list"),
     ),
     Kind.EVENTS: (_button("cluster.incident-report", "Report...", goes_last=True),),

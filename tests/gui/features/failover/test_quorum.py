@@ -18,14 +18,14 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.failover.quorum.tab import lay_out as lay_out_votes
-from hvgui.gui.features.failover.quorum.votes import count_votes, survivals, vote_of
+from hvgui.gui.features.health.votes_panel import lay_out as lay_out_votes
 from hvgui.gui.features.network.map_painting import lay_out, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
 from hvgui.gui.model.labels.network import network_state, partition_text
 from hvgui.gui.model.labels.nodes import node_look, node_state
 from hvgui.gui.model.labels.quorum import consequences, stops_nodes
+from hvgui.gui.model.votes import count_votes, survivals, vote_of
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from small_cluster import MIGRATION, small_record, small_vm

@@ -91,7 +91,7 @@ def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: M
     assert isinstance(menu, QMenu)
     menu.actions()[-1].trigger()
     menu.close()
-    assert window.panes.details.tabs.currentWidget().objectName() == "quorum"
+    assert window.panes.details.health.page.votes.isVisible()
 
 
 def test_capacity_is_affirmed_only_if_other_nodes_can_host_all_vms_of_any_node() -> None:

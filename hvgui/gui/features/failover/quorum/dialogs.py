@@ -15,9 +15,9 @@ from hvgui.cluster.rules.quorum import assigned_votes, members, model_of, quorum
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.failover.quorum.votes import Survival, survivals
 from hvgui.gui.model.labels.failover import detection_range
 from hvgui.gui.model.tree import name_key
+from hvgui.gui.model.votes import Survival, survivals
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice

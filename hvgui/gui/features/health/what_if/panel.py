@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QFrame, QProgressBar, QScrollArea, QSpinBox, QWidg
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
@@ -24,15 +24,20 @@ from hvgui.gui.features.health.what_if.export import StudyExport
 from hvgui.gui.features.health.what_if.picture import ScenarioPicture
 from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.features.health.what_if.scenario_box import ScenarioBox
-from hvgui.gui.features.health.what_if.scenarios import ScenarioKind, kind_choices, scenarios_of, why_not
+from hvgui.gui.features.health.what_if.scenarios import (
+    ScenarioKind,
+    failing_objects,
+    kind_choices,
+    scenarios_of,
+    why_not,
+)
 from hvgui.gui.model.bridge import WantedRehearsal
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, link_button, push_button, tool_button, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, link_button, push_button, vbox, with_name
 from hvgui.gui.widgets.forms.choices import ChoiceBox
 from hvgui.lab.what_if.trial import requests_of
 from hvgui.requests.verdicts.failures import place_failure
@@ -51,7 +56,6 @@ class WhatIfPanel(QScrollArea):
     """Simulates all scenarios of the chosen kind, and shows the worst until the user selects another."""
 
     close_wanted = Signal()
-    kind_changed = Signal()
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
@@ -103,19 +107,16 @@ class WhatIfPanel(QScrollArea):
         self.bar.setFixedSize(70, 8)
         self.cancel = push_button(tr("Cancel"), "cancel", self._cancel, body)
         self.again = link_button(tr("Run again"), "run again", self.run.start)
-        self.try_it = push_button(tr("Try in the lab"), "try in the lab", self._try_in_lab, body)
+        self.try_it = push_button(tr("Try in the lab..."), "try in the lab", self._try_in_lab, body)
         self.picture = ScenarioPicture(body)
         self.answer = AnswerView(body, "what-if answer", self.picture, max_lines=6)
         self.answer.setAccessibleName(tr("What if"))
         self.answer.column.setSpacing(7)
         self.export = StudyExport(self._context, self.run, self.answer, body)
-        self.back = link_button(tr("What to fix first"), "back to findings", self.close_wanted.emit)
         self.answer.details.row.insertWidget(0, self.picture.switch)
         self.answer.details.row.insertWidget(0, self.again)
-        self.answer.details.row.addWidget(self.back, 0, Qt.AlignmentFlag.AlignRight)
-        close = self._close = tool_button("x", tr("Close What if"), "close what-if", self.close_wanted.emit)
-        buttons = self._buttons = (self.cancel, self.try_it, self.export.button, close)
-        for button in (*buttons, self.again, self.back, self.picture.switch):
+        buttons = self._buttons = (self.cancel, self.try_it, self.export.button)
+        for button in (*buttons, self.again, self.picture.switch):
             keep_space(button)
         choice = (Label(tr("What if"), body, role="heading"), self.kind, self.scenario, self.percent)
         top = hbox(*choice, (self.status, 1), self.bar, *buttons, spacing=8)
@@ -133,16 +134,11 @@ class WhatIfPanel(QScrollArea):
         return body
 
     @property
-    def is_of_places(self) -> bool:
-        """Whether it shows the failure of a site or rack."""
-        return self.kind.chosen is ScenarioKind.PLACE
-
-    @property
     def tab_stops(self) -> list[QWidget]:
         """Its controls in the order of the Tab key."""
         nodes, details = self.picture.nodes, self.answer.details
         pictures = (nodes.before, nodes.after, nodes.cards, self.picture.list)
-        links = (self.again, self.picture.switch, self.answer.findings.more, *details.links, self.back)
+        links = (self.again, self.picture.switch, self.answer.findings.more, *details.links)
         return [self.kind, self.scenario, self.percent, *self._buttons, *pictures, *links]
 
     # What the user chooses
@@ -162,7 +158,6 @@ class WhatIfPanel(QScrollArea):
     def _choose_kind(self) -> None:
         self._selected = None
         self.run.start()
-        self.kind_changed.emit()
 
     def _cases(self) -> list[WhatIfCase]:
         cases = scenarios_of(self.kind.chosen, self._bridge.cluster, self.percent.value())
@@ -179,9 +174,14 @@ class WhatIfPanel(QScrollArea):
     def _try_in_lab(self) -> None:
         if self.shown is None:
             return
-        requests = requests_of(self.shown.case, self._bridge.cluster)
-        if not self._bridge.hand_to_lab(WantedRehearsal(requests)):
-            self._context.submit(requests, starts_clock=True)
+        case = self.shown.case
+        cluster = self._bridge.cluster
+        if failing := failing_objects(case, cluster):
+            self._context.window.run_command("failure.simulate", refs=failing)
+        elif case.kind is WhatIfKind.DRAIN:
+            self._context.window.run_command("node.drain", refs=(node_ref(case.nodes[0]),))
+        elif not self._bridge.hand_to_lab(WantedRehearsal(requests_of(case, cluster))):
+            self._context.submit(requests_of(case, cluster), starts_clock=True)
             self._context.window.show_tab(Ref(Kind.CLUSTER), "overview")
 
     # Progress
@@ -258,7 +258,7 @@ class WhatIfPanel(QScrollArea):
             self.answer.show_brief(brief)
 
     def _follow_health(self) -> None:
-        """Start over if the lab has changed by itself, as the card above does."""
+        """Start over if the lab has changed by itself, as Health's card does."""
         if self.isVisible():
             self.run.follow_time()
             if self.shown is not None:
@@ -286,7 +286,7 @@ class WhatIfPanel(QScrollArea):
         why = self._context.past_reason or ("" if self.shown else tr("No scenario has been simulated yet."))
         self.try_it.setVisible(not is_busy)
         self.try_it.setEnabled(not why)
-        self.try_it.setToolTip(why or tr("Lets this happen in the lab, and shows the overview. You can undo it."))
+        self.try_it.setToolTip(why or tr("Lets this happen in the lab. You can undo it."))
         self.status.show_message(self._status_text())
 
     def _status_text(self) -> str:
@@ -306,7 +306,6 @@ class WhatIfPanel(QScrollArea):
         return tr("{done} of {whole}, about {span} left", span=format_seconds(round(seconds / step) * step), **counts)
 
     def _recolor_icons(self) -> None:
-        self._close.setIcon(icon("x"))
         self.scenario.show_outcomes(self.run.outcomes.values(), self.run.cluster)
 
     # Qt functions

@@ -7,12 +7,15 @@ import enum
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.values.names import list_names
+from hvgui.gui.model.objects import Ref, drive_ref, node_ref, place_ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.lab.what_if.analysis import crashes_of, drive_cases, fault_domain_cases, up_nodes
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name
+from hvgui.requests.verdicts.failures import place_failure
 
 
 class ScenarioKind(enum.Enum):
@@ -65,6 +68,18 @@ def scenarios_of(kind: ScenarioKind, cluster: Cluster, load_percent: int) -> lis
         return [WhatIfCase(WhatIfKind.LOAD, load_factor=1.0 + load_percent / 100.0)]
     is_of_nodes, count = kind is not ScenarioKind.PLACE, 2 if kind is ScenarioKind.TWO_NODES else 1
     return list(crashes_of(up_nodes(cluster), count) if is_of_nodes else fault_domain_cases(cluster))
+
+
+def failing_objects(case: WhatIfCase, cluster: Cluster) -> tuple[Ref, ...]:
+    """Return what fails in a scenario. Nothing does in a drain, or under a higher load."""
+    if case.kind.is_place:
+        return tuple(place_ref(place) for place in places(cluster) if place_failure(cluster, place) == case.failure)
+    refs = []
+    if case.drive is not None:
+        refs.append(drive_ref(case.drive))
+    if case.kind.is_loss:
+        refs += map(node_ref, case.nodes)
+    return tuple(refs)
 
 
 def scenario_clause(case: WhatIfCase, cluster: Cluster) -> str:

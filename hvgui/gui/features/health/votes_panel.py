@@ -1,4 +1,4 @@
-"""The Quorum tab: the votes as a diagram, and a table of the failures that each quorum model survives."""
+"""The part of Health that shows the votes, and on request the failures that each quorum model survives."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen, QRegion, QResizeEvent
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen, QRegion, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -21,16 +21,19 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.gui.features.failover.quorum.votes import Ballot, Survival, VoteCount, count_votes, survivals
+from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.painted_chart import PaintedChart, fitting, write
-from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.failover import heartbeat_sentence
 from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.votes import Ballot, Survival, VoteCount, count_votes, survivals
+from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.theme import Colors, colors, set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, vbox
 from hvgui.gui.widgets.forms.lists import set_up_listing
+from hvgui.gui.widgets.forms.section import Section
 
 _MARGIN, _GAP = 12.0, 10.0
 _BAR_TOP, _BAR_HEIGHT = 26.0, 18.0
@@ -43,47 +46,43 @@ _TABLE_GAP = 12
 """Between columns, so that their texts don't read as one sentence."""
 
 
-class QuorumTab(QScrollArea):
+class VotesPanel(QScrollArea):
     """Follows the cluster while it is visible."""
 
-    chosen = Signal(object)
-    """Forwarded from VoteDiagram, like the next two signals."""
-    opened = Signal(object)
-    menu_wanted = Signal(object)
+    settings_wanted = Signal()
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName("quorum")
-        self.setAccessibleName(tr("Quorum"))
+        self.setAccessibleName(tr("Votes"))
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._cluster_view = cluster_view
-        content = QWidget()
+        content = Panel(self)
         self.sentence = _label(content, "quorum sentence", "title")
         self.model = _label(content, "quorum model", "muted")
         self.diagram = VoteDiagram(content)
-        heading = _label(content, "survival heading", "section")
-        heading.setText(tr("Failures that each model can sustain"))
-        self.table = SurvivalTable(content)
         self.heartbeat = _label(content, "heartbeat sentence", "muted")
-        content.setLayout(
-            vbox(
-                self.sentence,
-                self.model,
-                self.diagram,
-                heading,
-                self.table,
-                self.heartbeat,
-                spring(0),
-                margins=(14, 12, 14, 12),
-                spacing=6,
-            )
-        )
+        self.settings = link_button(tr("Quorum settings..."), "quorum settings", self.settings_wanted.emit)
+        self.table = SurvivalTable(content)
+        self.models = Section(tr("Failures that each quorum model can sustain"), "quorum models", (self.table,))
+        keep_space(self.settings, self.models.button)
+        parts = (self.sentence, self.model, self.diagram, self.heartbeat, hbox(self.settings, spring()), self.models)
+        content.setLayout(vbox(*parts, spring(1), margins=(14, 12, 14, 12), spacing=6))
         self.setWidget(content)
-        self.diagram.chosen.connect(self.chosen)
-        self.diagram.opened.connect(self.opened)
-        self.diagram.menu_wanted.connect(self.menu_wanted)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self.tab_stops = (self.diagram, self.settings, self.models.button, self.table)
+        cluster_view.refreshed.connect(self._on_refresh)
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        if refresh and self.isVisible():
+            self.refresh()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Show what has changed meanwhile."""
+        super().showEvent(event)
+        self.refresh()
 
     def refresh(self) -> None:
         """Update everything."""

@@ -1,4 +1,4 @@
-"""Validate on one page: the tests at the left, and their results at the right, the worst first."""
+"""The part of Health that runs the tests of Failover Cluster Manager: trouble first, and the rest folded away."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from bisect import bisect_right
 from pathlib import Path
 
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt
+from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import (
     QHeaderView,
     QProgressBar,
@@ -21,16 +22,17 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationResult, Verdict
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.cards.panels import Panel
+from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.labels.validation import ICONS, TONES, VERDICTS, counted_verdicts, view_report
+from hvgui.gui.model.live_query import user_changes
 from hvgui.gui.model.terms import clock_text
-from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_new_file
 from hvgui.gui.widgets.forms.lists import tree_listing
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
@@ -39,47 +41,51 @@ from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, write_report
 
 _CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
 _SELECTION_WIDTH, _FRAME, _CHECK_ROW_HEIGHT, _FINDING_LINES = 230, 8, 26, 3
+_GROUP_ORDER = (Verdict.CANCELLED, Verdict.NOT_CHECKED, Verdict.SUCCESS, Verdict.NOT_APPLICABLE)
 _TEXT_MARGINS = 24
 """At least what the style keeps free at both sides of a row's text."""
 
 
-class ValidationDialog(SecondaryWindow):
-    """Runs all tests when it opens. The window can still be used. Closes with the lab."""
+class ValidationPanel(Panel):
+    """Runs the selected tests when it's shown, unless its results are those of the lab as it is."""
 
-    def __init__(self, context: CommandContext) -> None:
-        super().__init__(context.parent, "validation", can_maximize=True)
-        self.setWindowTitle(tr("Validate {cluster}", cluster=context.cluster.name))
-        self._context = context
+    def __init__(self, bridge: Bridge, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("validation")
+        self.setAccessibleName(tr("Validate"))
+        self._bridge = bridge
+        self._validated_state: object = None
         self.finished_run: FinishedValidation | None = None
         self.work = ValidationWork(self)
-        self.selection, self.results = ValidationSelection(self), ValidationResults(self)
+        self.selection = ValidationSelection(self)
+        self.results = ValidationResults(self)
         self.conclusion = WrappedLabel(parent=self, name="conclusion", role="section")
         self.counts = WrappedLabel(parent=self, name="verdict counts", role="muted")
+        self.message = WrappedLabel(parent=self, name="validation message")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.bar.setTextVisible(False)
-        self.stop = push_button(tr("Cancel &tests"), "cancel tests", self.work.stop, self)
+        self.stop = push_button(tr("Cancel tests"), "cancel tests", self.work.stop, self)
+        self.again = push_button(tr("Validate again"), "validate again", self.run_tests, self)
+        self.view = push_button(tr("View report"), "view report", self._view, self)
+        self.save = push_button(tr("Save report as..."), "save report", self._ask_save, self)
         # Always as tall as a long finding, so that the list doesn't move while the user goes through it.
-        self.told = Label(parent=self, name="finding told")
-        self.told.setWordWrap(True)
-        self.told.setFixedHeight(self.fontMetrics().lineSpacing() * _FINDING_LINES)
-        self.told.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self.told.setAlignment(Qt.AlignmentFlag.AlignTop)
-        self.buttons = BottomRow(self)
-        self.buttons.cancel.setText(tr("Close"))
-        self.view = self.buttons.add(tr("View &report"), "view report", self._view, left=True)
-        self.save = self.buttons.add(tr("&Save report as..."), "save report", self._ask_save, left=True)
-        answer = hbox((vbox(self.conclusion, self.counts, spacing=2), 2), (self.bar, 1), self.stop, spacing=12)
+        self.full_text = Label(parent=self, name="finding told")
+        self.full_text.setWordWrap(True)
+        self.full_text.setFixedHeight(self.fontMetrics().lineSpacing() * _FINDING_LINES)
+        self.full_text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.full_text.setAlignment(Qt.AlignmentFlag.AlignTop)
+        self.tab_stops = (self.stop, self.again, self.selection.tree, self.results.tree, self.view, self.save)
+        keep_space(*self.tab_stops)
+        words = vbox(self.conclusion, self.counts, spacing=2)
+        top = hbox((words, 3), (self.bar, 1), self.stop, self.again, spacing=12)
         lists = hbox(self.selection.tree, (self.results.tree, 1), spacing=12)
-        page = vbox(answer, (lists, 1), self.told, margins=(16, 16, 16, 0), spacing=10)
-        self.setLayout(vbox((page, 1), self.buttons, margins=0, spacing=0))
+        bottom = hbox((self.full_text, 1), self.view, self.save, spacing=8)
+        self.setLayout(vbox(top, (lists, 1), self.message, bottom, margins=12, spacing=8))
+        self.message.hide()
         self._connect()
-        self.resize(980, 620)
-        fit_on_screen(self)
-        self.run_tests()
-        self.results.tree.setFocus()
 
     def _connect(self) -> None:
-        self.buttons.main.clicked.connect(self.run_tests)
+        self._bridge.timeline_changed.connect(self._show_if_outdated)
         self.selection.tree.itemChanged.connect(self._update_buttons)
         for tree in (self.selection.tree, self.results.tree):
             tree.currentItemChanged.connect(self._show_full_text)
@@ -90,10 +96,14 @@ class ValidationDialog(SecondaryWindow):
 
     def run_tests(self) -> None:
         """Run the selected tests on a copy of the cluster as it is now."""
-        bridge, cluster = self._context.bridge, self._context.cluster.fork()
+        if not self.selection.tests:
+            return
+        cluster = self._bridge.cluster.fork()
+        lab = self._bridge.session.path
         self.selection.list_disks(cluster)
-        time_ns, lab = (bridge.time_ns, bridge.session.path) if bridge is not None else (0, None)
-        plan = ValidationPlan(self.selection.tests, self.selection.disks, lab_time_ns=time_ns)
+        plan = ValidationPlan(self.selection.tests, self.selection.disks, lab_time_ns=self._bridge.time_ns)
+        self._validated_state = user_changes(self._bridge)
+        self._show_message("", "")
         self.finished_run = None
         self.results.clear()
         self.bar.setRange(0, len(plan.tests))
@@ -131,7 +141,7 @@ class ValidationDialog(SecondaryWindow):
         self.conclusion.setText(sentence)
         set_tone(self.conclusion, tone)
         self.counts.setText(below)
-        if self.stop.hasFocus():
+        if self.stop.hasFocus() or self.again.hasFocus():
             self.results.tree.setFocus()
         self.bar.setVisible(self.work.is_busy)
         self.stop.setVisible(self.work.is_busy)
@@ -140,21 +150,24 @@ class ValidationDialog(SecondaryWindow):
     def _update_buttons(self) -> None:
         running = tr("The tests are running.") if self.work.is_busy else ""
         none = "" if self.selection.tests else tr("No tests are selected. Select at least one.")
-        self.buttons.set_main_button(tr("&Validate again"), running or none, is_waiting=bool(running))
         finished = self.finished_run
         no_report = "" if finished is not None else running or tr("There is no report.")
         not_kept = ""
         if finished is not None and finished.path is None:
             words = "The report couldn't be saved in the data folder ({why}). Save it in another folder."
             not_kept = tr(words, why=finished.not_kept)
-        for button, reason in ((self.view, no_report or not_kept), (self.save, no_report)):
+        for button, reason in (
+            (self.again, running or none),
+            (self.view, no_report or not_kept),
+            (self.save, no_report),
+        ):
             button.setEnabled(not reason)
             button.setToolTip(reason)
 
     def _show_full_text(self, item: QTreeWidgetItem | None) -> None:
         words = item.toolTip(0) if item is not None else ""
-        self.told.setText(words)
-        self.told.setToolTip(words)
+        self.full_text.setText(words)
+        self.full_text.setToolTip(words)
 
     def _view(self) -> None:
         if self.finished_run is not None and self.finished_run.path is not None:
@@ -175,13 +188,29 @@ class ValidationDialog(SecondaryWindow):
         self._show_message(tr("The report was saved as {path}.", path=path), "")
 
     def _show_message(self, text: str, tone: str) -> None:
-        set_tone(self.buttons.reason, tone)
-        self.buttons.reason.setText(text)
+        set_tone(self.message, tone)
+        self.message.setText(text)
+        self.message.setVisible(bool(text))
 
-    def done(self, result: int) -> None:
-        """Stop the tests when the dialog closes."""
-        self.work.close()
-        super().done(result)
+    @property
+    def _is_outdated(self) -> bool:
+        return user_changes(self._bridge) != self._validated_state
+
+    def _show_if_outdated(self) -> None:
+        if self.finished_run is not None and self._is_outdated:
+            self._show_answer(tr("The lab has changed since these tests."), "muted", self.counts.text())
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Run the tests if they have no current results."""
+        super().showEvent(event)
+        if not self.work.is_busy and (self.finished_run is None or self._is_outdated):
+            self.run_tests()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop the tests, unless the window was only minimized."""
+        super().hideEvent(event)
+        if not event.spontaneous():
+            self.work.close()
 
 
 class ValidationSelection:
@@ -246,15 +275,15 @@ class _WrappedFindings(QStyledItemDelegate):
 
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex) -> QSize:
         size = super().sizeHint(option, index.sibling(index.row(), 1))
-        if not index.parent().isValid():
+        if not self._tree.isFirstColumnSpanned(index.row(), index.parent()):
             return size.expandedTo(super().sizeHint(option, index))
-        room = QRect(0, 0, self._tree.viewport().width() - 2 * self._tree.indentation() - _TEXT_MARGINS, 0)
+        room = QRect(0, 0, self._tree.viewport().width() - 3 * self._tree.indentation() - _TEXT_MARGINS, 0)
         text = option.fontMetrics.boundingRect(room, Qt.TextFlag.TextWordWrap, index.data() or "")
         return QSize(size.width(), size.height() + max(0, text.height() - option.fontMetrics.height()))
 
 
 class ValidationResults:
-    """A tree of tests with their findings. The most serious come first, also while tests are being added."""
+    """A tree of tests with their findings. Trouble comes first, and the other tests are folded by their result."""
 
     def __init__(self, parent: QWidget) -> None:
         self.tree = tree_listing("findings", tr("Findings"), (tr("Test and finding"), tr("Result")), parent)
@@ -267,28 +296,45 @@ class ValidationResults:
         self.tree.setVerticalScrollMode(QTreeWidget.ScrollMode.ScrollPerPixel)
         self.tree.setItemDelegate(_WrappedFindings(self.tree))
         header.sectionResized.connect(self.tree.scheduleDelayedItemsLayout)
-        self._ranks: list[tuple[int, bool]] = []
+        self._ranks: list[int] = []
+        self.groups: dict[Verdict, QTreeWidgetItem] = {}
 
     def clear(self) -> None:
         """Remove all results."""
         self._ranks.clear()
+        self.groups.clear()
         self.tree.clear()
 
     def add(self, result: ValidationResult) -> None:
         """Add a test, expanded if it has found problems or lacks a fact that should have been read."""
-        rank = (GRAVEST_FIRST.index(result.verdict), not result.is_in_doubt)
-        place = bisect_right(self._ranks, rank)
-        self._ranks.insert(place, rank)
         branch = QTreeWidgetItem([result.title, tr(VERDICTS[result.verdict])])
         branch.setIcon(0, icon(*ICONS[result.verdict]))
         reasons = [str(finding) for finding in result.findings if finding.verdict is Verdict.NOT_CHECKED]
         branch.setToolTip(0, " ".join((f"{label(result.category)}: {result.about}", *reasons[:1])))
-        self.tree.insertTopLevelItem(place, branch)
+        is_trouble = result.verdict in (Verdict.FAILED, Verdict.WARNING) or result.is_in_doubt
+        if is_trouble:
+            self._insert(branch, GRAVEST_FIRST.index(result.verdict))
+        else:
+            self._add_to_group(branch, result.verdict)
         for finding in sorted(result.findings, key=lambda one: GRAVEST_FIRST.index(one.verdict)):
             leaf = QTreeWidgetItem(branch, [str(finding)])
             leaf.setToolTip(0, str(finding))
             leaf.setFirstColumnSpanned(True)
-        branch.setExpanded(result.verdict in (Verdict.FAILED, Verdict.WARNING) or result.is_in_doubt)
+        branch.setExpanded(is_trouble)
+
+    def _insert(self, row: QTreeWidgetItem, rank: int) -> None:
+        place = bisect_right(self._ranks, rank)
+        self._ranks.insert(place, rank)
+        self.tree.insertTopLevelItem(place, row)
+
+    def _add_to_group(self, branch: QTreeWidgetItem, verdict: Verdict) -> None:
+        if verdict not in self.groups:
+            self.groups[verdict] = QTreeWidgetItem(["", tr(VERDICTS[verdict])])
+            self.groups[verdict].setIcon(0, icon(*ICONS[verdict]))
+            self._insert(self.groups[verdict], len(GRAVEST_FIRST) + _GROUP_ORDER.index(verdict))
+        group = self.groups[verdict]
+        group.addChild(branch)
+        group.setText(0, counted(group.childCount(), "{count} test", "{count} tests"))
 
     def select_worst(self) -> None:
         """Select the first finding, unless the user has already selected a row."""

@@ -16,14 +16,17 @@ from pytestqt.qtbot import QtBot
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationReport, Verdict
-from hvgui.gui.features.analysis.validation_dialog import ValidationDialog
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.health.parts import HealthPart
+from hvgui.gui.features.health.validation_panel import ValidationPanel
 from hvgui.gui.model.labels.validation import VERDICTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets import validation_work
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, last_report, report_path
-from user_actions import reveal, trigger
+from hvgui.requests.nodes.failures import CrashNode
+from user_actions import reveal, trigger, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -55,22 +58,19 @@ def _broken() -> ClusterRecord:
     return replace(record, nodes=(first, replace(second, system_drive="D:", domain="")))
 
 
-def _opened(qtbot: QtBot, app: Application) -> ValidationDialog:
+def _opened(qtbot: QtBot, app: Application) -> ValidationPanel:
     trigger(app.window.registry.actions["cluster.validate"])
-    dialog = app.window.findChild(ValidationDialog)
-    assert dialog is not None
-    qtbot.waitUntil(dialog.isActiveWindow)
-    return dialog
+    return visible_widget(app, ValidationPanel)
 
 
-def _report(qtbot: QtBot, dialog: ValidationDialog) -> ValidationReport:
-    qtbot.waitUntil(lambda: dialog.finished_run is not None)
-    assert dialog.finished_run is not None
-    return dialog.finished_run.report
+def _report(qtbot: QtBot, panel: ValidationPanel) -> ValidationReport:
+    qtbot.waitUntil(lambda: panel.finished_run is not None)
+    assert panel.finished_run is not None
+    return panel.finished_run.report
 
 
-def _shown_verdicts(dialog: ValidationDialog) -> list[str]:
-    return [row.text(1) for row in dialog.results.tree.findItems("", Qt.MatchFlag.MatchContains)]
+def _shown_verdicts(panel: ValidationPanel) -> list[str]:
+    return [row.text(1) for row in panel.results.tree.findItems("", Qt.MatchFlag.MatchContains)]
 
 
 def _wait_for_cancel_at_the_third_test(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -86,22 +86,32 @@ def _wait_for_cancel_at_the_third_test(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:
     app = furnished(_broken())
-    dialog = _opened(qtbot, app)
-    report = _report(qtbot, dialog)
-    assert dialog.conclusion.text().startswith("Some tests failed.")
-    assert not dialog.stop.isVisible()
-    worst_first = sorted((result.verdict for result in report.results), key=GRAVEST_FIRST.index)
-    assert _shown_verdicts(dialog) == [VERDICTS[verdict] for verdict in worst_first]
-    assert len(worst_first) == len(ALL_TESTS)
-    assert "different system drive letters" in dialog.told.text()
-    tree, finding = dialog.results.tree, dialog.results.tree.currentItem()
+    panel = _opened(qtbot, app)
+    report = _report(qtbot, panel)
+    assert panel.conclusion.text().startswith("Some tests failed.")
+    assert not panel.stop.isVisible()
+    troubles = [result.verdict for result in report.results if result.verdict in (Verdict.FAILED, Verdict.WARNING)]
+    worst_first = [VERDICTS[verdict] for verdict in sorted(troubles, key=GRAVEST_FIRST.index)]
+    assert _shown_verdicts(panel) == [*worst_first, "Success", "Not applicable"]
+    groups = panel.results.groups.values()
+    assert not any(group.isExpanded() for group in groups)
+    assert len(troubles) + sum(group.childCount() for group in groups) == len(ALL_TESTS)
+    assert "different system drive letters" in panel.full_text.text()
+    tree, finding = panel.results.tree, panel.results.tree.currentItem()
     lines = tree.fontMetrics().horizontalAdvance(finding.text(0)) // tree.visualItemRect(finding).width() + 1
     assert tree.visualItemRect(finding).height() >= lines * tree.fontMetrics().height() > tree.fontMetrics().height()
-    qtbot.mouseClick(dialog.view, Qt.MouseButton.LeftButton)
+    qtbot.mouseClick(panel.view, Qt.MouseButton.LeftButton)
     (opened,) = browser.opened
     assert "NODE2 isn&#39;t joined to a domain" in Path(opened).read_text(encoding="utf-8")
-    qtbot.mouseClick(dialog.buttons.cancel, Qt.MouseButton.LeftButton)
-    qtbot.waitUntil(lambda: app.window.findChild(ValidationDialog) is None)
+
+    # Results are never shown as those of a lab that has changed since.
+    app.bridge.submit(CrashNode(NodeId(0)))
+    qtbot.waitUntil(lambda: panel.conclusion.text() == "The lab has changed since these tests.")
+    buttons = app.window.panes.details.health.page.switch.buttons
+    buttons[HealthPart.VOTES].click()
+    assert not panel.isVisible()
+    buttons[HealthPart.VALIDATION].click()
+    assert _report(qtbot, panel) is not report
 
 
 @pytest.mark.thorough
@@ -121,10 +131,8 @@ def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: 
     (entry,) = [one for one in menu.actions() if one.objectName() == "cluster.validate"]
     trigger(entry)
     menu.close()
-    dialog = app.window.findChild(ValidationDialog)
-    assert dialog is not None
-    _report(qtbot, dialog)
-    dialog.reject()
+    panel = visible_widget(app, ValidationPanel)
+    _report(qtbot, panel)
     app.window.registry.refresh()
     assert action.isEnabled()
     trigger(action)
@@ -133,27 +141,26 @@ def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: 
 
 @pytest.mark.thorough
 def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
-    dialog = _opened(qtbot, furnished(first_lab()))
-    skipping = _report(qtbot, dialog)
-    tree = dialog.selection.tree
-    qtbot.keyClick(dialog.results.tree, Qt.Key.Key_Tab, Qt.KeyboardModifier.ShiftModifier)
+    panel = _opened(qtbot, furnished(first_lab()))
+    skipping = _report(qtbot, panel)
+    tree = panel.selection.tree
+    qtbot.keyClick(panel.results.tree, Qt.Key.Key_Tab, Qt.KeyboardModifier.ShiftModifier)
     assert tree.hasFocus()
     for key in (Qt.Key.Key_Space, Qt.Key.Key_Down) * len(Category):
         qtbot.keyClick(tree, key)
-    assert not dialog.buttons.main.isEnabled()
-    assert "No tests are selected" in dialog.buttons.reason.text()
-    assert "takes it and its virtual machines offline" in dialog.told.text()
-    for key in (Qt.Key.Key_Space, Qt.Key.Key_S, Qt.Key.Key_Space, Qt.Key.Key_Return):
+    assert not panel.again.isEnabled()
+    assert "No tests are selected" in panel.again.toolTip()
+    assert "takes it and its virtual machines offline" in panel.full_text.text()
+    for key in (Qt.Key.Key_Space, Qt.Key.Key_S, Qt.Key.Key_Space):
         qtbot.keyClick(tree, key)
-    report = _report(qtbot, dialog)
+    qtbot.keyClick(panel.again, Qt.Key.Key_Return)
+    report = _report(qtbot, panel)
     assert {result.category for result in report.results} == {Category.STORAGE}
-    assert len(_shown_verdicts(dialog)) == len(report.results)
-    assert len(dialog.selection.disks) == 2
+    assert len(panel.selection.disks) == 2
     assert report.counts[Verdict.SUCCESS] > sum(
         result.verdict is Verdict.SUCCESS for result in skipping.results if result.category is Category.STORAGE
     )
-    assert "Only some of the tests" in dialog.conclusion.text()
-    dialog.reject()
+    assert "Only some of the tests" in panel.conclusion.text()
 
 
 def test_cancel_marks_remaining_tests_as_canceled(
@@ -161,15 +168,14 @@ def test_cancel_marks_remaining_tests_as_canceled(
 ) -> None:
     app = furnished(first_lab())
     _wait_for_cancel_at_the_third_test(monkeypatch)
-    dialog = _opened(qtbot, app)
-    qtbot.waitUntil(lambda: dialog.bar.value() == 2)
-    for button in (dialog.buttons.main, dialog.view, dialog.save):
+    panel = _opened(qtbot, app)
+    qtbot.waitUntil(lambda: panel.bar.value() == 2)
+    for button in (panel.again, panel.view, panel.save):
         assert (button.isEnabled(), button.toolTip()) == (False, "The tests are running.")
-    qtbot.mouseClick(dialog.stop, Qt.MouseButton.LeftButton)
-    assert _report(qtbot, dialog).verdict is Verdict.CANCELLED
-    assert (_shown_verdicts(dialog)[0], len(_shown_verdicts(dialog))) == ("Canceled", len(ALL_TESTS))
-    assert dialog.buttons.main.isEnabled()
-    dialog.reject()
+    qtbot.mouseClick(panel.stop, Qt.MouseButton.LeftButton)
+    assert _report(qtbot, panel).verdict is Verdict.CANCELLED
+    assert panel.results.groups[Verdict.CANCELLED].childCount() >= len(ALL_TESTS) - 3
+    assert panel.again.isEnabled()
 
 
 @pytest.mark.thorough
@@ -179,18 +185,17 @@ def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished
     place = report_path(app.session.path)
     place.parent.parent.mkdir(parents=True, exist_ok=True)
     place.parent.write_text("a file where the folder should be", encoding="utf-8")
-    dialog = _opened(qtbot, app)
-    _report(qtbot, dialog)
-    assert not dialog.view.isEnabled()
-    assert "couldn't be saved" in dialog.buttons.reason.text()
-    qtbot.mouseClick(dialog.save, Qt.MouseButton.LeftButton)
-    asking = dialog.findChild(QFileDialog, "save report file")
+    panel = _opened(qtbot, app)
+    _report(qtbot, panel)
+    assert not panel.view.isEnabled()
+    assert "couldn't be saved" in panel.message.text()
+    qtbot.mouseClick(panel.save, Qt.MouseButton.LeftButton)
+    asking = panel.findChild(QFileDialog, "save report file")
     assert asking is not None
     asking.fileSelected.emit(str(tmp_path / "ours.html"))
     asking.close()
     assert (tmp_path / "ours.html").read_text(encoding="utf-8").endswith("</html>\n")
-    assert "ours.html" in dialog.buttons.reason.text()
-    dialog.reject()
+    assert "ours.html" in panel.message.text()
 
 
 @pytest.mark.thorough
@@ -199,5 +204,5 @@ def test_lab_is_closed_while_the_tests_run(qtbot: QtBot, furnished: Furnish, mon
     _wait_for_cancel_at_the_third_test(monkeypatch)
     assert _opened(qtbot, app).work.is_busy
     app.window.services.open_sample("small-business")
-    qtbot.waitUntil(lambda: app.window.findChild(ValidationDialog) is None)
+    qtbot.waitUntil(lambda: app.window.findChild(ValidationPanel) is None)
     qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.name == "Small business")

@@ -1,0 +1,59 @@
+"""The parts of the Health tab, and the row of buttons that switches between them."""
+
+from __future__ import annotations
+
+import enum
+
+from PySide6.QtCore import Signal
+from PySide6.QtGui import QIcon
+from PySide6.QtWidgets import QButtonGroup, QPushButton, QWidget
+
+from hvgui.gui.cards.panels import TONE_ICONS
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, push_button, spring
+
+
+class HealthPart(enum.Enum):
+    """Its value is the text of its button."""
+
+    FINDINGS = "Fix first"
+    WHAT_IF = "What if"
+    VOTES = "Votes"
+    VALIDATION = "Validate"
+
+
+class PartSwitch(QWidget):
+    """A button has an icon while its part has trouble to show."""
+
+    chosen = Signal(object)
+    """Emitted with a HealthPart."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.buttons: dict[HealthPart, QPushButton] = {}
+        self._group = QButtonGroup(self)
+        for number, part in enumerate(HealthPart):
+            button = push_button(tr(part.value), f"part {part.name.lower()}", parent=self)
+            button.setCheckable(True)
+            button.setProperty("role", "side")
+            keep_space(button)
+            self._group.addButton(button, number)
+            self.buttons[part] = button
+        self.buttons[HealthPart.FINDINGS].setChecked(True)
+        self._group.idClicked.connect(self._on_click)
+        self.setLayout(hbox(*self.buttons.values(), spring(), margins=0, spacing=4))
+
+    def show_tone(self, part: HealthPart, tone: str, sentence: str) -> None:
+        """Mark a part whose answer is a warning or worse, and give its button the answer as a tooltip."""
+        button = self.buttons[part]
+        if tone in ("warning", "bad"):
+            button.setIcon(icon(TONE_ICONS[tone], tone))
+        else:
+            button.setIcon(QIcon())
+        button.setToolTip(sentence)
+        button.setAccessibleDescription(sentence)
+
+    def _on_click(self, number: int) -> None:
+        self.chosen.emit(list(HealthPart)[number])
