@@ -216,7 +216,7 @@ def _give(hands: Hands, name: str) -> None:
 def dialogs(hands: Hands) -> None:
     """Each dialog that takes several VMs, for all of them."""
     for command in (
-        "vm.load",
+        "vm.settings#load",
         "vm.settings#clients",
         "vm.settings#failover",
         "vm.export",

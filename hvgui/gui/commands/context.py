@@ -19,6 +19,7 @@ from hvgui.requests.core.request import Request
 if TYPE_CHECKING:
     from PySide6.QtWidgets import QWidget
 
+    from hvgui.cluster.records.sources import Input
     from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.findings import Finding
     from hvgui.gui.commands.command import Command
@@ -152,8 +153,8 @@ class Window(Protocol):
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""
 
-    def open_client_settings(self, vms: tuple[VmId, ...]) -> None:
-        """Open the settings of VMs at the page of their clients."""
+    def open_settings(self, refs: tuple[Ref, ...], page: str = "", correcting: Input | None = None) -> None:
+        """Open the Settings of objects at a page. `correcting`: the input whose source tag was clicked."""
 
     def show_past_migrations(self, over: QWidget, transport: Transport | None) -> None:
         """Compare the forecasts with the real times of past live migrations."""
@@ -224,6 +225,12 @@ class CommandContext:
         other.bridge, other.cluster_view, other.past = self.bridge, self.cluster_view, self.past
         other.sent_powershell = self.sent_powershell
         other.refs = refs
+        return other
+
+    def over(self, parent: QWidget) -> CommandContext:
+        """Return the same context for dialogs that open over another one."""
+        other = self.about(self.refs)
+        other.parent = parent
         return other
 
     @property

@@ -209,7 +209,7 @@ def is_assembling() -> bool:
 
 
 def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) -> Opens:
-    """Return a `run` function that opens a dialog: `opens("features.network.link_dialogs:link_speed", ...)`."""
+    """Return a `run` function that opens a dialog: `opens("features.vms.rename_question:rename_vm", ...)`."""
     return Opens(dialog, subjects, place)
 
 

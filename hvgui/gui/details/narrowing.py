@@ -3,29 +3,38 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
-from PySide6.QtWidgets import QWidget
+from PySide6.QtWidgets import QDialog, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.values.ids import SanId, VmId
+from hvgui.cluster.values.ids import SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.network.link_dialogs import link_speed
-from hvgui.gui.features.storage.dialogs import volume_settings
-from hvgui.gui.features.storage.offload_fields import odx_field
-from hvgui.gui.model.labels.sources import mark_of
+from hvgui.gui.features.storage.offload_fields import file_system_field, odx_field
+from hvgui.gui.graphs.bar_chart import ChartBar
+from hvgui.gui.graphs.form_bars import bars_beside, form_bar
+from hvgui.gui.model.labels.sources import ONLY_THE_LAB, mark_of
+from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.model.labels.vms import ref_name
+from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE
 from hvgui.gui.widgets.forms.fields import choice, number, quantity
-from hvgui.gui.widgets.forms.quantity_field import DURATION, RATE, SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage, changes
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.quantity_field import DURATION, LINK_SPEED, RATE, SIZE
+from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.gui.widgets.request_form import RequestForm
+from hvgui.gui.widgets.request_review import Requests
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.corrections import EnterMigrationTime
-from hvgui.requests.storage.corrections import CorrectSanSpeed, EnterCopyTime, SetOdx
+from hvgui.requests.network.cluster_networks import SetLinkSpeed
+from hvgui.requests.storage.corrections import CorrectSanSpeed, EnterCopyTime, SetFileSystem, SetOdx
 
-ONLY_THE_LAB = "This corrects the lab, and isn't a step for the real cluster."
+_MAX_BARS = 7
 _MAX_LISTED_VMS = 200
 
 
@@ -34,15 +43,12 @@ def open_narrowing(context: CommandContext, over: QWidget, time_range: TimeRange
     if context.past_reason:
         context.window.show_message(context.past_reason, "warning")
         return
-    page = _page_for(context, time_range)
-    if page is None:
-        return
-    dialog = page.in_dialog()
-    dialog.setParent(over, dialog.windowFlags())
-    dialog.open()
+    dialog = _dialog_for(context.over(over), time_range)
+    if dialog is not None:
+        dialog.open()
 
 
-def _page_for(context: CommandContext, time_range: TimeRange) -> RequestPage | None:
+def _dialog_for(context: CommandContext, time_range: TimeRange) -> QDialog | None:
     """Return None if its object is gone."""
     cluster = context.cluster
     if time_range.guess is Guess.MIGRATION_SPEED:
@@ -50,14 +56,49 @@ def _page_for(context: CommandContext, time_range: TimeRange) -> RequestPage | N
     if time_range.guess is Guess.LINK_SPEED:
         marks = [mark_of(cluster, Input.LINK_SPEED, link) for link in cluster.links.values()]
         refs = tuple(mark.refs[0] for mark in marks if mark is not None and mark.source.is_guess)
-        return link_speed(refs, context.about(refs)) if refs else None
+        return link_speed(refs, context) if refs else None
     if time_range.guess is Guess.FILE_SYSTEM and time_range.volume in cluster.volumes:
-        return volume_settings((time_range.volume,), context)
+        return _file_system(time_range.volume, context)
     return san_speed(time_range.san, context) if time_range.san in cluster.sans else None
 
 
-def san_speed(san: SanId, context: CommandContext) -> RequestPage:
-    """Return the page for the speed of a storage system. That of a pool follows its drives, so it only takes copies."""
+def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestQuestion:
+    """Return the question for the speed of one or more links."""
+    names = first_names([ref_name(context.cluster, ref) for ref in links])
+    speed = quantity("link speed", tr("&Speed"), context.cluster.links[links[0].link].bytes_per_second, LINK_SPEED)
+    return RequestQuestion(
+        context,
+        tr("How fast are these links?"),
+        lambda: [SetLinkSpeed(ref.node, ref.network, speed.value) for ref in links],
+        name="link speed page",
+        verb=tr("Set speed"),
+        note=tr("Nominal speed per direction: {links}", links=names),
+        field=speed,
+    )
+
+
+def _file_system(volume: VolumeId, context: CommandContext) -> RequestQuestion:
+    record = context.cluster.volumes[volume]
+    field = file_system_field(context.cluster, record)
+
+    def requests() -> Iterator[SetFileSystem]:
+        if field.value is not None:
+            yield SetFileSystem(volume, field.value)
+
+    return RequestQuestion(
+        context,
+        tr("Which file system does {volume} have?", volume=record.name),
+        requests,
+        name="volume file system",
+        title=tr("Correct a value"),
+        verb=tr("Save"),
+        note=tr(ONLY_THE_LAB),
+        field=field,
+    )
+
+
+def san_speed(san: SanId, context: CommandContext) -> RequestForm:
+    """Return the form for the speed of a storage system. That of a pool follows its drives, so it only takes copies."""
     record = context.cluster.sans[san]
     rate = quantity("bandwidth", tr("&Bandwidth"), record.bytes_per_second, RATE)
     iops = number("iops", tr("Maximum &IOPS"), round(record.iops), (10, 1_000_000_000), step=1_000)
@@ -76,24 +117,30 @@ def san_speed(san: SanId, context: CommandContext) -> RequestPage:
             yield EnterCopyTime(san, int(size.value), took.value)
 
     about = tr("An export, an import or a storage migration on this storage, while no other one ran.")
-    if record.copy_speeds:
-        about += " " + tr("Known so far: {speeds}.", speeds=", ".join(map(format_rate, record.copy_speeds)))
     rows: list[QWidget] = [Explanation(tr("An earlier copy"), role="section"), size, took, Explanation(about)]
     if not record.is_pool:
         rows = [rate, iops, odx, *rows]
-    return RequestPage(
-        context,
-        tr("Correct the speed of {name}", name=record.name),
-        rows,
-        lambda: changes(requests()),
-        name="san speed",
-        verb=tr("Save"),
-        about=tr(ONLY_THE_LAB),
-    )
+    page = FormPage(tr("Correct the speed of {name}", name=record.name), "", "san speed", rows)
+
+    def bars() -> list[ChartBar]:
+        speeds = [form_bar(tr("Bandwidth"), rate.value, format_rate(rate.value), is_chosen=rate.is_edited)]
+        earlier = record.copy_speeds[-_MAX_BARS:]
+        speeds += [form_bar(tr("An earlier copy"), speed, format_rate(speed)) for speed in earlier]
+        if size.value and took.value:
+            speed = size.value / took.value
+            speeds.append(form_bar(tr("This copy"), speed, format_rate(speed), is_chosen=True))
+        return speeds
+
+    return _narrowing_form(context, page, requests, bars_beside(page, tr("Speeds"), bars))
 
 
-def migration_time(context: CommandContext) -> RequestPage:
-    """Return the page for the time of an earlier live migration."""
+def _narrowing_form(context: CommandContext, page: FormPage, requests: Requests, picture: QWidget) -> RequestForm:
+    summary = partial(tr, ONLY_THE_LAB)
+    return RequestForm(context, page, requests, verb=tr("Save"), picture=picture, summary=summary, size=SMALL_SIZE)
+
+
+def migration_time(context: CommandContext) -> RequestForm:
+    """Return the form for the time of an earlier live migration."""
     cluster = context.cluster
     largest = sorted(cluster.vms.values(), key=lambda vm: -vm.memory_bytes)[:_MAX_LISTED_VMS]
     listed = [*(cluster.vms[vm] for vm in context.vms()[:1]), *largest]
@@ -106,12 +153,12 @@ def migration_time(context: CommandContext) -> RequestPage:
             yield EnterMigrationTime(vm.value, took.value)
 
     about = tr("A live migration while no other one ran. That of a large VM says most.")
-    return RequestPage(
-        context,
-        tr("Enter the time of a live migration"),
-        (vm, took, Explanation(about)),
-        lambda: changes(requests()),
-        name="migration time page",
-        verb=tr("Save"),
-        about=tr(ONLY_THE_LAB),
-    )
+    page = FormPage(tr("Enter the time of a live migration"), "", "migration time page", (vm, took, Explanation(about)))
+
+    def bars() -> list[ChartBar]:
+        return [
+            form_bar(other.name, other.memory_bytes, format_bytes(other.memory_bytes), is_chosen=other.id == vm.value)
+            for other in largest[:_MAX_BARS]
+        ]
+
+    return _narrowing_form(context, page, requests, bars_beside(page, tr("Memory of the largest VMs"), bars))

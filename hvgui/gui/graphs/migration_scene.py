@@ -1,4 +1,4 @@
-"""What is known of one VM's migration, and its steps in words. The Migrate dialog and the console show them."""
+"""What is known of one VM's migration, and its steps in words."""
 
 from __future__ import annotations
 

@@ -251,14 +251,16 @@ class Bridge(QObject):
         if not why_refused(answer) and answer.result().needs_time and not self.pace.playing:
             self.session.play()
 
-    def ask(self, request: Request, undo_step: object = None) -> Future[Receipt]:
+    def ask(self, request: Request, undo_step: object = None, *, starts_clock: bool = False) -> Future[Receipt]:
         """Send a request for a caller that tracks it and reports any refusal itself.
 
         Raises RuntimeError if the lab is being closed. A single undo reverts consecutive requests with the same object
-        as `undo_step`.
+        as `undo_step`. `starts_clock`: see `submit_all`.
         """
         answer = self._send(request, undo_step)
         self._silent.add(answer)
+        if starts_clock:
+            self.follow(answer, self._start_clock)
         return answer
 
     def _send(self, request: Request, undo_step: object) -> Future[Receipt]:

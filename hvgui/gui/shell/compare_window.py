@@ -24,7 +24,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox, with_name
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, choices_of
-from hvgui.gui.widgets.forms.paged_form import RowList
+from hvgui.gui.widgets.page_list import RowList
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

@@ -68,7 +68,6 @@ _COMMAND_MODULES = (
     "hvgui.gui.features.nodes.commands",
     "hvgui.gui.features.storage.commands",
     "hvgui.gui.features.vms.commands",
-    "hvgui.gui.features.network.commands",
     "hvgui.gui.features.balancing.commands",
     "hvgui.gui.features.migration.commands",
     "hvgui.gui.features.health.commands",

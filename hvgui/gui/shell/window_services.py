@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
-from hvgui.gui.model.objects import Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import TOUR_SAMPLE, WhatToOpen
 from hvgui.gui.style.settings import remember
@@ -26,6 +26,7 @@ from hvgui.gui.widgets.file_dialogs import ask_file, ask_new_file, save_at
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
+    from hvgui.cluster.records.sources import Input
     from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
@@ -452,12 +453,11 @@ class WindowServices(QObject):
         """Open the dialog in which the user enters what a range doesn't know."""
         import_named("details.narrowing:open_narrowing")(self._window.context, over, time_range)
 
-    def open_client_settings(self, vms: tuple[VmId, ...]) -> None:
-        """Open the settings of VMs at the page of their clients."""
-        from hvgui.gui.vm_settings.window import at_clients  # noqa: PLC0415  not before it is wanted
-
-        context = self._window.context.about(tuple(map(vm_ref, vms)))
-        open_in_steps(context, at_clients(vms, context), OpenMode.BESIDE)
+    def open_settings(self, refs: tuple[Ref, ...], page: str = "", correcting: Input | None = None) -> None:
+        """Open the Settings of objects at a page."""
+        context = self._window.context
+        steps = import_named("settings.window:settings_window")(context, refs, page, correcting)
+        open_in_steps(context, steps, OpenMode.BESIDE, [ref.vm for ref in refs if ref.kind is Kind.VM])
 
     def show_past_migrations(self, over: QWidget, transport: Transport | None) -> None:
         """Compare the forecasts with the real times of past live migrations."""

@@ -1,16 +1,14 @@
-"""The widgets that dialogs and wizards are built from.
+"""The widgets that dialogs are built from.
 
-A dialog that sends requests to the cluster is a single function that declares its fields and the requests they
-produce::
+A dialog that isn't a job or a page of Settings is one function that declares its field and the requests it produces::
 
-    def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestPage:
+    def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestQuestion:
         speed = quantity("link speed", tr("Speed"), now, LINK_SPEED)
-        return RequestPage(context, tr("Set speed"), (speed,), lambda: (SetLinkSpeed(..., speed.value),), ...)
+        return RequestQuestion(context, sentence, lambda: [SetLinkSpeed(..., speed.value)], field=speed, ...)
 
-A command opens it by its name: `run=opens("features.network.link_dialogs:link_speed", ...)`. The page checks the
-requests after every change, shows any problems, and disables its main button if necessary.
+With several fields, it returns a `RequestForm`. A command opens it by its name: `run=opens("module:function", ...)`.
+`request_review` checks the requests after every change, and shows the result in the answer and the buttons.
 
-The parts are in `forms`: `fields`, `lists`, `file_forms`, `request_page`, and `form_page` for tabs and rows of several
-fields. A form that works on files is a `WorkPage`, and a wizard step is a `FormPage` in a `Wizard`. Slow questions to
-the lab go through a `LiveQuery`.
+The fields are in `forms`. A window without requests is an `AnswerPage` in a `FormDialog`. Slow questions to the lab go
+through a `LiveQuery`.
 """

@@ -19,14 +19,14 @@ from hvgui.gui.widgets.message_banner import MessageBanner
 
 _STEADY_LINES = 3
 _BANNER_PADDING = 14
-_MAX_LINES = 9
+MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
 
 
 class FittedArea(QScrollArea):
     """As tall as its contents, up to a limit. Then they scroll."""
 
-    def __init__(self, contents: QWidget, parent: QWidget, max_lines: int = _MAX_LINES) -> None:
+    def __init__(self, contents: QWidget, parent: QWidget, max_lines: int = MAX_LINES) -> None:
         super().__init__(parent)
         self._contents, self._max_lines = contents, max_lines
         self.setFrameShape(QFrame.Shape.NoFrame)
@@ -111,7 +111,7 @@ class AnswerView(QWidget):
     """Emitted when another answer is shown."""
 
     def __init__(
-        self, parent: QWidget | None, name: str, picture: QWidget | None = None, *, max_lines: int = _MAX_LINES
+        self, parent: QWidget | None, name: str, picture: QWidget | None = None, *, max_lines: int = MAX_LINES
     ) -> None:
         super().__init__(parent)
         self.brief = Brief("")

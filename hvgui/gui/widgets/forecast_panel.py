@@ -16,7 +16,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.answer_view import MAX_LINES, AnswerView
 from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.lab.messages.frames import Forecast
 
@@ -32,8 +32,15 @@ class ForecastPanel(AnswerView):
     answered = Signal(object)
     """Emitted with the Forecast that is now shown."""
 
-    def __init__(self, context: CommandContext, parent: QWidget | None, picture: QWidget | None = None) -> None:
-        super().__init__(parent, "forecast", picture)
+    def __init__(
+        self,
+        context: CommandContext,
+        parent: QWidget | None,
+        picture: QWidget | None = None,
+        *,
+        max_lines: int = MAX_LINES,
+    ) -> None:
+        super().__init__(parent, "forecast", picture, max_lines=max_lines)
         self.setObjectName("forecasts")
         self.setAccessibleName(tr("Forecast"))
         self.setMinimumWidth(_NARROWEST)

@@ -60,6 +60,9 @@ class RequestReview(QObject):
         """Returns the sentence of an answer that has nothing to warn about."""
         self.remarks: Callable[[], Iterable[Remark]] = tuple
         """Returns what the dialog knows about its requests besides their checks."""
+        self.describe_refusal: Callable[[Request, Problem], str] = lambda _request, problem: str(problem)
+        self.follow_up: Callable[[], tuple[Request, ...]] = tuple
+        """Returns requests that are sent last, and can't be checked before the others have been carried out."""
         self.forecast: ForecastPanel | None = None
         """The answer, if it should forecast the requests."""
         self.plan = CommandPlan()
@@ -78,18 +81,25 @@ class RequestReview(QObject):
             self._context.cluster_view.refreshed.connect(self._on_refresh)
 
     def _on_refresh(self, refresh: Refresh) -> None:
-        if not (refresh.vms or refresh.nodes or refresh.things or refresh.replaced):
-            return
+        if refresh.vms or refresh.nodes or refresh.things or refresh.replaced:
+            self.check_again()
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether a check is in progress."""
+        return self._checking.is_busy
+
+    def check_again(self) -> None:
+        """Check the same values, because the cluster has changed."""
         # In a cluster that keeps changing, a check that started over each time would never end.
         self._is_outdated = True
         if not self._checking.is_busy:
             self._checking.begin(self._check_until_current())
 
-    def recheck(self, debounce_ms: int = 0) -> None:
-        """Check the requests, because the user has changed the form. A slow check can wait for the end of typing."""
+    def recheck(self) -> None:
+        """Check the requests, because the user has changed the form."""
         self._is_outdated = True
-        self._checking.rest_for(debounce_ms)
-        self._checking.begin(self._check_until_current(), at_once=not debounce_ms)
+        self._checking.begin(self._check_until_current())
         if self._checking.is_busy:
             self.ready = ()
             self._update_buttons()
@@ -125,9 +135,9 @@ class RequestReview(QObject):
     def _refuse_incomplete(self, reason: str) -> None:
         self._mark_fields({})
         # Not red: a form that hasn't been filled in yet isn't an error.
-        rating = Rating.IN_PROGRESS
-        if any(field.is_edited for field in self.fields):
-            rating = Rating.BAD
+        rating = Rating.BAD
+        if self.fields and not any(field.is_edited for field in self.fields):
+            rating = Rating.IN_PROGRESS
         self._refuse(CommandPlan(), Brief(reason, rating))
 
     def _refuse(self, plan: CommandPlan, brief: Brief) -> None:
@@ -138,11 +148,11 @@ class RequestReview(QObject):
 
     def show_plan(self, plan: CommandPlan) -> None:
         """Show the result of a check."""
-        refusals = list(dict.fromkeys(problem for _, problem in plan.staying))
+        refusals = [problem for _, problem in plan.staying]
         self._mark_fields({field: _sentences_about(field, refusals) for field in self.fields})
         if refusals and not (self.skips_refused and plan.going):
-            others = _summed_up(Remark(Rating.BAD, str(problem)) for problem in refusals[1:])
-            self._refuse(plan, brief_of(str(refusals[0]), Rating.BAD, others))
+            first, *others = _summed_up(Remark(Rating.BAD, self.describe_refusal(*pair)) for pair in plan.staying)
+            self._refuse(plan, brief_of(first.text, Rating.BAD, others))
             return
         if plan.going and self._context.past_reason:
             self._refuse(plan, Brief(self._context.past_reason, Rating.BAD))
@@ -218,11 +228,18 @@ class RequestReview(QObject):
         """Send the requests as one undo step, or rehearse them. Return False if there are none to send."""
         if not self.ready:
             return False
+        requests = (*self.ready, *self.follow_up())
         if self._context.is_following:
-            self._context.rehearse(self.ready)
+            self._context.rehearse(requests)
         else:
-            self._context.submit(self.ready, starts_clock=True)
+            self._context.submit(requests, starts_clock=True)
         return True
+
+    def pause(self) -> None:
+        """Turn the main button off until the next check, because the requests are being sent."""
+        self._checking.stop()
+        self.ready = ()
+        self._update_buttons()
 
     def stop(self) -> None:
         """Stop all background work, because the dialog closes."""

@@ -6,8 +6,8 @@ from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.panes.lab_panes import LabPanes
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.pool import FailDrive

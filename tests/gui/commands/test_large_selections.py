@@ -167,7 +167,7 @@ def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWi
     choose_all(window)
     settle(qtbot, window)
     turns.most = 0
-    for command in ("vm.load", "vm.settings#clients", "vm.settings#failover", "vm.turn-off", "vm.delete"):
+    for command in ("vm.settings#load", "vm.settings#clients", "vm.settings#failover", "vm.turn-off", "vm.delete"):
         window.registry.give(BY_ID[command.partition("#")[0]], command.partition("#")[2])
         turns.beat()
         settle(qtbot, window)
@@ -284,7 +284,7 @@ def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) ->
         "all VMs": lambda: panes.reveal(Ref(Kind.SERVICES)),
         "select all": lambda: panes.details.tables["vms"].selectAll(),  # noqa: PLW0108  the table is created above
         "palette": window.services.show_palette,
-        "load": partial(registry.give, BY_ID["vm.load"]),
+        "load": partial(registry.give, BY_ID["vm.settings"], "load"),
         "settings": partial(registry.give, BY_ID["vm.settings"], "clients"),
         "failover settings": partial(registry.give, BY_ID["vm.settings"], "failover"),
         "migrate": lambda: window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None),
@@ -331,10 +331,10 @@ def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window
     assert dialog.page.list.current_move is dialog.page.list.moves[0]
     dialog.close()
     window.registry.give(BY_ID["vm.settings"], "failover")
-    settings, cluster = window.findChild(QDialog, "vm settings dialog"), window.context.cluster
+    settings, cluster = window.findChild(QDialog, "settings dialog"), window.context.cluster
     settle(qtbot, window)
-    for name, kind in settings.kinds.items():
-        lines = {kind.line(cluster, vm) for vm in cluster.vms.values()}
+    for name in settings.listed:
+        lines = {settings._class_of(name).summary(cluster, vm) for vm in cluster.vms.values()}
         assert settings._lines[name] == (lines.pop() if len(lines) == 1 else "Different values")
     settings.close()
 

@@ -29,18 +29,25 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.model.scheduling import Pacing, soon
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.tables import cells
 from hvgui.gui.tables.tree_model import TreeModel
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.balancing.host_rating import HostRatings
 from stand_in import StandInSession
 
 VM = VmId(0)
-DIALOGS = ("vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory", "vm.load", "vm.settings#failover")
+DIALOGS = (
+    "vm.live-migrate-ask",
+    "vm.add-disk",
+    "file.import-vm",
+    "vm.memory",
+    "vm.settings#load",
+    "vm.settings#failover",
+)
 
 
 @pytest.fixture

@@ -20,7 +20,6 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.command_palette import CommandPalette, ObjectEntry, PaletteModel, entries
 from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
-from hvgui.gui.widgets.dialogs import PageDialog
 from stand_in import StandInSession
 
 SERVICES = Ref(Kind.SERVICES)
@@ -55,7 +54,7 @@ def _vms(window: MainWindow, *names: str) -> list[Ref]:
 
 def _fill_in(window: MainWindow, qtbot: QtBot, **fields: str) -> None:
     """Type into the fields of the open dialog, and press Enter."""
-    dialog = next(one for one in window.findChildren(PageDialog) if one.isVisible())
+    dialog = next(one for one in window.findChildren(QDialog) if one.isVisible())
     for name, text in fields.items():
         line = dialog.findChild(QLineEdit, name.replace("_", " "))
         assert line is not None
@@ -172,7 +171,7 @@ def test_saved_search_shows_the_vms_that_match_now(
     assert _below(window, search) == ["TEST02", "WEB01"]
     window.panes.reveal(search)
     window.registry.actions["folder.delete"].trigger()
-    window.findChild(QDialog, "delete folder dialog").accept()
+    window.findChild(QDialog, "delete folder").accept()
     assert "Turned off" not in _below(window, SERVICES)
 
 

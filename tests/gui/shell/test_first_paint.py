@@ -193,7 +193,7 @@ application = QApplication([])
 preloader = Preloader(application)
 preloader.start()
 print("pyqtgraph" in sys.modules)
-while "hvgui.gui.vm_settings.window" not in sys.modules:
+while "hvgui.gui.settings.window" not in sys.modules:
     application.processEvents(QEventLoop.ProcessEventsFlag.WaitForMoreEvents)
 preloader.stop()
 objects = [one for one in shiboken6.getAllValidWrappers() if isinstance(one, QObject)]

@@ -19,6 +19,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import FILE_MENU, Command, MenuEntry
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, switch_ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import OPPOSITES, ChoiceMenu, ReasonRow
@@ -26,7 +27,6 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette, Entry, Palette
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, Layout, Submenu, commands_in
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import use_terms_of
-from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.shipped import shipped_file
 from stand_in import StandInSession
 
@@ -107,13 +107,13 @@ def test_every_command_has_a_menu_location() -> None:
 @pytest.mark.thorough
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
-        "[Connect...] / [Live migrate...] [Quick migrate...] [Show progress or result] [Cancel task] / "
+        "[Live migrate...] [Quick migrate...] [Show progress or result] [Cancel task] / "
         "[Add disk...] [Dynamic Memory...] "
         "[Checkpoint] [Import with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
         "[Drain...] [Resume and fail roles back...] [What if it fails] / "
-        "[New virtual machine...] [Import with new ID...] [Change memory...] / "
+        "[New virtual machine...] [Import with new ID...] / "
         "[Simulate] [Cluster service] [Manage] / [Settings...]"
     )
     assert _outline(_menu(window, _CLUSTER)) == (
@@ -208,7 +208,7 @@ def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWi
 @pytest.mark.thorough
 @pytest.mark.parametrize("office", ["2008 R2"], indirect=True)
 def test_unsupported_commands_are_hidden_and_found_with_their_required_release(window: MainWindow) -> None:
-    assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "cluster.affinity-rules", "vm.resiliency"})
+    assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "vm.move-storage", "vm.connect"})
     window.context.refs = (_CLUSTER,)
     model = PaletteModel(entries(window.registry), window.context.cluster_view)
     for typed, first in (("balloon", "2008 R2 SP1"), ("Affinity rules", "2022"), ("GPUs for VMs", "2016")):
@@ -250,9 +250,9 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         "Change clients": "vm.settings#clients",
         "Compare releases": "cluster.compare#releases",
         "Optimize Cluster": "cluster.balance",
-        "Install an unsigned driver": "node.misconfigure",
+        "Install an unsigned driver": "node.settings#misconfiguration",
         "Cancel disk expansion": "task.cancel",
-        "Turn on redirected access": "volume.settings",
+        "Turn on redirected access": "volume.settings#access",
     }.items():
         model.search(typed)
         first = model.entry(0)
@@ -267,7 +267,7 @@ def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window:
     for typed in ("remove quorum vote", window.context.cluster.nodes[NodeId(1)].name):
         line.setText(typed)
         qtbot.keyClick(line, Qt.Key.Key_Return)
-    settings = window.findChild(PagedForm)
+    settings = window.findChild(SettingsWindow)
     assert list(settings.pages) == ["vote"]
     settings.window().close()
 

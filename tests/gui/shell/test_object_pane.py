@@ -317,7 +317,7 @@ def test_shift_f10_opens_the_menu_of_the_selected_object(window: MainWindow, off
     window.registry.actions["view.menu"].trigger()
     menu = QApplication.activePopupWidget()
     assert isinstance(menu, QMenu)
-    assert {"vm.connect", "vm.settings"} <= {action.objectName() for action in menu.actions()}
+    assert {"vm.add-disk", "vm.settings"} <= {action.objectName() for action in menu.actions()}
     menu.close()
 
 

@@ -6,7 +6,7 @@ from PySide6.QtWidgets import QApplication, QVBoxLayout, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.forms.paged_form import RowList
+from hvgui.gui.widgets.page_list import RowList
 
 TEXT = "All scenarios are simulated on a copy of the lab. The lab itself isn't affected."
 

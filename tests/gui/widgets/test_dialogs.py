@@ -18,34 +18,40 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.balancing import LoadWatch
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencySettings
 from hvgui.cluster.records.settings import Chaos
 from hvgui.cluster.records.vm_settings import Clients, CurveKind, VideoStream
 from hvgui.cluster.records.vms import FailoverPolicy
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.exchange.building.samples import sample
 from hvgui.exchange.findings import Finding
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import built
-from hvgui.gui.features.balancing.settings_dialog import LoadBalancingFields
-from hvgui.gui.features.failover.resiliency_dialogs import resiliency_settings
+from hvgui.gui.details.narrowing import link_speed
 from hvgui.gui.features.failures.random_fields import RandomFields
-from hvgui.gui.features.network.link_dialogs import link_speed
-from hvgui.gui.features.nodes.gpu_dialog import node_gpus
-from hvgui.gui.features.vms.load_dialog import vm_load
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.objects import link_ref
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
+from hvgui.gui.settings.cluster_pages.balancing_page import LoadBalancingFields
+from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.help.about_dialog import AboutDialog
 from hvgui.gui.shell.help.text_dialogs import FindingsDialog, ShortcutsDialog
 from hvgui.gui.shell.menus.all_commands import COMMANDS
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.dialogs import BottomRow
-from hvgui.gui.widgets.forms.request_page import UnchangedError
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
 from stand_in import StandInSession
+
+
+@pytest.fixture
+def office() -> ClusterRecord:
+    """The small business on a release that has every page of Settings."""
+    return replace(sample("small-business"), profile=PROFILES["2025"])
 
 
 @pytest.fixture
@@ -57,6 +63,10 @@ def context(qtbot: QtBot, office_bridge: Bridge) -> CommandContext:
     return made
 
 
+def _page(context: CommandContext, page_id: str, *refs: Ref) -> SettingsPage:
+    return SettingsWindow(Subject(context, refs)).show_page(page_id)
+
+
 def _apply(dialog: QWidget) -> QPushButton:
     button = dialog.findChild(QPushButton, "apply")
     assert isinstance(button, QPushButton)
@@ -64,8 +74,8 @@ def _apply(dialog: QWidget) -> QPushButton:
 
 
 def test_load_is_set_for_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
-    page = built(vm_load((VmId(0), VmId(1)), context))
-    dialog = page.open()
+    page = _page(context, "load", vm_ref(0), vm_ref(1))
+    dialog = page.window()
     page["cpu level"].value = 0.75
     page["cpu shape"].value = CurveKind.CONSTANT
     assert not page["cpu swing"].isEnabled()
@@ -89,10 +99,11 @@ def test_load_is_set_for_several_guests(context: CommandContext, stand_in: Stand
 @pytest.mark.thorough
 def test_an_untouched_load_stays_as_it_is(context: CommandContext, stand_in: StandInSession) -> None:
     for vm in context.cluster.vms.values():
-        page = built(vm_load((vm.id,), context))
+        page = _page(context, "load", vm_ref(vm.id))
+        assert list(page.requests()) == []
+        page["disk_iops level"].value = 7.0
         (request,) = page.requests()
-        assert isinstance(request, SetLoad)
-        assert request.load == vm.load
+        assert replace(request.load, disk_iops=vm.load.disk_iops) == vm.load
 
 
 @pytest.mark.parametrize(("typed", "seconds"), [("", UNTIL_CLEARED_SECONDS), ("0 s", 0.0), ("2 h", 7200.0)])
@@ -100,10 +111,11 @@ def test_only_an_empty_duration_quarantines_until_it_is_cleared(
     context: CommandContext, typed: str, seconds: float
 ) -> None:
     context.cluster.put(ResiliencySettings(quarantine_seconds=seconds))
-    page = resiliency_settings(context)
+    page = _page(context, "resiliency", Ref(Kind.CLUSTER))
+    page["threshold"].value = 1
     (request,) = page.requests()
     assert isinstance(request, SetResiliency)
-    assert request.resiliency == context.cluster.resiliency, "what isn't changed stays"
+    assert request.resiliency == replace(context.cluster.resiliency, quarantine_threshold=1), "the rest stays"
     line = page["quarantine"].control
     assert isinstance(line, QLineEdit)
     line.setText("1 h")
@@ -117,26 +129,24 @@ def test_gpus_of_several_nodes_keep_what_is_not_changed(context: CommandContext)
     cluster = context.cluster
     one, other = (cluster.nodes[NodeId(number)] for number in (0, 1))
     cluster.put(replace(one, gpu_count=2, gpu_name="NVIDIA L4", gpu_partitions=4))
-    page = node_gpus((one.id, other.id), context)
-    with pytest.raises(UnchangedError):
-        page.requests()
+    page = _page(context, "gpus", node_ref(0), node_ref(1))
+    assert list(page.requests()) == []
     page["gpu partitions"].value = 8
-    assert page.requests() == (SetGpus(one.id, 2, "NVIDIA L4", 8),), "the other one has no GPU to divide"
-    cluster.put(replace(other, gpu_count=1, gpu_name="NVIDIA A2"))
-    page = node_gpus((one.id, other.id), context)
+    assert list(page.requests()) == [SetGpus(one.id, 2, "NVIDIA L4", 8)], "the other one has no GPU to divide"
     page["gpu count"].value = 3
-    assert page.requests() == (SetGpus(one.id, 3, "NVIDIA L4", 4), SetGpus(other.id, 3, "NVIDIA A2", 0))
-    cluster.put(other)
-    assert page.requests()[1] == SetGpus(other.id, 3, "NVIDIA L4", 0), "its first GPUs are those that are shown"
+    assert list(page.requests())[1] == SetGpus(other.id, 3, "NVIDIA L4", 8), "its first GPUs are those that are shown"
     page["gpu count"].value = 0
-    assert not page["gpu name"].isEnabled()
     assert page["gpu name"].toolTip() == "Enter the number of GPUs first."
-    assert page.requests() == (SetGpus(one.id, 0, "NVIDIA L4", 4),)
+    assert list(page.requests()) == [SetGpus(one.id, 0, "NVIDIA L4", 8)]
+    cluster.put(replace(other, gpu_count=1, gpu_name="NVIDIA A2"))
+    page = _page(context, "gpus", node_ref(0), node_ref(1))
+    page["gpu count"].value = 3
+    assert list(page.requests()) == [SetGpus(one.id, 3, "NVIDIA L4", 4), SetGpus(other.id, 3, "NVIDIA A2", 0)]
 
 
 def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandInSession) -> None:
-    dialog = SettingsWindow((VmId(2),), context, "clients")
-    page = dialog.pages["clients"]
+    page = _page(context, "clients", vm_ref(2))
+    dialog = page.window()
     page["video"].value = False
     assert not page["bit rate"].isEnabled()
     page["video"].value = True
@@ -151,17 +161,16 @@ def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandIn
 
 
 def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext, stand_in: StandInSession) -> None:
-    dialog = link_speed((link_ref(1, 0),), context).open()
-    line, problem = dialog.findChild(QLineEdit, "link speed"), dialog.findChild(QLabel, "link speed problem")
-    assert line is not None
-    assert problem is not None
+    dialog = link_speed((link_ref(1, 0),), context)
+    dialog.open()
+    line = dialog.field.control
     line.setText("fast")
     assert not _apply(dialog).isEnabled()
-    assert "'fast' isn't a rate" in problem.text()
+    assert "'fast' isn't a rate" in dialog.answer.text
     line.setText("1 bit/s")
     assert not _apply(dialog).isEnabled()
     line.setText("100 Mbit/s")
-    assert problem.isHidden()
+    assert not dialog.answer.text
     _apply(dialog).click()
     assert stand_in.submitted == [SetLinkSpeed(NodeId(1), NetworkId(0), 12_500_000.0)]
 
@@ -200,13 +209,13 @@ def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInS
     cluster.put(replace(vm, failover=policy, start_delay_seconds=12.5, clients=clients, anti_affinity=("a, b",)))
     cluster.put(LoadWatch(processors_limit=0.8765, hysteresis=0.0512, window_seconds=601))
     cluster.put(Chaos(faults_per_hour=1.234, mended_after_seconds=100.0))
-    settings = SettingsWindow((vm.id,), context)
-    for name in settings.kinds:
+    settings = SettingsWindow(Subject(context, (vm_ref(vm.id),)))
+    for name in settings.listed:
         settings.show_page(name)
     assert settings.changes == (), "what nobody touches stays exact"
     assert not settings.buttons.main.isEnabled()
     settings.pages["clients"]["connections"].value = 6
-    assert settings.pages["clients"].requests() == (SetClients(vm.id, replace(clients, connections=6)),)
+    assert tuple(settings.pages["clients"].requests()) == (SetClients(vm.id, replace(clients, connections=6)),)
     assert LoadBalancingFields(cluster).watch == cluster.load_watch
     chaos = RandomFields(cluster, lambda: True).read_request()
     assert (chaos.faults_per_hour, chaos.mended_after_seconds) == (1.234, 100.0)

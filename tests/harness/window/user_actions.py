@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
@@ -12,9 +12,13 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Ref
+from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.panes.lab_panes import LabPanes
+from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.question import Question
 from lockstep import finish_deferred_work
 
 W = TypeVar("W", bound=QWidget)
@@ -110,3 +114,25 @@ def send_job(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     dialog.buttons.main.click()
     dialog.close()
+
+
+def answer_text(holder: QWidget) -> str:
+    """Return the answer of a dialog: its sentence, and then its remarks, a line each."""
+    finish_deferred_work()
+    return holder.window().findChild(AnswerView).text
+
+
+def open_settings(app: Application, page: str, *refs: Ref) -> SettingsPage[Any]:
+    """Open the Settings of objects, and return one of its pages."""
+    app.window.services.open_settings(refs, page)
+    finish_deferred_work()
+    windows = app.window.findChildren(SettingsWindow)
+    shown = [window for window in windows if window.isVisible() and window.subject.refs == refs]
+    return shown[-1].pages[page]
+
+
+def visible_question(app: Application, name: str) -> Question:
+    """Return the visible question with this name."""
+    question = visible_widget(app, Question)
+    assert question.objectName() == name
+    return question

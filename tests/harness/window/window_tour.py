@@ -42,11 +42,10 @@ from hvgui.gui.model import objects
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
-from hvgui.gui.vm_settings.window import SettingsWindow
-from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.workers.pacing import DutyCycle
 from strictness.wrappers import wrapped_items
@@ -225,7 +224,7 @@ class Tour:
             self._look(window)
             assert not wrapped_items(), "these can crash the program: see `layout_items`"
             # Several commands open the settings of a VM, each at another page.
-            if not isinstance(window, SettingsWindow) or command is BY_ID["vm.settings"]:
+            if not isinstance(window, SettingsWindow) or command.id.endswith(".settings"):
                 for _ in self._other_pages(window):
                     self._settle(window)
                     self._until_answered(window)
@@ -271,16 +270,12 @@ class Tour:
             self._settle(window)
 
     def _other_pages(self, window: QWidget) -> Iterator[None]:
-        for name in window.kinds if isinstance(window, SettingsWindow) else ():
+        for name in window.listed if isinstance(window, SettingsWindow) else ():
             window.show_page(name)
             yield
         for row in range(1, window.rows.count()) if isinstance(window, CompareWindow) else ():
             window.rows.setCurrentRow(row)
             yield
-        for form in window.findChildren(PagedForm):
-            for key in form.forms:
-                form.rows.choose(key)
-                yield
         for tabs in window.findChildren(QTabWidget):
             for number in range(1, tabs.count()):
                 tabs.setCurrentIndex(number)

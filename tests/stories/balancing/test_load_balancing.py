@@ -19,15 +19,17 @@ from hvgui.gui.features.balancing.tips_tab import TipsTab
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
-from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from lockstep import finish_deferred_work
 from small_cluster import small_record, small_vm
 from user_actions import (
+    answer_text,
     cluster_of,
     label_text,
     main_button,
+    open_settings,
     press,
     run_command,
     select_object,
@@ -61,8 +63,9 @@ def _pause(qtbot: QtBot, app: Application) -> None:
 def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
     """Use the node's command to raise its processor load to this share."""
     select_object(app, node_ref(0))
-    run_command(app, "node.overload")
+    run_command(app, "node.settings#load")
     page = visible_page(app, "overload")
+    page["raise load"].value = True
     page["wanted"].value = percent
     press(qtbot, page)
     level = percent / 100 * 16 / 32
@@ -183,9 +186,9 @@ def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -
     assert tip.vm is not None
 
 
-def _settings(app: Application) -> RequestPage:
+def _settings(app: Application) -> FormPage:
     select_object(app, Ref(Kind.CLUSTER))
-    run_command(app, "cluster.balance#automatic")
+    run_command(app, "cluster.settings#balancing")
     return visible_page(app, "load watch")
 
 
@@ -212,10 +215,9 @@ def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furn
     page["quiet from"].value = 23.5
     page["limit disk"].value = 0.05
     assert not main_button(page).isEnabled()
-    assert label_text(page, "problems") == "5% isn't a valid limit for disk throughput. Enter 10 % to 100 %."
+    assert answer_text(page) == "Automatic balancing: 5% isn't a valid limit for disk throughput. Enter 10 % to 100 %."
     page["limit disk"].value = 0.7
-    assert page.commands is not None
-    assert page.commands.text.startswith("# PRO tips of System Center do this")
+    assert page.window().review.powershell.commands.startswith("# PRO tips of System Center do this")
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.AUTOMATIC)
     assert cluster.load_watch == LoadWatch(
@@ -229,7 +231,9 @@ def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None
         WatchMode.AUTOMATIC, 2, 61, quiet_from_hour=0.001, quiet_until_hour=24.0, processors_limit=0.85, hysteresis=0.07
     )
     app = furnished(_record(odd))
-    assert _settings(app).requests() == (SetLoadWatch(odd),)
+    page = _settings(app)
+    page["aggressiveness"].value = 3
+    assert list(page.requests()) == [SetLoadWatch(replace(odd, aggressiveness=3))]
 
 
 @pytest.mark.thorough
@@ -238,24 +242,26 @@ def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: 
     page = _settings(app)
     page["quiet hours"].value = True
     page["quiet until"].value = page["quiet from"].value
-    assert "no virtual machines are ever moved" in label_text(page, "advice")
+    assert "no virtual machines are ever moved" in answer_text(page)
 
 
 def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     app = furnished(replace(record, vms=record.vms[:2]))
     select_object(app, node_ref(0))
-    run_command(app, "node.overload")
+    run_command(app, "node.settings#load")
     page = visible_page(app, "overload")
+    page["raise load"].value = True
     assert page["what"].value is WatchedResource.DISK, "what the watch would see"
     page["what"].value, page["wanted"].value = WatchedResource.PROCESSORS, 50
     assert label_text(page, "unseen").startswith("This load doesn't exceed the limit of automatic balancing (85 %)")
     page["wanted"].value = 90
-    said = "The VMs on NODE1 have 8 virtual processors for 16 logical processors"
-    assert label_text(page, "problems").startswith(said)
-    press(qtbot, page, "cancel")
-    select_object(app, node_ref(1))
-    assert "No VMs are running on NODE2." in app.window.registry.actions["node.overload"].toolTip()
+    said = "Load: The VMs on NODE1 have 8 virtual processors for 16 logical processors"
+    assert answer_text(page).startswith(said)
+    page.window().close_for_good()
+    page = open_settings(app, "load", node_ref(1))
+    assert label_text(page, "reason") == "No VMs are running on NODE2."
+    assert not page["raise load"].isEnabled()
 
 
 @pytest.mark.thorough

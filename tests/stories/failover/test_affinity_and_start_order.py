@@ -10,28 +10,31 @@ from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.details.properties import properties
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.requests.migration.live_migration import LiveMigrate
-from user_actions import cluster_of, main_button, press, visible_page, visible_widget
+from user_actions import (
+    cluster_of,
+    main_button,
+    open_settings,
+    press,
+    visible_widget,
+)
 
 SAMPLE = "todays-business"
 
 
-def entry(app: Application, command: str, title: str) -> None:
-    """Select an enabled entry of a submenu."""
-    choices = BY_ID[command].choices
-    assert choices is not None
-    found = next(one for one in choices(app.window.context) if one.title == title)
-    assert not found.reason
-    found.run(app.window.context)
+def _rule(app: Application, page_id: str, title: str, *vms: VmId) -> SettingsPage:
+    """Open the rules in the Settings of VMs or of the cluster, and select one."""
+    page = open_settings(app, page_id, *(tuple(map(vm_ref, vms)) or (Ref(Kind.CLUSTER),)))
+    page.picker.control.setCurrentText(title)
+    assert page.picker.control.currentText() == title
+    return page
 
 
 def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: Application) -> None:
     first, second = VmId(0), VmId(1)
-    app.window.context.refs = (vm_ref(first), vm_ref(second))
-    entry(app, "cluster.affinity-rules", "New rule...")
-    page = visible_page(app, "affinity rule")
+    page = _rule(app, "affinity", "New rule", first, second)
     page["rule name"].value, page["rule type"].value = "Apart", AffinityKind.DIFFERENT_NODE
     page["rule volumes"].value = (VolumeId(1),)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
@@ -44,8 +47,9 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     general = dict(properties(view, Ref(Kind.VOLUME, 1))[0][1])
     assert general["Affinity rule"] == "Apart. On different nodes: DC01, DC02 and the coordinator of Volume2"
 
-    entry(app, "cluster.affinity-rules", "Apart...")
-    page = visible_page(app, "affinity rule")
+    page = open_settings(app, "affinity", vm_ref(second))
+    assert page.picker.value == "Apart", "it begins with the VM's rule"
+    assert page.window().rows.line("affinity") == "Apart"
     assert not main_button(page).isEnabled()
     page["rule volumes"].value = ()
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
@@ -53,8 +57,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     qtbot.waitUntil(lambda: not cluster_of(app).affinity.rules[0].volumes)
 
     for name, vm in (("Base", first), ("Web", second)):
-        entry(app, "cluster.start-order", "New set...")
-        page = visible_page(app, "group set")
+        page = _rule(app, "start-order", "New set")
         page["set name"].value, page["set vms"].value = name, (vm,)
         if name == "Web":
             page["sets before"].value, page["set startup"].value = ("Base",), StartupSetting.ONLINE
@@ -66,13 +69,13 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     told = dict(properties(view, Ref(Kind.CLUSTER, 0)))
     assert told["Affinity rules"][0][0] == "Apart"
     assert told["Start order"][1][1].endswith("The next sets start 1 min after all its VMs are running.")
-    entry(app, "cluster.start-order", "Base...")
-    press(qtbot, visible_page(app, "group set"), "delete")
+    page = _rule(app, "start-order", "Base")
+    page["delete"].value = True
+    assert not page.picker.isEnabled(), "another set would discard the change"
+    press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster_of(app).group_sets.sets) == 1)
 
-    app.window.context.refs = (vm_ref(second),)
-    entry(app, "cluster.affinity-rules", "New rule...")
-    page = visible_page(app, "affinity rule")
+    page = _rule(app, "affinity", "New rule", second)
     page["rule volumes"].value = (cluster_of(app).vms[second].disks[0].volume,)
     press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster_of(app).affinity.rules) == 2)

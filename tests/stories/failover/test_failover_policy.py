@@ -29,7 +29,16 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode
 from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, main_button, press, reveal, run_command, trigger, visible_page
+from user_actions import (
+    answer_text,
+    cluster_of,
+    main_button,
+    press,
+    reveal,
+    run_command,
+    trigger,
+    visible_page,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -100,10 +109,10 @@ def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnishe
     page = _open(app, 0)
     page["possible owners"].value = (NodeId(1), NodeId(2))
     assert not main_button(page).isEnabled()
-    assert "is running on NODE1" in label_text(page, "problems")
+    assert "is running on NODE1" in answer_text(page)
     page["possible owners"].value = (NodeId(0), NodeId(1), NodeId(2))
     page["failback"].value = Failback.IMMEDIATELY
-    assert "no preferred owner" in label_text(page, "advice")
+    assert "no preferred owner" in answer_text(page)
     assert main_button(page).isEnabled(), "a warning does not hinder"
 
 

@@ -32,6 +32,7 @@ from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from small_cluster import small_record, small_vm
 from user_actions import (
+    answer_text,
     cluster_of,
     label_text,
     main_button,
@@ -138,7 +139,7 @@ def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Fur
     model.value = QuorumModel.NODE_MAJORITY
     assert not disk.isEnabled()
     assert "doesn't use a disk witness" in disk.toolTip()
-    assert "is recommended" in label_text(page, "advice")
+    assert "is recommended" in answer_text(page)
     model.value = QuorumModel.NODE_AND_SHARE
     assert not main_button(page).isEnabled(), "without a share"
     page["share witness"].value = "\\\\files\\witness"

@@ -17,7 +17,6 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import MIB, TIB
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.failover.resiliency_dialogs import fault_domain, vm_resiliency
 from hvgui.gui.model.labels.failover import vm_on_isolated_node, vm_resiliency_rows
 from hvgui.gui.model.labels.nodes import node_state, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -28,7 +27,15 @@ from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.failover.resiliency import SetVmResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, press, run_command, select_object, trigger, visible_page
+from user_actions import (
+    cluster_of,
+    open_settings,
+    press,
+    run_command,
+    select_object,
+    trigger,
+    visible_page,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -43,9 +50,10 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].site == "South")
     # When several nodes are edited, each keeps its unchanged settings.
-    several = fault_domain((NodeId(2), NodeId(1)), app.window.context)
+    several = open_settings(app, "site", node_ref(2), node_ref(1))
     several["rack"].value = "Rack 4"
     assert [(one.site, one.rack) for one in several.requests()] == [("South", "Rack 4"), ("", "Rack 4")]  # type: ignore[attr-defined]  # SetFaultDomain
+    several.window().close_for_good()
     select_object(app, Ref(Kind.CLUSTER))
     run_command(app, "cluster.settings#site")
     page = visible_page(app, "preferred site")
@@ -59,7 +67,7 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: cluster.resiliency.quarantine_threshold == 1)
     assert (cluster.resiliency.default_period_seconds, cluster.resiliency.quarantine_seconds) == (240.0, 600.0)
     select_object(app, vm_ref(2))
-    run_command(app, "vm.resiliency")
+    run_command(app, "vm.settings#resiliency")
     page = visible_page(app, "vm resiliency")
     page["period"].value, page["pause"].value = 600.0, 120.0
     press(qtbot, page)
@@ -70,10 +78,11 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     # A VM that doesn't wait for its storage shows that, and keeps it when its other value changes.
     app.window.context.submit((SetVmResiliency(VmId(2), storage_pause_seconds=0.0),))
     qtbot.waitUntil(lambda: cluster.vms[VmId(2)].storage_pause_seconds == 0.0)
-    several = vm_resiliency((VmId(2), VmId(1)), app.window.context)
+    several = open_settings(app, "resiliency", vm_ref(2), vm_ref(1))
     several["period"].value = 60.0
     assert several["pause"].value == 0.0
     assert list(several.requests()) == [SetVmResiliency(VmId(2), 60.0), SetVmResiliency(VmId(1), 60.0)]
+    several.window().close_for_good()
     app.window.context.submit((SetVmResiliency(VmId(2), storage_pause_seconds=120.0),))
 
 

@@ -21,7 +21,7 @@ from hvgui.lab.running.session import Session
 from user_actions import run_command, select_object, visible_widget
 
 SAMPLE = "article-lab"
-_ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps"}
+_ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps", "vm.connect"}
 
 
 def _entries(menu: QMenu) -> Iterator[str]:

@@ -16,7 +16,14 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.requests.health.report import HealthReport, HealthSeverity
-from user_actions import cluster_of, press, run_command, select_object, visible_page
+from user_actions import (
+    cluster_of,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_question,
+)
 
 NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 _ISO = "local-iso:app07"
@@ -125,8 +132,8 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
 
     story.click(_ISO)
     press(qtbot, findings.rows[_ISO], "accept")
-    page = visible_page(app, "accept risk")
-    page["note"].value = "<b>Until</b> the R&D setup ends"
+    page = visible_question(app, "accept risk")
+    page.field.value = "<b>Until</b> the R&D setup ends"
     press(qtbot, page.window())
     story.until(lambda: _ISO not in findings.rows)
     assert (story.badge(), findings.runbook.text()) == ((critical - 1, "bad"), "Runbook...")

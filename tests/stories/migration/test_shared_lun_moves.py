@@ -20,7 +20,7 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from migrate_dialog import open_migrate_dialog
 from storage_labs import OWN, busy_guest, storage_record
-from user_actions import main_button, press, reveal, trigger, visible_page
+from user_actions import main_button, press, reveal, trigger, visible_question
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -74,10 +74,10 @@ def test_enabling_shared_volumes_requires_accepting_the_notice(qtbot: QtBot, fur
     reveal(panes, Ref(Kind.CLUSTER))
     assert not registry.actions["csv.add"].isEnabled()
     trigger(registry.actions["csv.enable"])
-    page = visible_page(made, "enable csv")
+    page = visible_question(made, "enable csv")
     assert not main_button(page).isEnabled()
     assert "can't disable Cluster Shared Volumes later" in " ".join(label.text() for label in page.findChildren(QLabel))
-    page["read notice"].value = True
+    page.field.value = True
     press(qtbot, page)
     bridge = _bridge(made)
     qtbot.waitUntil(lambda: bridge.cluster.shared_volumes_enabled)

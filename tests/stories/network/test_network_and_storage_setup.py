@@ -15,8 +15,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.forms.form_page import FormPage
 from small_cluster import MIGRATION, small_record
 from user_actions import (
+    answer_text,
     cluster_of,
-    label_text,
     main_button,
     press,
     run_command,
@@ -39,17 +39,17 @@ def _settings(app: Application, ref: Ref, command: str) -> FormPage:
 def test_network_role_and_link_latency_are_changed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     cluster = cluster_of(app)
-    page = _settings(app, Ref(Kind.NETWORK, int(MIGRATION)), "network.settings")
+    page = _settings(app, Ref(Kind.NETWORK, int(MIGRATION)), "network.settings#role")
     page["network role"].value = NetworkRole.NONE
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.networks[MIGRATION].role is NetworkRole.NONE)
-    page = _settings(app, Ref(Kind.NETWORK, 0), "network.settings")
+    page = _settings(app, Ref(Kind.NETWORK, 0), "network.settings#role")
     page["network role"].value = NetworkRole.NONE
-    assert "the nodes can't communicate" in label_text(page, "advice")
-    page.window().close()
+    assert "the nodes can't communicate" in answer_text(page)
+    page.window().close_for_good()
     page = _settings(app, link_ref(NodeId(1), NetworkId(0)), "network.settings")
     page["link latency"].value = 0.5
-    assert len(page.requests()) == 1, "only this link, and only its latency"
+    assert len(list(page.requests())) == 1, "only this link, and only its latency"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.links[(NodeId(1), NetworkId(0))].latency_seconds == 0.5)
     app.window.registry.refresh()

@@ -33,7 +33,16 @@ from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.lab.importing.inventory import import_inventory
 from lockstep import finish_deferred_work
 from measured_inventory import measured_inventory, saved
-from user_actions import cluster_of, label_text, press, run_command, select_object, visible_page, visible_widget
+from user_actions import (
+    answer_text,
+    cluster_of,
+    label_text,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -75,7 +84,7 @@ def test_reserve_of_all_nodes_is_corrected_by_keyboard_and_undone(qtbot: QtBot, 
     page = visible_page(own, "node memory page")
     assert page.window().focusWidget() is page["host reserve"].control
     page["host reserve"].value = 127 * GIB
-    assert "for virtual machines, but they use" in page.why_not()
+    assert "for virtual machines, but they use" in answer_text(page)
     page["host reserve"].value = 12 * GIB
     press(qtbot, page)
     qtbot.waitUntil(lambda: [tag.text() for tag in _tags(own, what="host reserve")] == ["3 entered"])

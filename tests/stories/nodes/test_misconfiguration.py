@@ -22,7 +22,16 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
 from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, main_button, press, reveal, run_command, trigger, visible_page
+from user_actions import (
+    answer_text,
+    cluster_of,
+    main_button,
+    press,
+    reveal,
+    run_command,
+    trigger,
+    visible_page,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -41,7 +50,7 @@ def _choose(app: Application, node: int) -> None:
 
 
 def _dialog(app: Application, box: str, is_wrong: bool = True) -> FormPage:
-    run_command(app, "node.misconfigure")
+    run_command(app, "node.settings#misconfiguration")
     page = visible_page(app, "misconfiguration")
     assert page[box].value is not is_wrong
     assert not main_button(page).isEnabled()
@@ -59,7 +68,7 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     cluster = cluster_of(app)
     _choose(app, 1)
     page = _dialog(app, "firewall")
-    assert label_text(page, "consequences").startswith("NODE2 will lose communication")
+    assert answer_text(page).startswith("NODE2 will lose communication")
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].blocks_cluster_traffic)
     assert node_state(cluster.nodes[NodeId(1)]) == "Up, firewall blocks cluster traffic"

@@ -17,7 +17,16 @@ from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from live_dialogs import assert_in_view
-from user_actions import cluster_of, main_button, press, run_command, select_object, visible_widget
+from user_actions import (
+    answer_text,
+    cluster_of,
+    main_button,
+    open_settings,
+    press,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 
 def vm_named(app, name):
@@ -116,9 +125,9 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     dialog.page["new size"].value = volume.size_bytes + TIB
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == volume.size_bytes + TIB)
-    dialog = opened(app, node_ref(node.id), "node.change-memory")
-    dialog.page["node memory"].value = node.memory_bytes // 2
-    assert "Shut it down first" in dialog.page.why_not()
-    dialog.page["node memory"].value = 2 * node.memory_bytes
-    press(qtbot, dialog)
+    page = open_settings(app, "memory", node_ref(node.id))
+    page["node memory"].value = node.memory_bytes // 2
+    assert "Shut it down first" in answer_text(page)
+    page["node memory"].value = 2 * node.memory_bytes
+    press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).nodes[node.id].memory_bytes == 2 * node.memory_bytes)

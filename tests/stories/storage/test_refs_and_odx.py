@@ -12,8 +12,8 @@ from user_actions import cluster_of, press, run_command, select_object, visible_
 def test_settings_choose_refs_and_odx(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES["2022"]))
     select_object(app, Ref(Kind.VOLUME, 0))
-    run_command(app, "volume.settings")
-    page = visible_page(app, "volume settings")
+    run_command(app, "volume.settings#file-system")
+    page = visible_page(app, "volume file system")
     page["file system"].value = FileSystem.REFS
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: cluster_of(app).volumes[0].file_system is FileSystem.REFS)

@@ -24,10 +24,21 @@ from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.disks.partition_bars import DiskSelection
-from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, disk_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.quick_migration import MoveVm
-from user_actions import label_text, press, run_command, select_object, trigger, visible_page, visible_widget
+from hvgui.requests.storage.sans import FailPath, RestorePath
+from user_actions import (
+    answer_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    trigger,
+    visible_page,
+    visible_question,
+    visible_widget,
+)
 
 SAMPLE = "small-business"
 """The sample that the `app` fixture opens."""
@@ -70,7 +81,7 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     management = visible_widget(app, DiskManagement)
     qtbot.waitUntil(lambda: management.bars.disk(2) is not None)
     _guest_menu(management, DiskSelection(2), "Initialize disk")
-    press(qtbot, visible_page(app, "initialise disk"))
+    press(qtbot, visible_question(app, "initialise disk"))
     qtbot.waitUntil(lambda: guest_disks(cluster.vms[vm])[2].contents.style is not None)
     qtbot.waitUntil(lambda: _shows(management, 2, initialised=True))
     _guest_menu(management, DiskSelection(2, 0), "New simple volume")
@@ -83,7 +94,7 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     app.window.context.refs = (disk_ref(vm, FIRST_FREE),)
     app.window.registry.refresh()
     run_command(app, "disk.remove")
-    press(qtbot, visible_page(app, "remove disk"))
+    press(qtbot, visible_question(app, "remove disk"))
     qtbot.waitUntil(lambda: len(cluster.detached_disks) == 1)
     assert _letters(app, vm) == ["C", "E"]
     app.window.context.refs = (vm_ref(vm),)
@@ -122,7 +133,7 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.VOLUMES))
     run_command(app, "csv.add")
     storage = visible_page(app, "add storage")
-    listed = storage.findChild(QTreeWidget)
+    listed = storage.window().findChild(QTreeWidget)
     assert listed is not None
     first, last = listed.topLevelItem(0), listed.topLevelItem(3)
     assert first is not None
@@ -144,12 +155,7 @@ def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Ap
     cluster = app.bridge.cluster
     volume = cluster.volumes[VolumeId(0)]
     node = next(one for one in cluster.nodes if one != volume.coordinator)
-    select_object(app, node_ref(node))
-    run_command(app, "san.paths")
-    page = visible_page(app, "storage paths")
-    assert page["paths"].value == ((node, SanId(0)),)
-    page["paths"].value = ()
-    press(qtbot, page)
+    app.bridge.submit(FailPath(node, SanId(0)))
     qtbot.waitUntil(lambda: (node, SanId(0)) in cluster.paths)
     qtbot.waitUntil(lambda: volume_state(cluster, volume) is VolumeState.REDIRECTED)
     panes = app.window.panes
@@ -166,13 +172,14 @@ def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Ap
     able = []
     for candidate in cluster.nodes:
         page["coordinator"].value = candidate
-        able.append(not page.why_not())
+        able.append(main_button(page).isEnabled())
     assert able.count(True) == 1, "not there, and not without a path"
-    page.window().close()
+    page.window().close_for_good()
+    app.bridge.submit(RestorePath(node, SanId(0)))
     select_object(app, Ref(Kind.SAN, 0))
-    run_command(app, "san.paths")
+    run_command(app, "san.settings#paths")
     page = visible_page(app, "storage paths")
-    page["paths"].value, page["path speed"].value = tuple((one, SanId(0)) for one in cluster.nodes), 5e8
+    page["path speed"].value = 5e8
     press(qtbot, page)
     qtbot.waitUntil(lambda: [(one.up, one.bytes_per_second) for one in cluster.paths.values()] == [(True, 5e8)] * 3)
 
@@ -191,7 +198,7 @@ def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app:
     run_command(app, "volume.settings")
     page = visible_page(app, "volume settings")
     page["volume state"].value = VolumeState.MAINTENANCE
-    assert "saved" in label_text(page, "advice")
+    assert "saved" in answer_text(page)
     press(qtbot, page)
     app.window.time_row.speed_wanted.emit(600.0)
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.MAINTENANCE)
@@ -213,9 +220,9 @@ def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> 
     app.window.context.refs = (disk_ref(vm, data.slot),)
     app.window.registry.refresh()
     run_command(app, "disk.remove")
-    page = visible_page(app, "remove disk")
-    page["delete file"].value = True
-    assert "permanently deleted" in label_text(page, "advice")
+    page = visible_question(app, "remove disk")
+    page.field.value = True
+    assert "permanently deleted" in answer_text(page)
     press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster.vms[vm].disks) == 1)
     assert not cluster.detached_disks

@@ -73,16 +73,15 @@ def _tree_text(app: Application, vm: VmId, column: int) -> str:
     return str(model.data(index.siblingAtColumn(column), int(Qt.ItemDataRole.DisplayRole)))
 
 
-@pytest.mark.quick_cases("vm.settings-vm settings dialog")
+@pytest.mark.quick_cases("vm.settings-settings dialog")
 @pytest.mark.parametrize(
     ("command", "name"),
     [
-        ("vm.settings", "vm settings dialog"),
-        ("vm.load", "vm load dialog"),
+        ("vm.settings", "settings dialog"),
+        ("vm.rename", "rename vm"),
         ("vm.snapshot", "name snapshot dialog"),
         ("vm.add-disk", "add disks dialog"),
         ("vm.export", "export vm dialog"),
-        ("vm.resiliency", "vm resiliency dialog"),
     ],
 )
 def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnish, command: str, name: str) -> None:

@@ -10,7 +10,7 @@ from typing import TypeVar
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QDialog, QLineEdit, QTreeWidget
+from PySide6.QtWidgets import QDialog, QTreeWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -19,15 +19,24 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.node_memory import HostMemoryPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.vm_settings.memory_page import MemoryPage
 from hvgui.requests.migration.live_migration import LiveMigrate
 from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
-from user_actions import label_text, main_button, press, run_command, select_object, visible_page, visible_widget
+from user_actions import (
+    label_text,
+    main_button,
+    open_settings,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 D = TypeVar("D", bound=QDialog)
 Furnish = Callable[[ClusterRecord], Application]
@@ -38,89 +47,38 @@ def _bridge(app: Application) -> Bridge:
     return app.bridge
 
 
-def _memory(app: Application, vm: int = 0) -> MemoryPage:
-    select_object(app, vm_ref(vm))
-    run_command(app, "vm.settings")
-    return visible_widget(app, MemoryPage)
-
-
-def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([dynamic_guest(0, 1000), dynamic_guest(1, 3000)], gigabytes=8))
-    bridge = _bridge(app)
-    bridge.session.set_speed(10.0)
-    bridge.session.play()
-    vms = bridge.cluster.vms
-    qtbot.waitUntil(lambda: vms[VmId(0)].assigned_bytes == 1200 * MIB)
-    page = _memory(app)
-    assert page.forecast is not None
-    qtbot.waitUntil(lambda: "VM00 has what it needs" in label_text(page, "verdict"))
-    assert page.forecast.pressure.curves[0].measured[1][-1] == pytest.approx(1000 / 1200)
-    page["buffer"].value = 50
-    qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in label_text(page, "verdict"))
-    assert "After Save" in page.forecast.graphs.chart.legend_figures()
-    page["maximum"].control.setText("much")
-    assert "'much' isn't a size" in label_text(page, "maximum note")
-    assert not main_button(page).isEnabled()
-    page["maximum"].control.setText("24 GB")
-    press(qtbot, page)
-    qtbot.waitUntil(lambda: vms[VmId(0)].assigned_bytes == 1500 * MIB)
-    assert vms[VmId(0)].memory.settings.maximum_bytes == 24 * GIB
-
-
-def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
-    """Type into the field as a user would, replacing its contents."""
-    field.setFocus()
-    field.selectAll()
-    qtbot.keyClicks(field, text)
+def test_settings_lead_to_the_only_form_for_memory(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([dynamic_guest(0, 1000)]))
+    page = open_settings(app, "memory", vm_ref(0))
+    assert page.fields == ()
+    assert "Buffer: 20 %" in label_text(page, "memory values")
+    press(qtbot, page, "vm.memory")
+    dialog = visible_widget(app, DynamicMemoryDialog)
+    dialog.form.buffer.value, dialog.form.weight.value = 50, 1234
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: "Buffer: 50 %" in label_text(page, "memory values"))
+    assert "Weight: 1,234" in label_text(page, "memory values")
 
 
 @pytest.mark.thorough
-def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF)]))
-    page = _memory(app)
-    vm, maximum = _bridge(app).cluster.vms[VmId(0)], page["maximum"].control
-    assert isinstance(maximum, QLineEdit)
-    before = vm.memory.settings
-    _type(qtbot, maximum, "6")
-    assert page.wanted(vm) == replace(before, maximum_bytes=6 * GIB)
-    _type(qtbot, maximum, "100 MB")
-    qtbot.keyClick(maximum, Qt.Key.Key_Tab)
-    assert page.wanted(vm) == replace(before, maximum_bytes=100 * MIB)
-    assert "The maximum memory of VM00 can't be 100 MB because its startup memory is" in label_text(page, "problems")
-    assert not main_button(page).isEnabled()
-    _type(qtbot, maximum, "4 GB")
-    qtbot.keyClick(maximum, Qt.Key.Key_Return)
-    vms = _bridge(app).cluster.vms
-    qtbot.waitUntil(lambda: vms[VmId(0)].memory.settings.maximum_bytes == 4 * GIB)
-    assert vms[VmId(0)].memory.settings == replace(before, maximum_bytes=4 * GIB)
-
-
-@pytest.mark.thorough
-def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF), dynamic_guest(1)]))
-    page = _memory(app)
-    page["dynamic"].value = False
-    assert "Enable Dynamic Memory" in page["weight"].toolTip()
-    page["dynamic"].value = True
-    page["startup"].value = 2 * GIB
+def test_release_without_dynamic_memory_sets_the_size_in_settings(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(replace(memory_record([small_vm(0, state=VmState.OFF)]), profile=PROFILES["2008 R2"]))
+    page = open_settings(app, "memory", vm_ref(0))
+    page["startup"].value = 3 * GIB
     press(qtbot, page)
-    vms = _bridge(app).cluster.vms
-    qtbot.waitUntil(lambda: vms[VmId(0)].memory.settings.startup_bytes == 2 * GIB)
-    running = _memory(app, 1)
-    assert "This can't be changed while" in running["startup"].toolTip()
-    running["minimum"].value = 800 * MIB
-    assert "can only be decreased" in label_text(running, "problems")
-    assert not main_button(running).isEnabled()
-    press(qtbot, running, "cancel")
+    qtbot.waitUntil(lambda: _bridge(app).cluster.vms[VmId(0)].memory.settings.startup_bytes == 3 * GIB)
 
 
 @pytest.mark.thorough
 def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, furnished: Furnish) -> None:
     linux = replace(dynamic_guest(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
     app = furnished(memory_record([linux]))
-    page = _memory(app)
-    qtbot.waitUntil(lambda: "integration services" in label_text(page, "verdict"))
-    press(qtbot, page, "cancel")
+    select_object(app, vm_ref(0))
+    run_command(app, "vm.memory")
+    dialog = visible_widget(app, DynamicMemoryDialog)
+    qtbot.waitUntil(lambda: "integration services" in dialog.answer.text)
+    dialog.close()
     bridge = _bridge(app)
     assert not app.window.registry.actions["vm.shut-down"].isEnabled()
     run_command(app, "vm.settings#integration")

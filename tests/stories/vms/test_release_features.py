@@ -14,14 +14,23 @@ from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.settings.vm_pages.checkpoints_page import SnapshotsPage
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.vm_settings.checkpoints_page import SnapshotsPage
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forms.lists import CheckList
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.vms.settings import SetCheckpointType
-from user_actions import cluster_of, main_button, run_command, select_object, trigger, visible_widget
+from user_actions import (
+    cluster_of,
+    main_button,
+    open_settings,
+    run_command,
+    select_object,
+    trigger,
+    visible_page,
+    visible_widget,
+)
 
 SAMPLE = "todays-business"
 
@@ -78,7 +87,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     page.window().close()
 
     run_command(app, "cluster.settings#migration")
-    page = visible_widget(app, RequestPage)
+    page = visible_page(app, "migration settings")
     page.fields[0].value = Transport.SMB
     order = page.findChild(CheckList)
     assert order is not None
@@ -92,7 +101,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
 
     select_object(app, node_ref(NodeId(0)))
     run_command(app, "node.settings#gpus")
-    page = visible_widget(app, RequestPage)
+    page = visible_page(app, "node gpus")
     assert not main_button(page).isEnabled(), "nothing has been changed"
     page.fields[0].value = 2
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
@@ -107,15 +116,12 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     assert isinstance(checkpoints, SnapshotsPage)
     checkpoints.kind.field.value = CheckpointType.PRODUCTION_ONLY
     assert [type(one) for one in checkpoints.requests()] == [SetCheckpointType] * 2
-    app.window.context.submit(checkpoints.requests())
+    app.window.context.submit(tuple(checkpoints.requests()))
     qtbot.waitUntil(lambda: cluster_of(app).vms[vm.id].checkpoints is CheckpointType.PRODUCTION_ONLY)
     settings.close_for_good()
 
-    app.window.context.refs = (vm_ref(VmId(0)), vm_ref(VmId(1)))
-    choices = BY_ID["cluster.affinity-rules"].choices
-    assert choices is not None
-    choices(app.window.context)[0].run(app.window.context)
-    page = visible_widget(app, RequestPage)
+    page = open_settings(app, "affinity", vm_ref(0), vm_ref(1))
+    page.picker.control.setCurrentText("New rule")
     page["rule type"].value = AffinityKind.DIFFERENT_NODE
     main_button(page).click()
     qtbot.waitUntil(lambda: bool(cluster_of(app).affinity.rules))

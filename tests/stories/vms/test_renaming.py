@@ -11,7 +11,14 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
-from user_actions import label_text, main_button, press, reveal, trigger, visible_page
+from user_actions import (
+    answer_text,
+    main_button,
+    press,
+    reveal,
+    trigger,
+    visible_question,
+)
 
 VM = VmId(0)
 
@@ -27,13 +34,13 @@ def test_vm_is_renamed_and_the_name_comes_back_with_an_undo(
     before, other = cluster.vms[VM].name, cluster.vms[VmId(1)].name
     reveal(app.window.panes, vm_ref(VM))
     trigger(app.window.registry.actions["vm.rename"])
-    page = visible_page(app, "vm name and notes")
+    page = visible_question(app, "rename vm")
     button = main_button(page)
     assert not button.isEnabled()
-    page["vm name"].value = other
-    qtbot.waitUntil(lambda: other in label_text(page, "problems"))
+    page.field.value = other
+    qtbot.waitUntil(lambda: other in answer_text(page))
     assert not button.isEnabled()
-    page["vm name"].value = "Mail"
+    page.field.value = "Mail"
     qtbot.waitUntil(button.isEnabled)
     press(qtbot, page)
     qtbot.waitUntil(lambda: bridge.cluster.vms[VM].name == "Mail")

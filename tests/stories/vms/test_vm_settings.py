@@ -14,12 +14,13 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import AutomaticActions, NetworkAdapter, Scheduling, StartAction, StartDevice
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NetworkId, VmId
-from hvgui.cluster.values.units import GIB
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
-from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.window import SettingsWindow, UnsavedSettings
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.vms.memory_and_processors import SetProcessors
@@ -28,6 +29,7 @@ from hvgui.requests.vms.snapshots import TakeSnapshot
 from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
 from user_actions import (
+    answer_text,
     cluster_of,
     label_text,
     main_button,
@@ -66,15 +68,17 @@ def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furni
     app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window, vms = _settings(app, 0), cluster_of(app).vms
     assert not main_button(window).isEnabled()
-    _page(window, "memory")["buffer"].value = 35
-    assert label_text(window, "buffer note").startswith("Previously 20 %.")
-    _page(window, "name")["vm tags"].value = "database, payroll"
-    assert label_text(window, "problems") == "2 changes: memory buffer, tags"
-    assert [name for name in window.kinds if window.rows.is_marked(name)] == ["memory", "name"]
-    assert vms[VM].memory.settings.buffer_percent == 20, "nothing is asked for before Save"
+    _page(window, "processor")["limit"].value = 35
+    assert label_text(window, "limit note").startswith("Previously 100 %.")
+    _page(window, "tags")["new tags"].value = "database, payroll"
+    assert label_text(window, "problems") == "2 changes: processor limit, new tags"
+    assert window.answer.brief.rating is Rating.GOOD
+    assert "Set-VMProcessor" in window.review.powershell.commands
+    assert [name for name in window.listed if window.rows.is_marked(name)] == ["processor", "tags"]
+    assert vms[VM].scheduling.limit_percent == 100, "nothing is asked for before Save"
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].tags == ("database", "payroll"))
-    assert vms[VM].memory.settings.buffer_percent == 35
+    assert vms[VM].scheduling.limit_percent == 35
     qtbot.waitUntil(lambda: not app.window.findChildren(SettingsWindow))
 
 
@@ -84,19 +88,21 @@ def test_closing_with_changes_asks_first(qtbot: QtBot, furnished: Furnish) -> No
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 300
     press(qtbot, window, "cancel")
-    question = visible_widget(app, UnsavedSettings)
-    assert question.question.text() == "Do you want to save 1 change before the window closes?"
+    question = visible_widget(app, Question)
+    assert question.sentence.text() == "Discard 1 unsaved change?"
     press(qtbot, question, "cancel")
     assert window.isVisible()
     assert window.changes == ("relative weight",)
     app.window.close()
     assert app.window.isVisible(), "closing the main window would lose them as well"
-    press(qtbot, visible_widget(app, UnsavedSettings))
+    qtbot.keyClick(visible_widget(app, Question), Qt.Key.Key_Return)
+    assert window.isVisible(), "Enter discards nothing"
+    press(qtbot, window)
     qtbot.waitUntil(lambda: cluster_of(app).vms[VM].scheduling.weight == 300)
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 400
     press(qtbot, window, "cancel")
-    press(qtbot, visible_widget(app, UnsavedSettings), "discard settings")
+    press(qtbot, visible_widget(app, Question))
     qtbot.waitUntil(lambda: not app.window.findChildren(SettingsWindow))
     assert cluster_of(app).vms[VM].scheduling.weight == 300
 
@@ -115,20 +121,20 @@ def test_refusal_names_its_page_and_keeps_the_window_open(qtbot: QtBot, furnishe
     window = _settings(app, 0)
     page = _page(window, "name")
     page["vm name"].value = "VM01"
-    assert label_text(window, "problems").startswith("Name and notes: A virtual machine named VM01 already exists")
+    assert answer_text(window).startswith("Name and notes: A virtual machine named VM01 already exists")
     assert "A virtual machine named VM01 already exists" in label_text(page, "vm name note")
     assert not main_button(window).isEnabled()
     page["vm name"].value = "Mail"
     # Another request takes the name just before Save.
     _ask(app, RenameVm(VmId(1), "Mail"))
     press(qtbot, window)
-    qtbot.waitUntil(lambda: "named Mail" in label_text(window, "problems"))
-    assert label_text(window, "problems").startswith("Name and notes:")
+    qtbot.waitUntil(lambda: "named Mail" in answer_text(window))
+    assert answer_text(window).startswith("Name and notes:")
     assert window.isVisible()
     assert page["vm name"].value == "Mail"
     _ask(app, SetNotes(VM, "Somebody else's"))
     qtbot.waitUntil(lambda: page["vm notes"].value != "")
-    assert "named Mail" in label_text(window, "problems"), "it can be read for as long as one needs"
+    assert "named Mail" in answer_text(window), "it can be read for as long as one needs"
     page["vm name"].value = "Post"
     assert label_text(window, "problems") == "1 change: name"
 
@@ -149,22 +155,11 @@ def test_fields_follow_the_cluster_unless_they_are_changed(qtbot: QtBot, furnish
 
 
 @pytest.mark.thorough
-def test_settings_of_dynamic_memory_say_why_they_are_gray(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([small_vm(0), dynamic_guest(1)]))
-    static, dynamic = (_page(_settings(app, vm), "memory") for vm in (0, 1))
-    for name in ("buffer", "weight"):
-        assert not static[name].isEnabled()
-        assert label_text(static, f"{name} note") == "Enable Dynamic Memory first."
-        assert dynamic[name].isEnabled()
-        assert "Enable" not in label_text(dynamic, f"{name} note")
-
-
-@pytest.mark.thorough
 def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([replace(dynamic_guest(0), clients=replace(small_vm(0).clients, connections=212))]))
     window, vms = _settings(app, 0), cluster_of(app).vms
-    page = _page(window, "memory")
-    assert not page["startup"].isEnabled()
+    page = _page(window, "processor")
+    assert not page["vcpus"].isEnabled()
     assert label_text(page, "fixed because") == "These settings can't be changed while the virtual machine is running."
     assert (
         label_text(page, "price of shutting down")
@@ -174,12 +169,12 @@ def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furn
     assert app.bridge is not None
     app.bridge.session.set_speed(60.0)
     app.bridge.session.play()
-    qtbot.waitUntil(page["startup"].isEnabled)
+    qtbot.waitUntil(page["vcpus"].isEnabled)
     assert vms[VM].state is VmState.OFF
-    page["startup"].value = 2 * GIB
+    page["vcpus"].value = 3
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].state is VmState.RUNNING)
-    assert vms[VM].memory.settings.startup_bytes == 2 * GIB
+    assert vms[VM].vcpus == 3
 
 
 @pytest.mark.thorough
@@ -195,7 +190,6 @@ def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnis
     assert window.changes == ()
     page["limit"].value = 70
     name = _page(window, "name")
-    assert name["vm tags"].value == ""
     name["vm notes"].value = "Moved in March"
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VmId(1)].notes == "Moved in March")
@@ -206,8 +200,9 @@ def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnis
     ]
     assert [vms[VmId(number)].tags for number in range(2)] == [("web",), ("mail",)]
     window = _settings(app, 0)
-    _page(window, "name")["vm tags"].value = "web,"
-    press(qtbot, window)
+    _page(window, "tags")["new tags"].value = "web,"
+    assert not main_button(window).isEnabled()
+    press(qtbot, window, "cancel")
     assert not window.isVisible(), "that comes to the same"
 
 
@@ -216,10 +211,10 @@ def test_single_pages_have_their_own_commands(qtbot: QtBot, furnished: Furnish) 
     app = furnished(memory_record([dynamic_guest(0)]))
     select_object(app, vm_ref(0))
     for command, name in (
-        ("vm.settings", "vm memory"),
+        ("vm.settings#memory", "vm memory"),
         ("vm.settings#processor", "vm processors"),
         ("vm.settings#failover", "vm properties"),
-        ("vm.rename", "vm name and notes"),
+        ("vm.settings#name", "vm name and notes"),
     ):
         run_command(app, command)
         assert visible_page(app, name).isVisible()
@@ -237,10 +232,10 @@ def test_disc_is_inserted_and_keeps_its_vm_on_the_node(qtbot: QtBot, furnished: 
     window, vms = _settings(app, 0), cluster_of(app).vms
     page = _page(window, "dvd")
     page["dvd image"].value = "setup"
-    assert label_text(window, "problems").startswith("DVD drive: The path of the image file isn't complete.")
+    assert answer_text(window).startswith("DVD drive: The path of the image file isn't complete.")
     page["dvd image"].value = "C:\\ISO\\setup.iso"
     assert "can't live migrate" in label_text(page, "dvd reach")
-    assert "can't migrate or fail over" in label_text(page, "advice")
+    assert "can't migrate or fail over" in answer_text(page)
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].dvd is not None)
     assert _settings(app, 0).rows.line("dvd") == "setup.iso"

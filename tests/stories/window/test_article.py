@@ -35,12 +35,12 @@ from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.tour.strip import TourStrip
 from hvgui.gui.shell.tour.topics import TOPICS
 from hvgui.gui.space.reach import NodeRoute
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.settings import recent_files
-from hvgui.gui.vm_settings.window import SettingsWindow, UnsavedSettings
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.question import Question
 from hvgui.requests.failover_rules.limits import has_no_failover_left
@@ -316,8 +316,8 @@ def _with_and_without_csv(user: Newcomer) -> None:
 
 def _enable_csv(user: Newcomer) -> None:
     _step(user, 1)
-    page = user.sees(FormPage, "enable csv")
-    page["read notice"].value = True
+    page = user.sees(Question, "enable csv")
+    page.field.value = True
     user.clicks("apply", page.window())
     _note(user, "They are enabled")
     _step(user, 2)
@@ -437,7 +437,7 @@ def test_topics_offer_what_they_need_after_a_detour_and_start_over_if_nothing_el
     user.sees(QCheckBox, "compatibility").click()
     run_command(user.app, "file.close")
     assert (user.app.bridge is not None, settings.isVisible()) == (True, True), "unsaved settings keep the lab open"
-    user.sees(UnsavedSettings).reject()
+    user.sees(Question).reject()
     user.sees(QCheckBox, "compatibility").click()
     run_command(user.app, "file.close")
     assert (user.app.bridge, tour.isVisible(), user.app.window.opening_page.isVisible()) == (None, False, True)

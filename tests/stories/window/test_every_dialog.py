@@ -16,11 +16,11 @@ from every_dialog import dialogs_of, missed_by_tab
 from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.screen_fit import ScrolledWindow
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.graph_dialog import GraphDialog
 from hvgui.gui.widgets.question import Question
 from screens import LAPTOP, assert_on_screen, use_screen
@@ -33,10 +33,8 @@ _NOT_YET = frozenset(
     {
         "PageDialog",
         "AddNodeDialog",
-        "_PagedDialog",
         "PlanWindow",
         "MaintenanceWindow",
-        "ConsoleWindow",
     }
 )
 _SHARES = 3

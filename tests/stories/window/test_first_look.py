@@ -18,8 +18,8 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import CrashNode
@@ -103,23 +103,22 @@ def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, 
     cluster = cluster_of(app)
     select_object(app, node_ref(1))
     run_command(app, "node.settings")
-    paged = visible_widget(app, PagedForm)
-    assert not main_button(paged).isEnabled()
-    paged.pages["site"]["site"].value = "West"
-    paged.rows.choose("gpus")
-    paged.pages["gpus"]["gpu count"].value = 2
-    assert [paged.rows.is_marked(key) for key in paged.forms] == [True, False, False, True, False]
-    press(qtbot, paged)
+    settings = visible_widget(app, SettingsWindow)
+    assert not main_button(settings).isEnabled()
+    settings.show_page("site")["site"].value = "West"
+    settings.show_page("gpus")["gpu count"].value = 2
+    assert [key for key in settings.listed if settings.rows.is_marked(key)] == ["gpus", "site"]
+    press(qtbot, settings)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].gpu_count == 2)
     assert cluster.nodes[NodeId(1)].site == "West"
     run_command(app, "cluster.settings")
-    paged = visible_widget(app, PagedForm)
-    assert not main_button(paged).isEnabled()
-    for key in paged.forms:
-        paged.rows.choose(key)
+    settings = visible_widget(app, SettingsWindow)
+    assert not main_button(settings).isEnabled()
+    for key in settings.listed:
+        settings.show_page(key)
         QApplication.processEvents()
-        assert cut_texts(paged) == [], key
-    paged.window().close()
+        assert cut_texts(settings) == [], key
+    settings.window().close()
     select_object(app, Ref(Kind.VOLUME, 0))
     run_command(app, "volume.settings")
     page = visible_page(app, "volume settings")
@@ -140,7 +139,7 @@ def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None
         press(qtbot, window, "automatic settings")
         page = visible_page(app, "load watch")
         page["mode"].value, page["balancer level"].value = mode, BalancerLevel.HIGH
-        requests = page.requests()
+        requests = list(page.requests())
         press(qtbot, page)
         return requests
 

@@ -23,7 +23,7 @@ def test_dialogs_about_hardware_do_not_mention_a_real_cluster(
     for ref, command in (
         (Ref(Kind.STORAGE), "lun.create"),
         (Ref(Kind.STORAGE), "csv.add"),
-        (node_ref(0), "node.change-memory"),
+        (node_ref(0), "node.settings#memory"),
         (Ref(Kind.CLUSTER), "cluster.add-node"),
         (vm_ref(0), "vm.add-disk"),
         (vm_ref(0), "vm.memory"),

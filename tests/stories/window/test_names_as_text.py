@@ -31,9 +31,9 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import Command, verdict
 from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, link_ref, node_ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
-from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from lockstep import finish_deferred_work

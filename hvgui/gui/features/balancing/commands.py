@@ -10,12 +10,11 @@ from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command, CommandPage
+from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named, opens
+from hvgui.gui.commands.opens import import_named
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.style.translate import tr
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 RAISED = (WatchedResource.PROCESSORS, WatchedResource.DISK, WatchedResource.NETWORK)
@@ -30,14 +29,6 @@ def _balance(context: CommandContext) -> None:
         import_named("features.balancing.optimize.window:open_plan")(context)
 
 
-def _not_to_overload(context: CommandContext) -> str:
-    refs = context.chosen(NODE)
-    if not context.has_lab or not refs:
-        return tr("Select a node first.")
-    node = context.cluster.nodes[refs[0].node]
-    return "" if guests_of(context.cluster, node.id) else tr("No VMs are running on {node}.", node=node.name)
-
-
 COMMANDS = (
     Command(
         "cluster.balance",
@@ -46,11 +37,6 @@ COMMANDS = (
         icon="scale",
         run=_balance,
         pages=(
-            CommandPage(
-                "automatic",
-                "Automatic balancing",
-                ("VM load balancing", "Settings of recommendations", "power optimization"),
-            ),
             CommandPage("tips", "Recommendations", ("Show recommendations", "Implement or dismiss recommendation")),
         ),
         reason=no_lab,
@@ -64,21 +50,6 @@ def guests_of(cluster: Cluster, node: NodeId) -> tuple[VirtualMachine, ...]:
     """Return the VMs that are running on a node."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     return tuple(vm for vm in vms if vm.state in _RUNS)
-
-
-NODE_COMMANDS = (
-    Command(
-        "node.overload",
-        "Increase load...",
-        NODE_MENU,
-        NODE,
-        "activity",
-        run=opens("features.balancing.overload_dialog:overload", lambda context: context.chosen(NODE)[0].node),
-        reason=_not_to_overload,
-        explanation="Increases the load of all VMs on the node, to test balancing.",
-        followed=False,
-    ),
-)
 
 
 def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:

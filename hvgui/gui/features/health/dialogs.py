@@ -12,25 +12,26 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.form_page import form_of
-from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import LONGEST_NOTE, accept
 
 
-def accept_risk(finding: HealthFinding, context: CommandContext) -> RequestPage:
-    """Return the page that accepts a finding with a note, or changes the note."""
+def accept_risk(finding: HealthFinding, context: CommandContext) -> RequestQuestion:
+    """Return the question that accepts a finding with a note, or changes the note."""
     example = tr("Why it's acceptable, who decided, and until when")
     note = text("note", tr("&Note"), finding.accepted or "", example=example, most=LONGEST_NOTE)
-    rows = (
-        Explanation(finding.title, role="strong"),
-        Explanation(finding.consequence, role=""),
-        note,
-        Explanation(tr("It stays accepted in later readings, unless it becomes more serious.")),
-    )
-    verb = tr("Save") if finding.is_accepted else tr("Accept")
-    return RequestPage(
-        context, tr("Accept this risk"), rows, lambda: (accept(finding, note.value),), name="accept risk", verb=verb
+    lasting = tr("It stays accepted in later readings, unless it becomes more serious.")
+    return RequestQuestion(
+        context,
+        finding.title,
+        lambda: (accept(finding, note.value),),
+        name="accept risk",
+        title=tr("Accept this risk"),
+        verb=tr("Save") if finding.is_accepted else tr("Accept"),
+        note=f"{finding.consequence} {lasting}",
+        field=note,
     )
 
 

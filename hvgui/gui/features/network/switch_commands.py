@@ -53,16 +53,6 @@ COMMANDS = (
         explanation="Connects network adapters of virtual machines to this switch.",
     ),
     Command(
-        "switch.settings",
-        "Settings...",
-        NETWORK_MENU,
-        SWITCH,
-        "adjustments",
-        run=opens("features.network.switch_dialogs:switch_settings", _the_switch),
-        reason=_not_one_switch,
-        explanation="Changes the switch's name, connection type and nodes.",
-    ),
-    Command(
         "switch.delete",
         "Delete...",
         NETWORK_MENU,

@@ -1,8 +1,6 @@
-"""Dialogs that create a virtual switch, change its settings, and connect VMs to it."""
+"""Dialogs that create a virtual switch and connect VMs to it."""
 
 from __future__ import annotations
-
-from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
@@ -14,18 +12,18 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, options, text
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
-from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
+from hvgui.gui.widgets.request_form import RequestForm, titled
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import HIGHEST_VLAN, SetAdapter
-from hvgui.requests.network.switches import LONGEST_SWITCH_NAME, AddSwitch, RemoveSwitch, SetSwitch
+from hvgui.requests.network.switches import LONGEST_SWITCH_NAME, AddSwitch
 
-T = TypeVar("T")
 _LIST_HEIGHT = 110
+_FORM_WIDTH, _NARROW_FORM_WIDTH = 480, 280
 _MEANINGS = {
     SwitchKind.EXTERNAL: "Connects virtual machines, the host and a physical network",
     SwitchKind.INTERNAL: "Connects virtual machines on the same node, and the node itself",
@@ -84,11 +82,7 @@ class SwitchFields:
         rows = {one.id: ListedRow((one.name,), drawing="server-2") for one in ordered}
         self.nodes = row_checks("switch nodes", tr("Nodes"), (tr("Node"),), rows, nodes)
         self.nodes.control.setMinimumHeight(_LIST_HEIGHT)
-        self.rows = (
-            *(self.name, self.kind, self.network, self.team, self.host_shares, self.host_vlan),
-            Label(tr("Nodes with this switch"), role="section"),
-            self.nodes,
-        )
+        self.rows = (self.name, self.kind, self.network, self.team, self.host_shares, self.host_vlan)
 
     @property
     def is_external(self) -> bool:
@@ -109,7 +103,7 @@ class SwitchFields:
         return self.nodes.value
 
 
-def new_switch(context: CommandContext) -> RequestPage:
+def new_switch(context: CommandContext) -> RequestForm:
     """Return the dialog for a new switch on the selected node, or on all nodes."""
     cluster, node = context.cluster, context.one_node
     taken = {one.network for one in every_switch(cluster)}
@@ -133,71 +127,16 @@ def new_switch(context: CommandContext) -> RequestPage:
             ),
         )
 
-    return RequestPage(
-        context,
-        tr("New virtual switch"),
-        fields.rows,
-        requests,
-        name="new switch",
-        verb=tr("&Create"),
-        shows_commands=True,
+    def summary() -> str:
+        words = "{switch} will be created on {count} node."
+        many = "{switch} will be created on {count} nodes."
+        return counted(len(fields.nodes.value), words, many, switch=fields.name.value)
+
+    page = FormPage(tr("New virtual switch"), "", "new switch", fields.rows)
+    picture = titled(tr("Nodes with this switch"), fields.nodes)
+    return RequestForm(
+        context, page, requests, verb=tr("&Create"), picture=picture, summary=summary, form_width=_FORM_WIDTH
     )
-
-
-def switch_settings(switch: VirtualSwitch, context: CommandContext) -> RequestPage:
-    """Return the settings dialog. Nodes are added and removed first, then the switch is changed everywhere."""
-    cluster = context.cluster
-    there = tuple(node for node in cluster.nodes if switch.is_on(node))
-    fields = SwitchFields(cluster, switch, there)
-
-    def requests() -> tuple[Request, ...]:
-        nodes = fields.chosen_nodes
-        more = tuple(node for node in nodes if node not in there)
-        less = tuple(node for node in there if node not in nodes)
-        found: list[Request] = []
-        if more:
-            found.append(_on_more_nodes(switch, more))
-        if less:
-            found.append(RemoveSwitch(switch.name, less))
-        changed = _changes(fields, switch)
-        if changed is not None:
-            found.append(changed)
-        if not found:
-            raise UnchangedError
-        return tuple(found)
-
-    return RequestPage(
-        context,
-        tr("Settings of {switch}", switch=switch.name),
-        fields.rows,
-        requests,
-        name="switch settings",
-        verb=tr("&Save"),
-        shows_commands=True,
-    )
-
-
-def _on_more_nodes(switch: VirtualSwitch, nodes: tuple[NodeId, ...]) -> AddSwitch:
-    """Return the request that creates the same switch on more nodes."""
-    return AddSwitch(switch.name, switch.kind, switch.network, nodes, switch.team, switch.host_shares, switch.host_vlan)
-
-
-def _changes(fields: SwitchFields, switch: VirtualSwitch) -> SetSwitch | None:
-    """Return the request with the changed values, or None."""
-    wanted = SetSwitch(
-        switch.name,
-        name=_other(fields.name.value, switch.name),
-        kind=_other(fields.kind.value, switch.kind),
-        network=_other(fields.network.value, switch.network) if fields.is_external else None,
-        team=_other(fields.adapters, switch.team),
-        host_shares=_other(fields.host_shares.value, switch.host_shares) if fields.is_external else None,
-        host_vlan=_other(fields.host_vlan.value, switch.host_vlan),
-    )
-    return None if wanted == SetSwitch(switch.name) else wanted
-
-
-def _other(value: T, before: T) -> T | None:
-    return None if value == before else value
 
 
 def _free_name(cluster: Cluster) -> str:
@@ -208,7 +147,7 @@ def _free_name(cluster: Cluster) -> str:
     )
 
 
-def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestPage:
+def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
     """Return the dialog with all adapters that aren't connected to this switch. Those on nodes without the switch come
     last."""
     found: dict[_Key, ListedRow] = {}
@@ -220,19 +159,21 @@ def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestPage:
     vlan = number("adapter vlan", tr("&VLAN"), 0, (0, HIGHEST_VLAN), least=tr("Untagged"), codes=("vlan",))
 
     def requests() -> tuple[SetAdapter, ...]:
+        if not rows:
+            raise ValueError(tr("all network adapters are connected to {switch}", switch=switch.name))
         if not adapters.value:
-            raise UnchangedError
+            raise ValueError(tr("select the network adapters to connect"))
         return tuple(SetAdapter(vm, adapter, switch.name, vlan.value) for vm, adapter in adapters.value)
 
-    return RequestPage(
-        context,
-        tr("Connect VMs to {switch}", switch=switch.name),
-        (adapters, vlan),
-        requests,
-        name="connect vms",
-        about="" if rows else tr("All network adapters are connected to {switch}.", switch=switch.name),
-        verb=tr("&Connect"),
-        shows_commands=True,
+    def summary() -> str:
+        words = "{count} network adapter will be connected to {switch}."
+        many = "{count} network adapters will be connected to {switch}."
+        return counted(len(adapters.value), words, many, switch=switch.name)
+
+    page = FormPage(tr("Connect VMs to {switch}", switch=switch.name), "", "connect vms", (vlan,))
+    picture = titled(tr("Network adapters"), adapters)
+    return RequestForm(
+        context, page, requests, verb=tr("&Connect"), picture=picture, summary=summary, form_width=_NARROW_FORM_WIDTH
     )
 
 

@@ -171,25 +171,6 @@ SERVICE_COMMANDS = (
 
 SERVER_COMMANDS = (
     Command(
-        "node.change-memory",
-        "Change memory...",
-        NODE_MENU,
-        NODE,
-        "cpu",
-        run=opens("features.nodes.memory_dialog:node_memory", lambda context: _nodes(context) or None),
-        explanation="Installs more or less memory in the server.",
-    ),
-    Command(
-        "node.misconfigure",
-        "Misconfiguration...",
-        NODE_MENU,
-        NODE,
-        "adjustments",
-        run=opens("features.nodes.misconfiguration_dialog:misconfigure", _nodes),
-        explanation="Simulates wrong settings of the node, such as a firewall that blocks the cluster, or fixes them.",
-        followed=False,
-    ),
-    Command(
         "node.evict",
         "Evict",
         NODE_MENU,

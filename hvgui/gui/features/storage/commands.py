@@ -7,7 +7,7 @@ from functools import partial
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.values.ids import LunId, VolumeId
-from hvgui.gui.commands.command import LUN, SAN, STORAGE_MENU, Command
+from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
 from hvgui.gui.model.labels.releases import is_of_2008
@@ -29,7 +29,6 @@ from hvgui.requests.storage.shared_volumes import (
 CLUSTER_OR_STORAGE = frozenset({Kind.CLUSTER, Kind.STORAGE})
 CONTAINER = frozenset({Kind.VOLUMES, Kind.CLUSTER, Kind.STORAGE})
 VOLUME = frozenset({Kind.VOLUME})
-NODE_OR_SAN = frozenset({Kind.NODE, Kind.SAN})
 FILE = frozenset({Kind.FILE})
 
 
@@ -90,7 +89,7 @@ def _not_to_add(context: CommandContext) -> str:
     return tr("Cluster Shared Volumes aren't enabled. Enable them first.")
 
 
-def _only_pool(context: CommandContext) -> str:
+def why_no_san(context: CommandContext) -> str:
     """Return why commands for SANs don't apply if all storage is in the pool."""
     cluster = context.cluster
     if not cluster.pool.exists or len(cluster.sans) > 1:
@@ -157,24 +156,6 @@ COMMANDS = (
         asks=True,
     ),
     Command(
-        "volume.settings",
-        "Settings...",
-        STORAGE_MENU,
-        VOLUME,
-        "adjustments",
-        run=opens("features.storage.dialogs:volume_settings", partial(_numbers, VOLUME)),
-        explanation="Sets the coordinator of the volume, redirects its access, or takes it offline.",
-    ),
-    Command(
-        "lun.settings",
-        "Settings...",
-        STORAGE_MENU,
-        LUN,
-        "adjustments",
-        run=opens("features.storage.san_dialogs:lun_settings", partial(_numbers, LUN)),
-        explanation="Sets the owner of the LUN, and the nodes that can see it.",
-    ),
-    Command(
         "lun.add-share",
         "Share for virtual machines (SMB 3)",
         STORAGE_MENU,
@@ -189,32 +170,11 @@ COMMANDS = (
         "New LUN...",
         STORAGE_MENU,
         icon="file-plus",
-        not_applicable=_only_pool,
+        not_applicable=why_no_san,
         run=opens("features.storage.dialogs:new_lun"),
         reason=_no_san,
         changes=True,
         explanation="Creates a LUN on a SAN, and presents it to all nodes.",
-    ),
-    Command(
-        "san.settings",
-        "Settings...",
-        STORAGE_MENU,
-        SAN,
-        "adjustments",
-        not_applicable=_only_pool,
-        run=opens("features.storage.san_dialogs:san_settings", partial(_numbers, SAN)),
-        explanation="Sets the latency, the network and the site of the storage system.",
-    ),
-    Command(
-        "san.paths",
-        "Storage paths...",
-        STORAGE_MENU,
-        NODE_OR_SAN,
-        "plug-off",
-        not_applicable=_only_pool,
-        run=opens("features.storage.san_dialogs:storage_paths", lambda context: context.chosen(NODE_OR_SAN)[0]),
-        reason=_no_san,
-        explanation="Disconnects nodes from a SAN, connects them again, or sets the speed of their paths.",
     ),
     Command("file.delete", "Delete this file", STORAGE_MENU, FILE, "trash", request=_file, asks=True),
 )

@@ -2,72 +2,43 @@
 
 from __future__ import annotations
 
-from PySide6.QtWidgets import QSizePolicy, QWidget
+import heapq
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import Lun, VolumeState
+from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.values.ids import SanId, VolumeId
+from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
-from hvgui.gui.commands.command import LUN
+from hvgui.gui.commands.command import LUN, SAN
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.offload_fields import file_system_field
-from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.graphs.bar_chart import ChartBar
+from hvgui.gui.graphs.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.storage import use_text
-from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.gui.widgets.forms.fields import check_box, choice, options, quantity, text
-from hvgui.gui.widgets.forms.form_page import multiple_objects_note
+from hvgui.gui.widgets.forms.fields import check_box, choice, quantity, text
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage, Requests, changes
-from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.gui.widgets.request_form import RequestForm, titled
 from hvgui.requests.core.problems import Problem, blockers
-from hvgui.requests.core.request import Request
-from hvgui.requests.storage.corrections import SetFileSystem
 from hvgui.requests.storage.shared_volumes import (
     MAX_LUN_BYTES,
     AddSharedVolume,
-    BringVolumeOnline,
     CreateLun,
     EnableSharedVolumes,
-    MoveCoordinator,
-    TakeVolumeOffline,
-    TurnOffMaintenance,
-    TurnOffRedirectedAccess,
-    TurnOnMaintenance,
-    TurnOnRedirectedAccess,
-    VolumeRequest,
     next_lun_id,
 )
 
 _NEW_LUN_BYTES = 500 * GIB
-_STATES = {
-    VolumeState.DIRECT: ("&Direct access", "Each node uses its own storage path."),
-    VolumeState.REDIRECTED: ("&Redirected access", "Nodes access the volume through the coordinator."),
-    VolumeState.MAINTENANCE: (
-        "&Exclusive access",
-        "For tools such as chkdsk, without VMs. Windows calls this maintenance mode.",
-    ),
-    VolumeState.OFFLINE: ("&Offline", "No node can access the volume."),
-}
-_BEGINS: dict[VolumeState, type[VolumeRequest]] = {
-    VolumeState.REDIRECTED: TurnOnRedirectedAccess,
-    VolumeState.MAINTENANCE: TurnOnMaintenance,
-    VolumeState.OFFLINE: TakeVolumeOffline,
-}
-_ENDS: dict[VolumeState, type[VolumeRequest]] = {
-    VolumeState.REDIRECTED: TurnOffRedirectedAccess,
-    VolumeState.MAINTENANCE: TurnOffMaintenance,
-    VolumeState.OFFLINE: BringVolumeOnline,
-}
+_MAX_BARS = 12
+_NOTE_WIDTH = 220
 
 
-def enable_shared_volumes(context: CommandContext) -> RequestPage:
+def enable_shared_volumes(context: CommandContext) -> RequestQuestion:
     """Return the dialog with the notice that must be read before the feature is enabled."""
     notice = tr(
         "Notice: On Windows Server 2008 R2, Cluster Shared Volumes are supported only for files of clustered "
@@ -86,18 +57,18 @@ def enable_shared_volumes(context: CommandContext) -> RequestPage:
         "Virtual machines on it can be migrated individually, without moving the disk.",
         cluster=context.cluster.name,
     )
-    return RequestPage(
+    return RequestQuestion(
         context,
-        tr("Enable Cluster Shared Volumes"),
-        (Explanation(notice, role=""), is_read),
+        tr("Enable Cluster Shared Volumes?"),
         requests,
         name="enable csv",
         verb=tr("Enable"),
-        about=about,
+        note=f"{about}\n\n{notice}",
+        field=is_read,
     )
 
 
-def add_storage(context: CommandContext) -> RequestPage:
+def add_storage(context: CommandContext) -> RequestForm:
     """Return the dialog that lists the cluster's LUNs. Those that can't be added come last, with the reason.
 
     Without available storage, it creates a LUN too.
@@ -124,46 +95,30 @@ def add_storage(context: CommandContext) -> RequestPage:
             raise ValueError(tr("select at least one disk"))
         return tuple(AddSharedVolume(lun) for lun in luns.value)
 
-    def show_verdict() -> None:
+    def summary() -> str:
         size = format_bytes(sum(cluster.luns[lun].size_bytes for lun in luns.value))
         one = "All nodes will access the disk of {size} as a folder below C:\\ClusterStorage."
         many = "All nodes will access the {count} disks with {size} as folders below C:\\ClusterStorage."
-        if luns.value:
-            verdict.show_message(counted(len(luns.value), one, many, size=size), "accent" if page.why_not() else "good")
-        else:
-            words = "Select the disks that become Cluster Shared Volumes." if possible else "No disk can be added now."
-            verdict.show_message(tr(words), "accent")
+        return counted(len(luns.value), one, many, size=size)
 
-    verdict = MessageBanner(context.parent, "object band", "verdict")
-    verdict.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
-    page = RequestPage(
-        context, tr("Add storage"), (verdict, luns), requests, name="add storage", verb=tr("Add storage")
+    about = tr("Select the disks that become Cluster Shared Volumes. All nodes can then store VMs on them.")
+    page = FormPage(tr("Add storage"), "", "add storage", (Explanation(about, role=""),))
+    picture = titled(tr("Disks of the cluster"), luns)
+    return RequestForm(
+        context, page, requests, verb=tr("Add storage"), picture=picture, summary=summary, form_width=_NOTE_WIDTH
     )
-    page.changed.connect(show_verdict)
-    show_verdict()
-    return page
 
 
-def _add_storage_on_new_lun(context: CommandContext) -> RequestPage:
+def _add_storage_on_new_lun(context: CommandContext) -> RequestForm:
     # As large as the largest volume, so that it can relieve any of them.
     size_bytes = max((volume.size_bytes for volume in context.cluster.volumes.values()), default=_NEW_LUN_BYTES)
-    fields, creation = _lun_fields(context, size_bytes)
-    about = tr(
+    outcome = tr(
         "There is no available storage, so a new LUN is created. All nodes will access it as a folder below "
         "C:\\ClusterStorage."
     )
-    about = _with_san_advice(about, context.cluster)
-    title = tr("Add storage")
-    return _NewStoragePage(context, title, fields, creation, name="add storage", verb=title, about=about)
-
-
-class _NewStoragePage(RequestPage):
-    """Only checks the creation of the LUN, because the request that adds it can't be checked before it exists."""
-
-    def pressed(self) -> bool:
-        addition = AddSharedVolume(next_lun_id(self.context.cluster))
-        self.context.submit((*self.requests(), addition), starts_clock=True)
-        return True
+    form = _lun_form(context, tr("Add storage"), size_bytes, outcome, name="add storage", verb=tr("Add storage"))
+    form.review.follow_up = lambda: (AddSharedVolume(next_lun_id(context.cluster)),)
+    return form
 
 
 def _row(lun: Lun, problems: tuple[Problem, ...]) -> ListedRow:
@@ -174,57 +129,10 @@ def _row(lun: Lun, problems: tuple[Problem, ...]) -> ListedRow:
     return ListedRow(texts, str(hindered[0]) if hindered else "", "device-sd-card")
 
 
-def volume_settings(volumes: tuple[VolumeId, ...], context: CommandContext) -> RequestPage:
-    """Return the dialog for one or more volumes."""
-    cluster, first = context.cluster, context.cluster.volumes[volumes[0]]
-    records = [cluster.volumes[volume] for volume in volumes]
-    states = [Choice(state, tr(title), tr(about)) for state, (title, about) in _STATES.items()]
-    state = options("volume state", tr("Access"), first.state, states)
-    nodes = {node.id: node.name for node in cluster.nodes.values()}
-    coordinator = choice("coordinator", tr("&Coordinator"), first.coordinator, nodes)
-    file_system = file_system_field(cluster, first)
-
-    def formatted() -> list[Request]:
-        chosen = file_system.value
-        if not file_system.is_edited or chosen is None:
-            return []
-        return [SetFileSystem(volume.id, chosen) for volume in records if volume.file_system is not chosen]
-
-    def requests() -> tuple[Request, ...]:
-        moved = [one for one in records if coordinator.or_own(one.coordinator) != one.coordinator]
-        changed = [one for one in records if state.or_own(one.state) is not one.state]
-        if moved and changed:
-            # Each is checked against the volume as it is now, and the first would take a while.
-            raise ValueError(tr("change either the access or the coordinator, and then open Settings again"))
-        if moved:
-            return (*formatted(), *(MoveCoordinator(one.id, coordinator.value) for one in moved))
-        accesses = [(_BEGINS.get(state.value) or _ENDS[one.state])(volume=one.id) for one in changed]
-        return changes((*formatted(), *accesses))
-
-    title = tr("Settings for {name}", name=first_names([one.name for one in records]))
-    rows: tuple[QWidget, ...] = (coordinator, file_system, state, *multiple_objects_note(volumes))
-    return RequestPage(context, title, rows, requests, name="volume settings", verb=tr("Save"), shows_commands=True)
-
-
-def new_lun(context: CommandContext) -> RequestPage:
+def new_lun(context: CommandContext) -> RequestForm:
     """Return the dialog for the selected storage system. The LUN is presented to all nodes as available storage."""
-    fields, creation = _lun_fields(context, _NEW_LUN_BYTES)
-    return RequestPage(
-        context,
-        tr("New LUN"),
-        fields,
-        creation,
-        name="new lun",
-        verb=tr("Create"),
-        about=_with_san_advice(tr("The new LUN is presented to all nodes as available storage."), context.cluster),
-    )
-
-
-def _with_san_advice(about: str, cluster: Cluster) -> str:
-    """A made-up lab has no real SAN to give advice on."""
-    if not is_imported(cluster):
-        return about
-    return f"{about} {tr('On the real cluster, create the LUN with the management tools of the SAN.')}"
+    outcome = tr("The new LUN is presented to all nodes as available storage.")
+    return _lun_form(context, tr("New LUN"), _NEW_LUN_BYTES, outcome, name="new lun", verb=tr("Create"))
 
 
 def _sans(cluster: Cluster) -> dict[SanId, str]:
@@ -233,14 +141,31 @@ def _sans(cluster: Cluster) -> dict[SanId, str]:
     return {san.id: san.name for san in sans if not cluster.pool.is_san(san.id)}
 
 
-def _lun_fields(context: CommandContext, size_bytes: int) -> tuple[tuple[QWidget, ...], Requests]:
-    """Return the fields for a new LUN, and the function that makes its request."""
-    sans = _sans(context.cluster)
-    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(sans)))
-    san = choice("lun san", tr("Storage system"), selected, sans)
-    name = text("lun name", tr("Name"), _free_name(context.cluster))
-    capacity = quantity("lun size", tr("Capacity"), min(size_bytes, MAX_LUN_BYTES), SIZE)
-    return (name, san, capacity), lambda: (CreateLun(san.value, name.value, int(capacity.value)),)
+def _lun_form(
+    context: CommandContext, title: str, size_bytes: int, outcome: str, *, name: str, verb: str
+) -> RequestForm:
+    cluster = context.cluster
+    sans = _sans(cluster)
+    selected = next((SanId(ref.number) for ref in context.chosen(SAN)), next(iter(sans)))
+    san = choice("lun san", tr("&Storage system"), selected, sans)
+    lun_name = text("lun name", tr("&Name"), _free_name(cluster), codes=("name", "name-taken"))
+    capacity = quantity("lun size", tr("&Capacity"), min(size_bytes, MAX_LUN_BYTES), SIZE)
+    page = FormPage(title, "", name, (lun_name, san, capacity))
+    # A made-up lab has no real SAN to give advice on.
+    if is_imported(cluster):
+        page.add_rows((Explanation(tr("On the real cluster, create the LUN with the management tools of the SAN.")),))
+
+    def requests() -> tuple[CreateLun]:
+        return (CreateLun(san.value, lun_name.value, int(capacity.value)),)
+
+    def bars() -> list[ChartBar]:
+        luns = [lun for lun in cluster.luns.values() if lun.san == san.value]
+        largest = heapq.nlargest(_MAX_BARS, luns, key=lambda lun: lun.size_bytes)
+        new = form_bar(lun_name.value, capacity.value, format_bytes(capacity.value), is_chosen=True)
+        return [new, *(form_bar(lun.name, lun.size_bytes, format_bytes(lun.size_bytes)) for lun in largest)]
+
+    picture = bars_beside(page, tr("LUNs of this storage system"), bars)
+    return RequestForm(context, page, requests, verb=verb, picture=picture, summary=lambda: outcome)
 
 
 def _free_name(cluster: Cluster) -> str:

@@ -1,1 +1,1 @@
-"""Virtual machines: power, console, memory, processors, checkpoints, import and export, folders and tags."""
+"""Virtual machines: power, memory, processors, checkpoints, import and export, folders and tags."""

@@ -1,23 +1,20 @@
-"""Commands for VMs: power, console, rename, delete, Dynamic Memory, and the features of later releases."""
+"""Commands for VMs: power, Connect, rename, delete, Dynamic Memory, and the features of later releases."""
 
 from __future__ import annotations
 
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vm_settings import DeviceKind, first_level_of
-from hvgui.gui.commands.command import VM, VM_MENU, Command, MenuEntry
+from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vms
+from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vm, the_vms
 from hvgui.gui.commands.real_steps import with_real_step
-from hvgui.gui.commands.request_commands import entry
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.quick_migration import start_request
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices
 from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
     PauseVm,
@@ -101,16 +98,6 @@ COMMANDS = (
         asks=True,
     ),
     Command("vm.reset", "Reset", VM_MENU, VM, "rotate", request=partial(_life, ResetVm), asks=True),
-    Command(
-        "vm.load",
-        "Change load...",
-        VM_MENU,
-        VM,
-        "activity",
-        run=opens("features.vms.load_dialog:vm_load", the_vms),
-        explanation="Changes the simulated processor, memory, disk and network load of the guest.",
-        followed=False,
-    ),
 )
 
 
@@ -121,7 +108,7 @@ NAME_COMMANDS = (
         VM_MENU,
         VM,
         "tag",
-        run=lambda context: context.window.run_command("vm.settings", "name"),
+        run=opens("features.vms.rename_question:rename_vm", the_vm),
         reason=_one_vm,
         explanation="Renames the virtual machine and its role in the cluster.",
     ),
@@ -153,38 +140,12 @@ DELETE_COMMANDS = (
 """After the commands for its name."""
 
 
-def _gpus(context: CommandContext, kind: DeviceKind) -> list[AssignDevice]:
-    """Return the requests that give each VM the kind of GPU that its node has."""
-    cluster = context.cluster
-    names = {vm: cluster.nodes[cluster.vms[vm].owner].gpu_name or "GPU" for vm in context.vms()}
-    return [AssignDevice(vm, name, kind) for vm, name in names.items()]
-
-
-def _devices(context: CommandContext) -> tuple[MenuEntry, ...]:
-    vms = context.vms()
-    return (
-        entry(context, tr("Assign a GPU"), _gpus(context, DeviceKind.ASSIGNED)),
-        entry(context, tr("Add a GPU partition"), _gpus(context, DeviceKind.PARTITION)),
-        entry(context, tr("Remove all"), [ReleaseDevices(vm) for vm in vms]),
-    )
-
-
 def _update(cluster: Cluster, ref: Ref) -> Request:
     del cluster
     return UpdateVmVersion(vm=ref.vm)
 
 
 RELEASE_COMMANDS = (
-    Command(
-        "vm.devices",
-        "Host devices",
-        VM_MENU,
-        VM,
-        "cpu",
-        choices=_devices,
-        needs=lambda release: release.functional_level >= first_level_of(DeviceKind.ASSIGNED, is_clustered=False),
-        explanation="A virtual machine with a whole GPU can't live-migrate: drains restart it on another node.",
-    ),
     Command(
         "vm.update-version",
         "Update configuration version",
@@ -199,39 +160,29 @@ RELEASE_COMMANDS = (
 )
 
 
-def _not_one(context: CommandContext) -> str:
-    return tr("Select one virtual machine.") if len(context.vms()) > 1 else ""
-
-
 def _why_no_connection(context: CommandContext) -> str:
     from hvgui.gui.features.vms.vmconnect import why_no_connection  # noqa: PLC0415  a lab never needs it
 
     return why_no_connection(context)
 
 
-_CONNECT_TO_REAL_VM = Command(
-    "vm.connect",
-    "Connect...",
-    VM_MENU,
-    VM,
-    "device-desktop",
-    run=calls("features.vms.vmconnect:start_vmconnect"),
-    reason=_why_no_connection,
-    changes=False,
-    explanation="Opens the virtual machine's screen in Windows' Virtual Machine Connection.",
-)
+def _why_not_in_a_lab(context: CommandContext) -> str:
+    if context.is_following:
+        return ""
+    return tr("Only the virtual machines of a real cluster have a screen. Connect to a cluster first.")
 
-CONSOLE_COMMANDS = (
+
+CONNECT_COMMANDS = (
     Command(
         "vm.connect",
         "Connect...",
         VM_MENU,
         VM,
         "device-desktop",
-        run=calls("features.vms.console:open_console"),
-        reason=_not_one,
+        run=calls("features.vms.vmconnect:start_vmconnect"),
+        reason=_why_no_connection,
+        not_applicable=_why_not_in_a_lab,
         changes=False,
-        explanation="Opens the console with the virtual machine's screen and the video that a client plays from it.",
-        followed=_CONNECT_TO_REAL_VM,
+        explanation="Opens the virtual machine's screen in Windows' Virtual Machine Connection.",
     ),
 )

@@ -6,7 +6,7 @@ from functools import partial
 
 from hvgui.gui.commands.command import VIEW_MENU, VM, VM_MENU, Command, MenuEntry
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens, the_vms
+from hvgui.gui.commands.opens import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
@@ -49,15 +49,6 @@ def _put(context: CommandContext, number: int) -> None:
 
 
 VM_COMMANDS = (
-    Command(
-        "vm.tags",
-        "Tags...",
-        VM_MENU,
-        VM,
-        "tag",
-        run=opens("features.vms.folder_dialogs:vm_tags", the_vms),
-        explanation="Changes the tags that you can use to find the virtual machines.",
-    ),
     Command(
         "vm.folder",
         "Move to folder",

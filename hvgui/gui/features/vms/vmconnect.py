@@ -36,7 +36,7 @@ def why_no_connection(context: CommandContext) -> str:
     if bridge is None or bridge.following is None or bridge.following.is_replay:
         return tr("A recording has no consoles. Connect to the cluster first.")
     if bridge.following.is_practice:
-        return tr("The practice cluster has no consoles. Select Rehearse from here to see a simulated one.")
+        return tr("The practice cluster has no consoles. Connect to a real cluster first.")
     if not bridge.takes_changes:
         return tr("The cluster is read only, and a console can turn its VM off. Select Allow changes first.")
     if len(context.vms()) > 1:

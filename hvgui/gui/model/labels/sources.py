@@ -24,6 +24,8 @@ from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, san_ref, vm_r
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
 
+ONLY_THE_LAB = "This corrects the lab, and isn't a step for the real cluster."
+
 _MEANINGS = {
     Source.READ: "Read from the cluster",
     Source.MEASURED: "Measured",

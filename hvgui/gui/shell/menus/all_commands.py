@@ -14,19 +14,18 @@ from hvgui.gui.features.health import commands as health_commands
 from hvgui.gui.features.history import task_commands, undo_commands
 from hvgui.gui.features.history.incidents import commands as incident_commands
 from hvgui.gui.features.migration import commands as migrate_commands
-from hvgui.gui.features.network import commands as network_commands
 from hvgui.gui.features.network import switch_commands
 from hvgui.gui.features.nodes import commands as add_node_commands
 from hvgui.gui.features.storage import commands as storage_commands
 from hvgui.gui.features.storage import vhd_commands
 from hvgui.gui.features.storage.disks import commands as disk_commands
 from hvgui.gui.features.storage.pool import commands as pool_commands
-from hvgui.gui.features.vms import commands as console_commands
+from hvgui.gui.features.vms import commands as vm_commands
 from hvgui.gui.features.vms import folder_commands
 from hvgui.gui.features.vms.checkpoints import commands as snapshot_commands
 from hvgui.gui.features.vms.import_export import commands as machine_commands
+from hvgui.gui.settings import commands as settings_commands
 from hvgui.gui.shell.menus import paged_commands, time_commands, window_commands
-from hvgui.gui.vm_settings import commands as settings_commands
 
 COMMANDS: tuple[Command, ...] = (
     *window_commands.FILE_COMMANDS,
@@ -36,30 +35,28 @@ COMMANDS: tuple[Command, ...] = (
     *window_commands.QUIT_COMMANDS,
     *undo_commands.UNDO_COMMANDS,
     *window_commands.EDIT_COMMANDS,
-    *console_commands.CONSOLE_COMMANDS,
+    *vm_commands.CONNECT_COMMANDS,
     *migrate_commands.COMMANDS,
-    *console_commands.COMMANDS,
+    *vm_commands.COMMANDS,
     *snapshot_commands.COMMANDS,
     *machine_commands.EXPORT_COMMANDS,
     *settings_commands.COMMANDS,
     *disk_commands.COMMANDS,
-    *console_commands.DYNAMIC_MEMORY_COMMANDS,
+    *vm_commands.DYNAMIC_MEMORY_COMMANDS,
     *migrate_commands.STORAGE_COMMANDS,
     *disk_commands.DISK_COMMANDS,
     *machine_commands.COMMANDS,
-    *console_commands.NAME_COMMANDS,
+    *vm_commands.NAME_COMMANDS,
     *folder_commands.VM_COMMANDS,
-    *console_commands.RELEASE_COMMANDS,
-    *console_commands.DELETE_COMMANDS,
+    *vm_commands.RELEASE_COMMANDS,
+    *vm_commands.DELETE_COMMANDS,
     *capacity_commands.VM_COMMANDS,
-    *resiliency_commands.VM_COMMANDS,
     *failover_commands.COMMANDS,
     *health_commands.COMMANDS,
     *capacity_commands.COMMANDS,
     *runbook_commands.REPORT_COMMANDS,
     *incident_commands.COMMANDS,
     *paged_commands.COMMANDS,
-    *failover_commands.CLUSTER_COMMANDS,
     *add_node_commands.ADD_NODE_COMMANDS,
     *add_node_commands.MAINTENANCE_COMMANDS,
     *failure_commands.COMMANDS,
@@ -69,8 +66,6 @@ COMMANDS: tuple[Command, ...] = (
     *quorum_commands.NODE_COMMANDS,
     *resiliency_commands.NODE_COMMANDS,
     *add_node_commands.SERVER_COMMANDS,
-    *tip_commands.NODE_COMMANDS,
-    *network_commands.COMMANDS,
     *storage_commands.COMMANDS,
     *pool_commands.COMMANDS,
     *switch_commands.COMMANDS,

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from hvgui.gui.features.nodes.commands import MISCONFIGURATIONS
-
 KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.live-migrate-ask": (
         *("migrate", "move", "move VM", "vMotion", "live migration", "ARP", "pre-copy", "dirty pages", "blackout"),
@@ -22,7 +20,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
-    "vm.connect": ("console", "video", "vmconnect"),
+    "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),
     "vm.reset": ("reboot", "restart"),
     "failure.simulate": ("outage",),
@@ -34,7 +32,6 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "node.drain": ("maintenance mode", "evacuate"),
     "node.resume": ("cancel drain", "stop drain"),
     "pool.new-volume": ("Storage Spaces Direct", "S2D", "vSAN", "resiliency"),
-    "pool.settings": ("repair speed", "resync"),
     "cluster.balance": ("load balancing", "DRS", "PRO tips", "Optimize Cluster", "rebalance"),
     "cluster.maintenance": (
         *("rolling maintenance", "rolling upgrade", "upgrade nodes", "patch", "patching", "Windows Update"),
@@ -62,18 +59,8 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
         *("Cancel migration", "Cancel storage migration", "Cancel snapshot or merge", "Cancel new disks"),
         *("Cancel disk expansion", "Cancel import or copy"),
     ),
-    "cluster.affinity-rules": ("keep together", "keep apart"),
-    "cluster.start-order": ("Start order after failures",),
-    "network.settings": ("Role", "Set speed of all links", "Set latency", "Set address", "bandwidth"),
-    "volume.settings": (
-        *("Turn on redirected access", "Turn off redirected access", "exclusive access", "End maintenance mode"),
-        *("Take this resource offline", "Bring this resource online", "Move coordinator"),
-    ),
     "volume.move-off": ("full volume", "free space", "empty volume"),
     "csv.add": ("Add to Cluster Shared Volumes",),
-    "lun.settings": ("Present to", "LUN masking", "Move this disk to another node"),
-    "san.settings": ("Set latency", "Connect over", "iSCSI", "Turn off persistent reservations", "Site and rack"),
-    "san.paths": ("Storage path speed",),
     "folder.change": ("Rename or move folder", "Change saved search"),
     "folder.delete": ("Delete folder", "Delete saved search"),
     "disk-file.edit": ("Inspect disk", "Edit disk", "compact", "convert"),
@@ -81,6 +68,5 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "time.slower": ("Speed",),
     "node.storage-maintenance-on": ("Storage maintenance mode",),
     "node.storage-maintenance-off": ("End storage maintenance mode",),
-    "node.misconfigure": tuple(MISCONFIGURATIONS.values()),
 }
 """Synonyms by command ID."""

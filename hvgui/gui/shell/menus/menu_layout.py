@@ -50,7 +50,6 @@ def _manage(*entries: str) -> Submenu:
 
 _FAILURE = ("failure.simulate", "failure.restore")
 _NEW_VMS = ("new-vm.create", "file.import-vm")
-_RULES = ("cluster.affinity-rules", "cluster.start-order")
 _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
 
 _VM: Layout = (
@@ -69,20 +68,16 @@ _VM: Layout = (
         *("vm.move-storage", "vm.expand-disk", "vm.disk-management", LINE),
         *("vm.revert", "vm.merge-snapshots", LINE, "vm.export"),
     ),
-    _simulate("vm.load", "vm.more-like", "cluster.compare"),
+    _simulate("vm.more-like", "cluster.compare"),
     _manage(
-        *("vm.rename", "vm.tags", "vm.folder", LINE),
-        *(*_RULES, "vm.resiliency", "vm.make-highly-available", LINE),
-        *("vm.devices", "vm.update-version", "vm.generalise", "vm.template", LINE, "vm.delete"),
+        *("vm.rename", "vm.folder", LINE),
+        *("vm.make-highly-available", "vm.update-version", "vm.generalise", "vm.template", LINE, "vm.delete"),
     ),
     *(LINE, "vm.settings"),
 )
 _NODE: Layout = (
-    *("node.drain", "node.fail-back", "cluster.what-if", LINE, *_NEW_VMS, "node.change-memory", LINE),
-    _simulate(
-        *(*_FAILURE, "san.paths", LINE),
-        *("node.misconfigure", "node.overload", LINE, "cluster.compare"),
-    ),
+    *("node.drain", "node.fail-back", "cluster.what-if", LINE, *_NEW_VMS, LINE),
+    _simulate(*_FAILURE, LINE, "cluster.compare"),
     _submenu(
         "Cluster service",
         "server-2",
@@ -107,14 +102,14 @@ _CLUSTER: Layout = (
         "cluster.incident-report",
     ),
     _manage(
-        *("new-vm.from-template", *_NEW_STORAGE, "switch.new", LINE, *_RULES, LINE),
+        *("new-vm.from-template", *_NEW_STORAGE, "switch.new", LINE),
         *("cluster.functional-level", "cluster.start", "cluster.shut-down"),
     ),
     *(LINE, "cluster.settings"),
 )
 _PLACE = (*_FAILURE, "cluster.what-if")
 _LUN = ("csv.add", "lun.add-share", "volume.extend", LINE, *_FAILURE, LINE, "lun.settings")
-_SAN = (*_FAILURE, "san.paths", LINE, "san.settings")
+_SAN = (*_FAILURE, LINE, "san.settings")
 _DRIVE = (*_FAILURE, "drive.replace")
 _SWITCH = ("switch.new", "switch.connect", "switch.delete", "switch.settings")
 _FOLDERS = ("folder.new", "search.save", LINE, "folder.change", "folder.delete")

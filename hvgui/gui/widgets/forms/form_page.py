@@ -56,11 +56,15 @@ class FormPage(Page):
         """Add rows at the end."""
         for row in rows:
             add_row(self.form, row)
-            for field in _of_kind(row, Field):
-                self.fields += (field,)
-                field.changed.connect(self._take_change)
-            self._words += _of_kind(row, Explanation)
+            self.watch(row)
         self.refresh()
+
+    def watch(self, part: QWidget) -> None:
+        """Treat the fields and explanations in a widget as the page's own, wherever it stands."""
+        for field in _of_kind(part, Field):
+            self.fields += (field,)
+            field.changed.connect(self._take_change)
+        self._words += _of_kind(part, Explanation)
 
     def replace_rows(self, rows: Sequence[QWidget]) -> None:
         """Replace all rows."""

@@ -114,7 +114,7 @@ def row_choice(
             tree.clearSelection()
 
     show(value)
-    return Field(name, "", tree, (read, show), (tree.currentItemChanged,))
+    return Field(name, "", tree, (read, show), (tree.currentItemChanged,), spoken=spoken)
 
 
 def row_checks(
@@ -135,7 +135,7 @@ def row_checks(
     show(value)
     if items:
         tree.setCurrentItem(next(iter(items.values())))
-    field = Field(name, "", tree, (read, show), (tree.itemChanged,))
+    field = Field(name, "", tree, (read, show), (tree.itemChanged,), spoken=spoken)
     if len(items) >= _FILTERED_FROM:
         field.put_above(RowFilter(tree, spoken))
     return field

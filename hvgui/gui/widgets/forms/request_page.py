@@ -8,8 +8,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.labels import label
-from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import Refresh
@@ -195,13 +193,3 @@ class RequestPage(FormPage):
         self._checking.stop()
         if self.forecast is not None:
             self.forecast.drop()
-
-
-def why_fixed(context: CommandContext, vm: VmId) -> str:
-    """Return why a VM's hardware can't be changed now, or an empty string if it can."""
-    record = context.cluster.vms[vm]
-    if record.state in (VmState.OFF, VmState.CRITICAL):
-        return ""
-    return tr(
-        "This can't be changed while {vm} is {state}. Shut it down first.", vm=record.name, state=label(record.state)
-    )

@@ -31,7 +31,6 @@ from hvgui.cluster.results.metrics import BalancingMetrics, MigrationProgress
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.features.balancing.node_loads import LoadBars, heading_text, load_rows
 from hvgui.gui.features.balancing.properties import power_rows
-from hvgui.gui.features.balancing.settings_dialog import settings_forecast
 from hvgui.gui.features.balancing.tip_card import CardContents, TipCard, card_contents
 from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.balancing.tips_tab import TipsTab
@@ -47,6 +46,7 @@ from hvgui.gui.model.labels.balancing import (
     span_text,
 )
 from hvgui.gui.model.objects import Ref, node_ref
+from hvgui.gui.settings.cluster_pages.balancing_page import settings_forecast
 from hvgui.gui.style.theme import Theme
 from small_cluster import small_record, small_vm
 from stand_in import StandInSession

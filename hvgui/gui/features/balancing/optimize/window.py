@@ -35,7 +35,6 @@ from hvgui.gui.features.balancing.optimize.plan_run import (
     run_of,
 )
 from hvgui.gui.features.balancing.optimize.plan_sheet import PlanSheet
-from hvgui.gui.features.balancing.settings_dialog import load_balancing_settings
 from hvgui.gui.model.labels.balancing import automatic_text
 from hvgui.gui.model.objects import Ref, exists
 from hvgui.gui.model.terms import clock_text
@@ -172,7 +171,7 @@ class PlanWindow(SecondaryWindow):
 
     def open_settings(self) -> None:
         """Open the settings of automatic balancing."""
-        load_balancing_settings(self._context).open(self)
+        self._context.window.run_command("cluster.settings", "balancing")
 
     # Planning
 

@@ -19,6 +19,8 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection, partition_status
+from hvgui.gui.graphs.bar_chart import ChartBar
+from hvgui.gui.graphs.form_bars import bars_beside, form_bar
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.style.translate import counted, tr
@@ -28,13 +30,14 @@ from hvgui.gui.widgets.controls import (
     push_button,
     vbox,
 )
-from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, text
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.gui.widgets.question import confirmation
+from hvgui.gui.widgets.question import RequestQuestion, confirmation
+from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.gui.widgets.vm_watch import VmWatch
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
@@ -166,13 +169,13 @@ class DiskManagement(FormDialog):
             menu.addAction(tr("Select a disk first")).setEnabled(False)
             return menu
         slot, vm = disk.disk.slot, self.vm
-        pages = GuestPages(vm, disk, self._context)
+        pages = GuestPages(vm, disk, self._context.over(self))
         if chosen.part is not None and chosen.part > 0:
             self._add_partition_actions(menu, pages, chosen.part)
         else:
-            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open(self))
+            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open())
             request = CreatePartition(vm, slot)
-            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open(self))
+            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open())
         menu.addSeparator()
         online = not disk.contents.online
         switch = SetDiskOnline(vm, slot, online=online)
@@ -182,14 +185,14 @@ class DiskManagement(FormDialog):
     def _add_partition_actions(self, menu: QMenu, pages: GuestPages, number: int) -> None:
         disk, vm = pages.disk, self.vm
         slot = disk.disk.slot
-        self._add(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open(self))
+        self._add(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open())
         # Any other letter will do to check whether the volume can get one at all.
         probe = ChangeDriveLetter(vm, slot, number, "", "?" if not disk.contents.partitions[number - 1].letter else "")
         hindered = [one for one in blockers(probe.check(self._context.cluster)) if one.code not in _OF_THE_PROBE]
         action = menu.addAction(tr("Change drive letter and paths..."))
         action.setEnabled(not hindered)
         action.setToolTip(str(hindered[0]) if hindered else "")
-        action.triggered.connect(lambda: pages.change_letter(number).open(self))
+        action.triggered.connect(lambda: pages.change_letter(number).open())
         delete = DeletePartition(vm, slot, number)
         self._add(menu, tr("Delete volume..."), delete, partial(self._confirm, tr("Delete volume"), delete))
 
@@ -254,7 +257,7 @@ class GuestPages:
     disk: GuestDisk
     context: CommandContext
 
-    def initialise(self) -> RequestPage:
+    def initialise(self) -> RequestQuestion:
         """Return the page that asks for the partition style."""
         titles = (
             Choice(PartitionStyle.MBR, tr("&MBR (master boot record), up to 2 TB and 4 partitions")),
@@ -263,14 +266,18 @@ class GuestPages:
         is_large = self.disk.disk.size_bytes > MAX_MBR_BYTES
         style = options("partition style", "", PartitionStyle.GPT if is_large else PartitionStyle.MBR, titles)
         about = tr("Disk {number} must be initialized before it can be used.", number=self.disk.number)
-        return self._page(
-            "initialise disk",
-            (tr("Initialize disk"), tr("Initialize"), about),
-            (style,),
-            lambda: InitialiseDisk(self.vm, self.disk.disk.slot, style.value),
+        return RequestQuestion(
+            self.context,
+            tr("Initialize disk {number}?", number=self.disk.number),
+            lambda: (InitialiseDisk(self.vm, self.disk.disk.slot, style.value),),
+            name="initialise disk",
+            verb=tr("Initialize"),
+            note=about,
+            field=style,
+            vms=(self.vm,),
         )
 
-    def new_volume(self) -> RequestPage:
+    def new_volume(self) -> RequestForm:
         """Return the page that creates a simple volume, with the questions of Windows' wizard."""
         record = self._record
         left = format_bytes(self.disk.contents.unallocated_bytes(self.disk.disk.size_bytes))
@@ -292,10 +299,10 @@ class GuestPages:
             ),
         )
 
-    def format(self, number: int) -> RequestPage:
+    def format(self, number: int) -> RequestForm:
         """Return the page that reformats a volume."""
         part = self._part(number)
-        name = part.label or (f"{part.letter}:" if part.letter else tr("volume {number}", number=number))
+        name = self._name(number)
         label = text("format label", tr("Label"), part.label or tr("New Volume"))
         systems = {one: one for one in FILE_SYSTEMS}
         system = choice("format file system", tr("File system"), FILE_SYSTEMS[0], systems)
@@ -304,9 +311,10 @@ class GuestPages:
             (tr("Format"), tr("Format"), tr("Formatting deletes all data on {name}.", name=name)),
             (label, system),
             lambda: FormatPartition(self.vm, self.disk.disk.slot, number, label.value, system.value),
+            number,
         )
 
-    def change_letter(self, number: int) -> RequestPage:
+    def change_letter(self, number: int) -> RequestForm:
         """Return the page that changes or removes a drive letter or mount folder."""
         part = self._part(number)
         access = AccessFields(self._record, part.letter, part.mount_path)
@@ -316,6 +324,7 @@ class GuestPages:
             (tr("Change drive letter and paths"), tr("Change"), about),
             access.rows,
             lambda: ChangeDriveLetter(self.vm, self.disk.disk.slot, number, *access.value),
+            number,
         )
 
     @property
@@ -326,13 +335,42 @@ class GuestPages:
         return self.disk.contents.partitions[number - 1]
 
     def _page(
-        self, name: str, said: tuple[str, str, str], rows: Sequence[QWidget], request: Callable[[], Request]
-    ) -> RequestPage:
-        """Build a page. `said`: the title, the main button's text, and the subject."""
-        title, verb, about = said
-        return RequestPage(
-            self.context, title, rows, lambda: (request(),), name=name, verb=verb, about=about, vms=(self.vm,)
+        self,
+        name: str,
+        texts: tuple[str, str, str],
+        rows: Sequence[QWidget],
+        request: Callable[[], Request],
+        number: int = 0,
+    ) -> RequestForm:
+        """Build a page. `texts`: the title, the main button's text, and the answer. `number`: the volume."""
+        title, verb, about = texts
+        page = FormPage(title, "", name, rows)
+        picture = bars_beside(page, tr("Disk {number}", number=self.disk.number), partial(self._bars, number))
+        form = RequestForm(
+            self.context, page, lambda: (request(),), verb=verb, picture=picture, summary=lambda: about, size=SMALL_SIZE
         )
+        VmWatch(form, self.context, (self.vm,))
+        return form
+
+    def _bars(self, chosen_number: int) -> list[ChartBar]:
+        """Return the volumes of the disk, and its unallocated space, whose number is 0."""
+        contents = self.disk.contents
+        sizes = {number: part.size_bytes for number, part in enumerate(contents.partitions, 1)}
+        sizes[0] = contents.unallocated_bytes(self.disk.disk.size_bytes)
+        return [
+            form_bar(self._name(number), size_bytes, format_bytes(size_bytes), is_chosen=number == chosen_number)
+            for number, size_bytes in sizes.items()
+        ]
+
+    def _name(self, number: int) -> str:
+        if not number:
+            return tr("Unallocated")
+        part = self._part(number)
+        if part.label:
+            return part.label
+        if part.letter:
+            return f"{part.letter}:"
+        return tr("volume {number}", number=number)
 
 
 class AccessFields:

@@ -12,17 +12,16 @@ from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import options
-from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.storage.disks import RemoveDisk
 
 _MAX_SHOWN = 6
 
 
-def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
-    """Return the page that removes disks. Their files are kept unless the user selects otherwise."""
+def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestQuestion:
+    """Return the question that removes disks. Their files are kept unless the user selects otherwise."""
     cluster = context.cluster
     seen = [disk for ref in refs if (disk := disk_at(cluster.vms[ref.disk[0]], ref.disk[1])) is not None]
     whole = tr("Pass-through disks have no file to delete.")
@@ -31,14 +30,14 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
     delete = Choice(True, tr("&Delete the file with all its data"), reason=whole if is_whole else "")
     deletes = options("delete file", "", False, (keep, delete))
     names = first_names([ref_name(cluster, ref) for ref in refs])
-    return RequestPage(
+    return RequestQuestion(
         context,
-        tr("Remove disk"),
-        (Explanation("\n".join(_inside(cluster, disk) for disk in seen[:_MAX_SHOWN]), role=""), deletes),
+        tr("Remove {disks} from {vm}?", disks=names, vm=cluster.vms[refs[0].disk[0]].name),
         lambda: tuple(RemoveDisk(*ref.disk, delete_file=deletes.value) for ref in refs),
         name="remove disk",
         verb=tr("Remove"),
-        about=tr("Removes {disks} from {vm}.", disks=names, vm=cluster.vms[refs[0].disk[0]].name),
+        note="\n".join(_inside(cluster, disk) for disk in seen[:_MAX_SHOWN]),
+        field=deletes,
         vms=tuple(dict.fromkeys(ref.disk[0] for ref in refs)),
     )
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
@@ -20,14 +19,14 @@ from hvgui.requests.storage.pool import (
     DriveRequest,
     EnableStorageMaintenance,
     ReplaceDrive,
-    SetRepairSpeed,
     StorageMaintenanceRequest,
 )
 
 DRIVE = frozenset({Kind.DRIVE})
 
 
-def _no_pool(context: CommandContext) -> str:
+def why_no_pool(context: CommandContext) -> str:
+    """Return why commands for the pool don't apply."""
     return "" if context.cluster.pool.exists else tr("This cluster doesn't use Storage Spaces Direct.")
 
 
@@ -47,7 +46,7 @@ COMMANDS = (
         icon="circle-plus",
         run=opens("features.storage.pool.dialogs:new_volume"),
         reason=lambda context: always_refused(context, CreateVolume("", GIB), "drives-missing"),
-        not_applicable=_no_pool,
+        not_applicable=why_no_pool,
         changes=True,
         explanation="Creates a Cluster Shared Volume in the pool, with the resiliency that you select.",
     ),
@@ -57,20 +56,9 @@ COMMANDS = (
         STORAGE_MENU,
         icon="disc",
         run=opens("features.storage.pool.dialogs:add_drives"),
-        not_applicable=_no_pool,
+        not_applicable=why_no_pool,
         changes=True,
         explanation="Adds capacity drives to the nodes. The pool then moves a share of its data onto them.",
-    ),
-    Command(
-        "pool.settings",
-        "Pool settings...",
-        STORAGE_MENU,
-        icon="adjustments",
-        run=opens("features.storage.pool.dialogs:pool_settings"),
-        reason=lambda context: always_refused(context, SetRepairSpeed(RepairSpeed.MEDIUM), "not-in-release"),
-        not_applicable=_no_pool,
-        changes=True,
-        explanation="Sets the storage repair speed.",
     ),
     Command(
         "drive.replace",
@@ -79,7 +67,7 @@ COMMANDS = (
         DRIVE,
         "refresh",
         request=partial(_drive, ReplaceDrive),
-        not_applicable=_no_pool,
+        not_applicable=why_no_pool,
         explanation="Puts in a new, empty drive of the same type and size.",
     ),
     Command(
@@ -89,7 +77,7 @@ COMMANDS = (
         NODE,
         "lifebuoy",
         request=partial(_node, EnableStorageMaintenance),
-        not_applicable=_no_pool,
+        not_applicable=why_no_pool,
         asks=True,
         explanation="The pool stops using the node's drives. Windows calls this storage maintenance mode.",
     ),
@@ -100,7 +88,7 @@ COMMANDS = (
         NODE,
         "lifebuoy",
         request=partial(_node, DisableStorageMaintenance),
-        not_applicable=_no_pool,
+        not_applicable=why_no_pool,
         explanation="The pool uses the node's drives again, and copies what was written meanwhile.",
     ),
 )

@@ -1,11 +1,11 @@
-"""Dialogs of a Storage Spaces Direct pool: a new volume, more drives, and the repair speed."""
+"""Dialogs of a Storage Spaces Direct pool: a new volume, and more drives."""
 
 from __future__ import annotations
 
 from functools import cache
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage_pool import USUAL_MIRROR_SHARE, RepairSpeed, Resiliency, lun_name_of
+from hvgui.cluster.records.storage_pool import USUAL_MIRROR_SHARE, Resiliency, lun_name_of
 from hvgui.cluster.rules.pool_capacity import (
     efficiency,
     footprint_bytes,
@@ -19,15 +19,18 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.graphs.bar_chart import ChartBar
+from hvgui.gui.graphs.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.pool_states import LOSS_TITLES
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, push_button
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, options, quantity, text
-from hvgui.gui.widgets.forms.form_page import FieldRow
+from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
+from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.requests.storage.pool import (
     DRIVE_BYTES,
     MAX_ADVISED_BYTES,
@@ -35,29 +38,23 @@ from hvgui.requests.storage.pool import (
     MIRROR_SHARES,
     AddDrives,
     CreateVolume,
-    SetRepairSpeed,
 )
 
-_SPEEDS = {
-    RepairSpeed.VERY_LOW: ("&Very low", "Virtual machines get the most."),
-    RepairSpeed.LOW: ("&Low", ""),
-    RepairSpeed.MEDIUM: ("&Medium", "The default."),
-    RepairSpeed.HIGH: ("&High", ""),
-    RepairSpeed.VERY_HIGH: ("V&ery high", "Repairs get the most."),
-}
+_FORM_WIDTH = 380
+_MAX_BARS = 16
 _SURVIVAL = {
     True: "It stays online after the failure of {losses}.",
     False: "It can go offline after the failure of {losses}.",
 }
 
 
-def new_volume(context: CommandContext) -> RequestPage:
+def new_volume(context: CommandContext) -> RequestForm:
     """Return the dialog for a new volume. It shows the usable space of each resiliency, and what the selected one
     survives."""
     cluster, usual = context.cluster, usual_resiliency(len(context.cluster.pool.nodes))
     name = text("volume name", tr("&Name"), _free_name(cluster), codes=("name", "name-taken"))
     choices = [_resiliency_choice(cluster, kind) for kind in Resiliency]
-    resiliency = options("resiliency", tr("Resiliency"), usual, choices, beside=True)
+    resiliency = options("resiliency", tr("Resiliency"), usual, choices)
     share = _mirror_share(resiliency)
 
     def largest() -> int:
@@ -67,7 +64,7 @@ def new_volume(context: CommandContext) -> RequestPage:
     size = quantity("volume size", tr("&Size"), min(TIB, largest()), SIZE)
     thin = _provisioning(cluster)
 
-    def take_largest() -> None:
+    def use_all() -> None:
         size.value = largest()
 
     def space() -> str:
@@ -82,26 +79,37 @@ def new_volume(context: CommandContext) -> RequestPage:
 
     rows = (
         name,
+        FieldRow(size, push_button(tr("Use &all"), "largest volume", use_all)),
         Label(tr("Resiliency"), role="section"),
         resiliency,
         share,
         Label(tr("Provisioning"), role="section"),
         thin,
-        FieldRow(size, push_button(tr("Use &all"), "largest volume", take_largest)),
-        Explanation(space, name="space", role=""),
-        _survival_row(context, resiliency),
     )
-    page = RequestPage(
-        context,
-        tr("New volume"),
-        rows,
-        lambda: (CreateVolume(name.value, int(size.value), resiliency.value, share.value / 100, thin.value),),
-        name="new volume",
-        verb=tr("Create volume"),
-        shows_commands=True,
+    page = FormPage(tr("New volume"), "", "new volume", rows)
+
+    def requests() -> tuple[CreateVolume]:
+        return (CreateVolume(name.value, int(size.value), resiliency.value, share.value / 100, thin.value),)
+
+    def bars() -> list[ChartBar]:
+        kinds = (kind for kind in Resiliency if not why_unavailable(cluster, kind))
+        return [_usable_bar(cluster, kind, share.value / 100, is_chosen=kind is resiliency.value) for kind in kinds]
+
+    def summary() -> str:
+        return tr("{volume} will have {size}.", volume=name.value, size=format_bytes(size.value))
+
+    footprint = Explanation(space, name="space", role="")
+    picture = bars_beside(page, tr("Usable space"), bars, footprint, _survival_row(context, resiliency))
+    return RequestForm(
+        context, page, requests, verb=tr("Create volume"), picture=picture, summary=summary, form_width=_FORM_WIDTH
     )
-    page.setMinimumWidth(112 * page.fontMetrics().averageCharWidth())
-    return page
+
+
+def _usable_bar(cluster: Cluster, resiliency: Resiliency, mirror_share: float, *, is_chosen: bool) -> ChartBar:
+    size_bytes = usable_bytes(cluster.pool, resiliency, mirror_share)
+    share = percent(efficiency(cluster.pool, resiliency, mirror_share))
+    words = tr("{usable}, {efficiency} efficiency", usable=format_bytes(size_bytes), efficiency=share)
+    return form_bar(tr(resiliency.title), size_bytes, words, is_chosen=is_chosen)
 
 
 def _mirror_share(resiliency: Field[Resiliency]) -> Field[int]:
@@ -125,7 +133,7 @@ def _provisioning(cluster: Cluster) -> Field[bool]:
             True, tr("&Thin"), why_fixed or tr("Takes space as it fills, and may be larger than the pool."), why_fixed
         ),
     )
-    return options("provisioning", tr("Provisioning"), False, provisioning, beside=True)
+    return options("provisioning", tr("Provisioning"), False, provisioning)
 
 
 def _survival_row(context: CommandContext, resiliency: Field[Resiliency]) -> Explanation:
@@ -146,15 +154,7 @@ def _resiliency_choice(cluster: Cluster, resiliency: Resiliency) -> Choice[Resil
     title = tr(resiliency.title)
     if reason := why_unavailable(cluster, resiliency):
         return Choice(resiliency, title, reason.replace(f"{resiliency.title} requires", tr("Requires")), reason)
-    words = "{usable} usable, {efficiency} efficiency"
-    if resiliency.has_mirror_share:
-        words = "{usable} usable, {efficiency} efficiency with {share} mirror"
-    usable, share = format_bytes(usable_bytes(cluster.pool, resiliency)), percent(USUAL_MIRROR_SHARE)
-    return Choice(
-        resiliency,
-        title,
-        tr(words, usable=usable, efficiency=percent(efficiency(cluster.pool, resiliency)), share=share),
-    )
+    return Choice(resiliency, title)
 
 
 def _survival_text(cluster: Cluster, resiliency: Resiliency) -> str:
@@ -191,7 +191,7 @@ def _free_name(cluster: Cluster) -> str:
     )
 
 
-def add_drives(context: CommandContext) -> RequestPage:
+def add_drives(context: CommandContext) -> RequestForm:
     """Return the dialog for more capacity drives. It proposes one more in each node, like the largest there is."""
     cluster, usual = context.cluster, AddDrives().model(context.cluster)
     kinds = {drive.media: drive.media.value for drive in cluster.pool.drives if not drive.is_cache}
@@ -202,40 +202,23 @@ def add_drives(context: CommandContext) -> RequestPage:
     media = choice("drive type", tr("T&ype"), usual.media, kinds, shown=lambda: len(kinds) > 1)
     span = (DRIVE_BYTES[0] / 1e12, DRIVE_BYTES[1] / 1e12)
     size = decimal("drive size", tr("&Size"), usual.size_bytes, span, decimals=2, factor=1e12, hint=tr("TB as sold"))
-    return RequestPage(
-        context,
-        tr("Add drives"),
-        (nodes, count, media, size),
-        lambda: (AddDrives(count.value, round(size.value), media.value, nodes.value),),
-        name="add drives",
-        verb=tr("Add drives"),
-        about=tr("Volumes keep their size until you extend them."),
-        shows_forecast=True,
-        shows_commands=True,
-    )
+    about = Explanation(tr("Volumes keep their size until you extend them."))
+    page = FormPage(tr("Add drives"), "", "add drives", (nodes, count, media, size, about))
 
+    def requests() -> tuple[AddDrives]:
+        return (AddDrives(count.value, round(size.value), media.value, nodes.value),)
 
-def pool_settings(context: CommandContext) -> RequestPage:
-    """Return the dialog for the storage repair speed."""
-    pool = context.cluster.pool
-    choices = [
-        Choice(speed, tr(title), tr("Queue depth {depth}. {about}", depth=speed.queue_depth, about=tr(about)).rstrip())
-        for speed, (title, about) in _SPEEDS.items()
-    ]
-    speed = options("repair speed", tr("Storage repair speed"), pool.repair_speed, choices, beside=True)
+    def bar_of(node: NodeId) -> ChartBar:
+        present_bytes = sum(
+            drive.size_bytes for drive in cluster.pool.drives if drive.node == node and not drive.is_cache
+        )
+        is_chosen = nodes.value is None or node in nodes.value
+        total_bytes = present_bytes + is_chosen * count.value * size.value
+        name = cluster.nodes[node].name
+        return form_bar(name, total_bytes, format_bytes(total_bytes), is_chosen=is_chosen, present=present_bytes)
 
-    def requests() -> tuple[SetRepairSpeed, ...]:
-        if speed.value is context.cluster.pool.repair_speed:
-            raise UnchangedError
-        return (SetRepairSpeed(speed.value),)
+    def bars() -> list[ChartBar]:
+        return [bar_of(node) for node in cluster.pool.nodes[:_MAX_BARS] if node in cluster.nodes]
 
-    about = tr("Repairs share the drives with virtual machines. A new speed also applies to repairs in progress.")
-    return RequestPage(
-        context,
-        tr("Settings for {name}", name=context.cluster.sans[pool.san].name),
-        (Label(tr("Storage repair speed"), role="section"), Explanation(about), speed),
-        requests,
-        name="pool settings",
-        verb=tr("Save"),
-        shows_commands=True,
-    )
+    picture = PictureArea(bars_beside(page, tr("Capacity of each node afterward"), bars))
+    return RequestForm(context, page, requests, verb=tr("Add drives"), picture=picture, has_forecast=True)

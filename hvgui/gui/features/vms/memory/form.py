@@ -26,11 +26,10 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.requests.checks.memory_checks import BUFFER_PERCENT
+from hvgui.requests.checks.memory_checks import BUFFER_PERCENT, WEIGHT
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
-_WEIGHTS = {0: "Lowest", 2500: "Low", 5000: "Medium", 7500: "High", 10_000: "Highest"}
 _MAX_CHECKED_AT_ONCE = 20
 """More VMs are checked in slices, so that the window stays responsive."""
 
@@ -71,7 +70,16 @@ class MemoryForm(FormPage):
             "buffer", tr("Bu&ffer"), 20, BUFFER_PERCENT, unit="%", disabled_reason=self._why_unused, tip=tip
         )
         tip = tr("If the node runs low on memory, VMs with a lower weight lose memory first.")
-        self.weight = choice("weight", tr("&Weight"), 5000, _weights(5000), disabled_reason=self._why_unused, tip=tip)
+        self.weight = number(
+            "weight",
+            tr("&Weight"),
+            5000,
+            WEIGHT,
+            step=500,
+            unit=tr("of 10,000"),
+            disabled_reason=self._why_unused,
+            tip=tip,
+        )
         self._setting_names: dict[Field[Any], str] = {
             self.dynamic: "dynamic",
             self.startup: "startup_bytes",
@@ -95,7 +103,7 @@ class MemoryForm(FormPage):
         self._restart_rule = RestartRule()
         self.start = push_button("", "start vm", self._start_vm)
         # A drop-down list asks for more width than the form has.
-        for box in (self.shown, self.weight, self.trial.pattern):
+        for box in (self.shown, self.trial.pattern):
             box.control.setMinimumWidth(self.startup.control.minimumWidth())
         self.column.setSpacing(12)
         self.column.addWidget(self._restart_rule)
@@ -200,8 +208,6 @@ class MemoryForm(FormPage):
                 self._offered_vms = self._vm_choices()
                 self.shown.offer(self._offered_vms)
             self.shown.value = vm.id
-            if self.weight.value != values["weight"]:
-                self.weight.offer(_weights(values["weight"]))
             for field, name in self._setting_names.items():
                 if field is not self.dynamic and _is_readable(field) and field.value != values[name]:
                     field.value = values[name]
@@ -296,13 +302,6 @@ def _title_of(job: MemoryJob) -> str:
     if len(job.vms) > 1:
         return tr("Dynamic Memory of {count} VMs", count=f"{len(job.vms):,}")
     return tr("Dynamic Memory of {vm}", vm=vm_label(job.cluster, job.outlook.shown_vm))
-
-
-def _weights(own_weight: int) -> dict[int, str]:
-    """Return the named weights, and a VM's own if it falls between them."""
-    labels = {weight: tr(name) for weight, name in _WEIGHTS.items()}
-    labels.setdefault(own_weight, f"{own_weight:,}")
-    return dict(sorted(labels.items()))
 
 
 def _is_readable(field: Field[Any]) -> bool:

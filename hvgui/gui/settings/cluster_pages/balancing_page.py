@@ -1,0 +1,343 @@
+"""The settings of automatic balancing, with their effect on the current loads."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import (
+    PATIENCE,
+    BalancerMode,
+    LoadWatch,
+    Policy,
+    WatchedResource,
+    WatchMode,
+)
+from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.values.names import list_names
+from hvgui.gui.features.balancing.node_loads import LoadRequester
+from hvgui.gui.features.balancing.properties import meaning
+from hvgui.gui.model.labels.balancing import (
+    BALANCER_LEVELS,
+    BALANCER_MODES,
+    MODES,
+    RESOURCES,
+    has_own_balancing,
+    level_text,
+    patience_text,
+    share_text,
+    span_text,
+)
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, Said
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, hour_of_day, number, options, slider
+from hvgui.gui.widgets.forms.form_page import FieldRow
+from hvgui.requests.balancing.load_balancing import (
+    MAX_WATTS,
+    MAX_WINDOW_SECONDS,
+    MIN_REST_SECONDS,
+    MIN_WINDOW_SECONDS,
+    SetAutoBalancer,
+    SetLoadWatch,
+    impossible,
+)
+from hvgui.requests.core.request import Request
+
+_MINUTE = 60.0
+_NIGHT = (22.0, 6.0)
+"""The default hours."""
+_POLICIES = {
+    Policy.SPREAD: ("Load &balancing", "Nodes with the most available resources get the highest rating."),
+    Policy.PACK: (
+        "Resource &maximization",
+        "Nodes with the fewest available resources get the highest rating, if at least 10 % remain available.",
+    ),
+}
+_MAX_NODES = 10_000
+_BY_CLUSTER = "cluster"
+
+
+class BalancingPage(SettingsPage[Cluster]):
+    """Each change is evaluated against the current loads."""
+
+    @staticmethod
+    def summary(cluster: Cluster, _record: Cluster) -> str:
+        """Say what balances the cluster."""
+        if cluster.load_watch.mode is WatchMode.OFF and has_own_balancing(cluster):
+            return tr("By the cluster")
+        return without_mnemonic(tr(MODES[cluster.load_watch.mode][0]))
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "load watch")
+        self._loads: LoadRequester | None = None
+        context = subject.context
+        if context.bridge is not None and context.cluster_view is not None and not context.is_following:
+            self._loads = LoadRequester(context.bridge, self)
+            self._loads.arrived.connect(self.refresh)
+            context.cluster_view.refreshed.connect(self._loads.follow)
+            self._loads.request()
+
+    def shape(self) -> object:
+        return self.cluster.load_watch, self.cluster.auto_balancer
+
+    def build(self) -> None:
+        self.values = LoadBalancingFields(self.cluster)
+        self.explain(tr("Watches the load of all nodes, and relieves overloaded ones by live migration."))
+        self.card(tr("When"), *self.values.tips)
+        self.card(tr("Limits"), *self.values.limits, Explanation(self._preview, name="preview", role=""))
+        self.card(tr("Host rating"), self.values.placement)
+        self.card(tr("Power optimization"), *self.values.power)
+
+    def _preview(self) -> Said:
+        watch = self.values.watch
+        if self._loads is None or self._loads.figures is None or impossible(watch) or self.values.is_by_cluster():
+            return ""
+        return settings_forecast(self.cluster, self._loads.figures, watch)
+
+    def requests_for(self, _cluster: Cluster) -> tuple[Request, ...]:
+        return self.values.requests()
+
+
+class LoadBalancingFields:
+    """The settings, grouped by card. Settings that no card shows keep their values."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster, watch = cluster, cluster.load_watch
+        self.tips = self._tips(watch)
+        self.limits = self._limits(watch)
+        self.power = self._power(watch)
+
+    def _tips(self, watch: LoadWatch) -> tuple[QWidget, ...]:
+        cluster, own = self._cluster, self._cluster.auto_balancer
+        modes: list[Choice[WatchMode | str]] = [Choice(mode, *map(tr, words)) for mode, words in MODES.items()]
+        if cluster.profile.features.auto_balancing:
+            about = tr("VM load balancing of Windows Server relieves nodes that use too much memory or processor time.")
+            modes.insert(1, Choice(_BY_CLUSTER, tr("By the cluster"), about))
+        is_own = watch.mode is WatchMode.OFF and has_own_balancing(cluster)
+        self.mode: Field[WatchMode | str] = options("mode", "", _BY_CLUSTER if is_own else watch.mode, modes)
+        times: dict[BalancerMode, str] = {
+            mode: tr(words) for mode, words in BALANCER_MODES.items() if mode is not BalancerMode.OFF
+        }
+        self.own_mode = choice("balancer mode", tr("&Balance"), own.mode, times, shown=self.is_by_cluster)
+        limits = {level: tr(words) for level, words in BALANCER_LEVELS.items()}
+        self.own_level = choice("balancer level", tr("A&ggressiveness"), own.level, limits, shown=self.is_by_cluster)
+
+        def is_watched() -> bool:
+            return not self.is_by_cluster()
+
+        span = (MIN_WINDOW_SECONDS / _MINUTE, MAX_WINDOW_SECONDS / _MINUTE)
+        self.window = decimal(
+            "window", tr("A&verage over"), watch.window_seconds, span, factor=_MINUTE, unit=tr("min"), shown=is_watched
+        )
+        levels = (min(PATIENCE), max(PATIENCE))
+        self.level = slider("aggressiveness", tr("A&ggressiveness"), watch.aggressiveness, levels, shown=is_watched)
+        self.is_quiet = check_box(
+            "quiet hours",
+            tr("&Only migrate VMs during these hours"),
+            watch.quiet_from_hour is not None,
+            disabled_reason=self._why_not_automatic,
+        )
+        hours = (watch.quiet_from_hour, watch.quiet_until_hour)
+        self.quiet = _hours("quiet", hours, lambda: self._why_not_automatic() or _unless(self.is_quiet))
+        return (
+            *(self.mode, self.own_mode, self.own_level),
+            self.window,
+            self.level,
+            Explanation(
+                lambda: f"{level_text(self.level.value)}. {patience_text(self.watch)}" if is_watched() else "",
+                name="patience",
+            ),
+            self.is_quiet,
+            FieldRow(*self.quiet),
+            Explanation(self._quiet_meaning),
+        )
+
+    def _limits(self, watch: LoadWatch) -> tuple[QWidget, ...]:
+        # Wider than the valid range, so that the request can explain what is wrong with a value.
+        self.shares = {
+            one: decimal(
+                f"limit {one.value}",
+                tr(RESOURCES[one]),
+                watch.limit(one),
+                (0.0, 100.0),
+                factor=0.01,
+                unit="%",
+                spoken=tr("Limit: {what}", what=tr(RESOURCES[one])),
+            )
+            for one in WatchedResource
+        }
+        hint = tr("Recommendations are withdrawn when the average load falls this far below its limit.")
+        self.hysteresis = decimal("hysteresis", tr("Hysteresis"), watch.hysteresis, (0.0, 100.0), factor=0.01, unit="%")
+        return *self.shares.values(), self.hysteresis, Explanation(hint)
+
+    def _power(self, watch: LoadWatch) -> tuple[QWidget, ...]:
+        power = watch.power
+        policies = [Choice(one, tr(title), tr(explained)) for one, (title, explained) in _POLICIES.items()]
+        self.placement = options("placement", "", watch.placement, policies)
+        self.saves_power = check_box(
+            "power saving",
+            tr("T&urn off nodes that aren't needed"),
+            power.is_on,
+            # A selected check box can always be cleared.
+            disabled_reason=lambda: "" if self.saves_power.value else self._why_not_automatic(),
+        )
+
+        def is_off() -> str:
+            return _unless(self.saves_power)
+
+        all_day = power.from_hour is None or power.until_hour is None
+        self.is_timed = check_box(
+            "power hours", tr("Only during these &hours"), not all_day or not power.is_on, disabled_reason=is_off
+        )
+        hours = (power.from_hour, power.until_hour)
+        self.power_hours = _hours("power", hours, lambda: is_off() or _unless(self.is_timed))
+        self.least = number(
+            "power least nodes",
+            tr("Minimum &nodes that stay on"),
+            power.least_nodes or 1,
+            (1, _MAX_NODES),
+            hint=tr("1 is the System Center default"),
+            disabled_reason=is_off,
+        )
+        self.rest = decimal(
+            "power rest",
+            tr("&Delay after turning on"),
+            power.rest_seconds,
+            (MIN_REST_SECONDS / _MINUTE, MAX_WINDOW_SECONDS / _MINUTE),
+            factor=_MINUTE,
+            unit=tr("min"),
+            disabled_reason=is_off,
+        )
+        self.watts = decimal(
+            "node watts",
+            tr("Idle power &per node"),
+            power.node_watts,
+            (0.0, MAX_WATTS),
+            decimals=0,
+            unit=tr("W"),
+            hint=tr("to estimate the energy saved"),
+            disabled_reason=is_off,
+        )
+        return (
+            self.saves_power,
+            self.is_timed,
+            FieldRow(*self.power_hours),
+            *(self.least, self.rest, self.watts),
+            Explanation(self._power_meaning, name="power meaning"),
+        )
+
+    @property
+    def watch(self) -> LoadWatch:
+        """Return the settings as entered."""
+        before = self._cluster.load_watch
+        quiet = tuple(one.value for one in self.quiet) if self.is_quiet.value else (None, None)
+        hours = tuple(one.value for one in self.power_hours) if self.is_timed.value else (None, None)
+        power = replace(
+            before.power,
+            is_on=self.saves_power.value,
+            from_hour=hours[0],
+            until_hour=hours[1],
+            least_nodes=0 if self.least.value == 1 else self.least.value,
+            rest_seconds=round(self.rest.value),
+            node_watts=self.watts.value,
+        )
+        return replace(
+            before,
+            mode=WatchMode.OFF if isinstance(self.mode.value, str) else self.mode.value,
+            window_seconds=round(self.window.value),
+            aggressiveness=self.level.value,
+            quiet_from_hour=quiet[0],
+            quiet_until_hour=quiet[1],
+            processors_limit=self.shares[WatchedResource.PROCESSORS].value,
+            memory_limit=self.shares[WatchedResource.MEMORY].value,
+            disk_limit=self.shares[WatchedResource.DISK].value,
+            network_limit=self.shares[WatchedResource.NETWORK].value,
+            hysteresis=self.hysteresis.value,
+            placement=self.placement.value,
+            power=power if self.saves_power.value or before.power.is_on else before.power,
+        )
+
+    def is_by_cluster(self) -> bool:
+        """Return whether the balancing of Windows Server is selected, which has its own two settings."""
+        return self.mode.value == _BY_CLUSTER
+
+    def requests(self) -> tuple[Request, ...]:
+        """Return the requests. Recommendations replace the cluster's own balancing, which keeps its values."""
+        now, watch = self._cluster.auto_balancer, self.watch
+        mode, level = (self.own_mode.value, self.own_level.value) if self.is_by_cluster() else (now.mode, now.level)
+        if self.mode.value is WatchMode.OFF and has_own_balancing(self._cluster):
+            mode = BalancerMode.OFF
+        # A runbook writes what the request names, and the real cluster's other value may have changed.
+        changes = SetAutoBalancer(None if mode is now.mode else mode, None if level is now.level else level)
+        own = (changes,) if self.is_by_cluster() or mode is not now.mode else ()
+        return own if own and watch == self._cluster.load_watch else (*own, SetLoadWatch(watch))
+
+    def _why_not_automatic(self) -> str:
+        return "" if self.mode.value is WatchMode.AUTOMATIC else tr("Requires the option Move VMs.")
+
+    def _quiet_meaning(self) -> str:
+        begin, end = (one.value for one in self.quiet)
+        if self.is_quiet.value and begin > end:
+            return tr("Ends on the following day. At other times, recommendations aren't implemented.")
+        return tr("Uses the lab's clock. At other times, recommendations aren't implemented.")
+
+    def _power_meaning(self) -> str:
+        return meaning(self._cluster, self.watch) if self.saves_power.value else self._why_not_automatic()
+
+
+def _hours(
+    name: str, hours: tuple[float | None, float | None], disabled_reason: Callable[[], str]
+) -> tuple[Field[float], Field[float]]:
+    begin, end = (night if hour is None else hour for hour, night in zip(hours, _NIGHT, strict=True))
+    return (
+        hour_of_day(f"{name} from", tr("From"), begin, disabled_reason=disabled_reason),
+        hour_of_day(f"{name} until", tr("until"), end, disabled_reason=disabled_reason),
+    )
+
+
+def _unless(box: Field[bool]) -> str:
+    return "" if box.value else tr("Select the check box above first.")
+
+
+def settings_forecast(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> tuple[str, str]:
+    """Return a sentence and tone naming the nodes above these limits or, if there are none, the closest one."""
+    found = _pressures(cluster, figures, watch)
+    when = _when(cluster, figures)
+    if not found:
+        return (tr("No node is up."), "")
+    above = [what for pressure, what, _ in found if pressure > 1.0]
+    if not above:
+        _, nearest, limit = found[0]
+        words = tr("No node exceeds these limits {when}. Highest load: {what}, limit {limit}.")
+        return (words.format(when=when, what=nearest, limit=limit), "")
+    named = list_names(above, commas_only=True)
+    return (tr("These limits are exceeded {when} by {named}.", when=when, named=named), "warning")
+
+
+def _pressures(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> list[tuple[float, str, str]]:
+    """Return each node's and resource's mean as a share of its limit, with both as text, the highest first."""
+    found: list[tuple[float, str, str]] = []
+    for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name)):
+        for resource in WatchedResource if node.is_up else ():
+            share, bound = figures.share(resource, node.id), watch.limit(resource)
+            words = tr("{node} ({what}: {share})")
+            what = tr(RESOURCES[resource]).lower()
+            words = words.format(node=node.name, share=share_text(share), what=what)
+            found.append((share / bound, words, share_text(bound)))
+    return sorted(found, key=lambda one: -one[0])
+
+
+def _when(cluster: Cluster, figures: BalancingMetrics) -> str:
+    """Describe the period that the values cover: the filled part of the current averaging window."""
+    most = int(figures.filled.max()) if len(figures.filled) else 0
+    if not most:
+        return tr("at the moment")
+    return tr("over the last {span}", span=span_text(most * cluster.load_watch.sample_seconds))

@@ -1,0 +1,297 @@
+"""The base class of settings pages, and their cards."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
+from typing import Any, ClassVar, Generic, TypeVar
+
+from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QGridLayout, QLabel, QSlider, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.style.layout_items import add_layout_to_grid
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.widgets.controls import Explanation, Label, hbox, vbox
+from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.fields import Field
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+_MARGINS = (24, 16, 24, 16)
+
+_CAPTION, _GAP, _ROW = 136, 12, 30
+
+R = TypeVar("R")
+T = TypeVar("T")
+Row = Setting[Any] | QWidget
+
+_MOVED_BY_WHEEL = (QAbstractSpinBox, QComboBox, QSlider)
+
+
+class SettingsPage(FormPage, Generic[R]):
+    """Subclasses add cards with `card`, and return the requests for each record from `requests_for`.
+
+    A `setting` reads its value from the records and follows them. A plain field keeps the value that it was built
+    with, so a page that has some returns their source from `shape` and adds its cards in `build`.
+    """
+
+    topics: ClassVar[tuple[Topic, ...]] = ()
+    """If one of them wasn't read of a followed cluster, no value on the page is known."""
+    has_forecast: ClassVar[bool] = False
+    """Whether its changes take time, so that the answer forecasts them."""
+
+    def __init__(self, subject: Subject, name: str) -> None:
+        self.subject = subject
+        self.settings: tuple[Setting[Any], ...] = ()
+        self._problems: dict[Setting[Any], str] = {}
+        self._shape: object = None
+        self._lock_note = Explanation(self.why_locked, name="reason", role="")
+        super().__init__("", "", name)
+        self.column.setContentsMargins(*_MARGINS)
+        self.column.insertWidget(0, self._lock_note)
+        self.column.addStretch(1)
+        self._wheel_guard = WheelGuard(self)
+
+    @staticmethod
+    def summary(cluster: Cluster, record: Any) -> str:
+        """Return the values of one of the window's objects in a few words, for the list of pages."""
+        raise NotImplementedError
+
+    @property
+    def cluster(self) -> Cluster:
+        """The current state of the cluster."""
+        return self.subject.cluster
+
+    @property
+    def records(self) -> Sequence[R]:
+        """What the settings read their values from. Usually the window's objects."""
+        return self.subject.records
+
+    @property
+    def first(self) -> R:
+        """The record, or the first of several."""
+        return self.records[0]
+
+    def why_locked(self) -> str:
+        """Return why nothing on the page can be changed now, or an empty string."""
+        return ""
+
+    # Content
+
+    def add_cards(self) -> Iterator[None]:
+        """Add the cards that `__init__` hasn't. A page with many fields yields after each card."""
+        if self.shape() is not None:
+            self.build_anew()
+        return iter(())
+
+    def setting(
+        self,
+        field: Field[T],
+        called: str,
+        read: Callable[[R], T],
+        *,
+        topic: Topic | None = None,
+        is_collected: bool = True,
+        **texts: Any,
+    ) -> Setting[T]:
+        """Declare a value. `topic`: one that only this value depends on. `is_collected`: whether hvgui reads it
+        from real clusters at all. `texts`: see `Setting`."""
+        setting = Setting(field, called, read, **texts)
+        if not is_collected:
+            setting.is_unread = lambda: self.subject.context.is_following
+        elif topic is not None:
+            setting.is_unread = partial(self.subject.is_unread, (*self.topics, topic))
+        else:
+            setting.is_unread = partial(self.subject.is_unread, self.topics)
+        return setting
+
+    def card(self, title: str, *rows: Row, aside: QWidget | None = None) -> None:
+        """Add a card with its heading."""
+        placed: list[Row] = []
+        settings: list[Setting[Any]] = []
+        for row in rows:
+            if isinstance(row, Field):
+                placed.append(self._as_built(row))
+            else:
+                placed.append(row)
+            last = placed[-1]
+            if isinstance(last, Setting):
+                settings.append(last)
+            else:
+                settings += map(self._as_built, last.findChildren(Field))
+        card = Card(placed, aside, self)
+        self._wheel_guard.protect(card)
+        self.settings += tuple(settings)
+        with self.filling():
+            for setting in settings:
+                setting.follow(self.records)
+        if title:
+            self.add_rows((Label(title, role="group"), card))
+        else:
+            self.add_rows((card,))
+
+    def _as_built(self, field: Field[T]) -> Setting[T]:
+        setting = Setting.as_built(field)
+        setting.is_unread = partial(self.subject.is_unread, self.topics)
+        return setting
+
+    def explain(self, text: str) -> None:
+        """Add a gray paragraph between the cards."""
+        self.add_rows((Explanation(text),))
+
+    def refresh(self) -> None:
+        # FormPage calls this before the page is laid out, and a label without a parent would open as a window.
+        if self._lock_note.parent() is None or not self.subject.records:
+            return
+        super().refresh()
+        self._lock_note.refresh()
+        is_locked = bool(self._lock_note.text())
+        for card in self.findChildren(Card):
+            card.setEnabled(not is_locked)
+        self._refresh_settings()
+
+    def _refresh_settings(self) -> None:
+        for setting in self.settings:
+            setting.refresh(self._problems.get(setting, ""))
+
+    def shape(self) -> object:
+        """Return what `build` depends on, or None if the page has no `build`. It's rebuilt when this changes."""
+        return None
+
+    def build(self) -> None:
+        """Add the cards that depend on the shape."""
+
+    def build_anew(self) -> None:
+        """Replace the cards."""
+        self._shape = self.shape()
+        self.settings = ()
+        self.replace_rows(())
+        self.build()
+
+    # Changes
+
+    def follow(self) -> None:
+        """Update from the new state of the cluster."""
+        if self.shape() != self._shape and not self.changes():
+            self.build_anew()
+            return
+        if records := self.records:
+            with self.filling():
+                for setting in self.settings:
+                    setting.follow(records)
+        self.refresh()
+
+    def changes(self) -> tuple[str, ...]:
+        """Return the names of the changed values."""
+        return tuple(setting.called for setting in self.settings if setting.is_changed)
+
+    def changed_value(self, field: Field[T]) -> T | None:
+        """Return the value of a field if the user has changed it, and otherwise None."""
+        if any(setting.field is field and setting.is_changed for setting in self.settings):
+            return field.value
+        return None
+
+    def unread_values(self) -> list[str]:
+        """Return the names of the values that were neither read nor entered."""
+        blank = (setting for setting in self.settings if setting.is_unread() and not setting.is_changed)
+        return [setting.called for setting in blank if setting.field.isEnabled() and not setting.field.isHidden()]
+
+    def requests_for(self, record: R, /) -> Iterable[Request]:
+        """Return the requests that apply the page to a record. Raises ValueError with the reason if it can't."""
+        del record
+        return ()
+
+    def requests(self) -> Iterator[Request]:
+        """Yield the requests for all changes. Raises ValueError if a value can't be read."""
+        if not self.changes():
+            return
+        for setting in self.settings:
+            if setting.is_changed and (reason := setting.field.why_unread()):
+                raise ValueError(reason)
+        for record in self.records:
+            yield from self.requests_for(record)
+
+    def saved(self) -> None:
+        """Reset the changes after they have been saved."""
+        for setting in self.settings:
+            setting.forget()
+        self.follow()
+
+    def show_refusals(self, refusals: Sequence[Problem]) -> None:
+        """Show each refusal beside the field that it's about."""
+        self._problems = {}
+        for setting in self.settings:
+            codes = setting.field.details.get("codes", ())
+            self._problems[setting] = next((problem.message for problem in refusals if problem.code in codes), "")
+        self._refresh_settings()
+
+
+class Card(QFrame):
+    """Rows with a caption, a field and an explanation.
+
+    `aside` is shown at the right, after a divider. It leaves no room beside the fields, so explanations then go below
+    them.
+    """
+
+    def __init__(self, rows: Sequence[Row], aside: QWidget | None = None, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setProperty("role", "card")
+        grid = QGridLayout()
+        grid.setHorizontalSpacing(_GAP)
+        grid.setVerticalSpacing(8)
+        grid.setColumnStretch(2, 1)
+        for number, row in enumerate(rows):
+            if isinstance(row, Setting):
+                self._place(grid, number, row, is_narrow=aside is not None or not row.has_note)
+            else:
+                grid.addWidget(row, number, 0, 1, 3)
+        grid.setRowStretch(len(rows), 1)
+        if aside is None:
+            self.setLayout(hbox((grid, 1), margins=_GAP))
+        else:
+            self.setLayout(hbox((grid, 1), aside, margins=_GAP, spacing=_GAP))
+
+    @staticmethod
+    def _place(grid: QGridLayout, number: int, setting: Setting[Any], *, is_narrow: bool) -> None:
+        field = setting.field
+        caption = escape_mnemonic(setting.heading)
+        if not caption and not isinstance(field.control, QCheckBox | ChoiceButtons):
+            caption = field.caption
+        if caption:
+            label = setting.label = QLabel(caption)
+            label.setWordWrap(True)
+            label.setBuddy(field.control)
+            label.setFixedWidth(_CAPTION)
+            label.setMinimumHeight(min(_ROW, field.control.minimumHeight() or field.control.sizeHint().height()))
+            grid.addWidget(label, number, 0, Qt.AlignmentFlag.AlignTop)
+        first = int(bool(caption))
+        if is_narrow:
+            add_layout_to_grid(grid, vbox(field, setting.note, margins=0, spacing=2), number, first, columns=3 - first)
+            return
+        if caption:
+            grid.addWidget(field, number, 1, Qt.AlignmentFlag.AlignTop)
+        else:
+            grid.addWidget(field, number, 0, 1, 2, Qt.AlignmentFlag.AlignTop)
+        grid.addWidget(setting.note, number, 2, Qt.AlignmentFlag.AlignVCenter)
+
+
+class WheelGuard(QObject):
+    """Belongs to a page."""
+
+    def protect(self, widget: QWidget) -> None:
+        """Protect every control that the wheel would change."""
+        for kind in _MOVED_BY_WHEEL:
+            for control in widget.findChildren(kind):
+                control.installEventFilter(self)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Pass wheel events on to the page."""
+        if event.type() == QEvent.Type.Wheel:
+            event.ignore()
+            return True
+        return super().eventFilter(watched, event)

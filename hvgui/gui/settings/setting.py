@@ -1,0 +1,259 @@
+"""One setting of one or several objects, as a field that tracks changes and can be left blank."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import repeat
+from operator import ne
+from typing import Any, Generic, TypeVar, cast
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import (
+    QAbstractSpinBox,
+    QCheckBox,
+    QComboBox,
+    QDoubleSpinBox,
+    QLineEdit,
+    QPlainTextEdit,
+    QSpinBox,
+    QWidget,
+)
+
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import set_role, set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.fields import Field
+from hvgui.gui.widgets.forms.lists import CheckList
+
+T = TypeVar("T")
+_AROUND = 16
+
+DIFFERENT_VALUES, NOT_READ = "Different values", "Not read"
+_LEAST, _LEAST_TEXT = "least before", "text of least before"
+
+
+class Setting(Generic[T]):
+    """Follows the cluster until the user changes it.
+
+    If several objects differ, or the value wasn't read, the field is blank, and the objects keep their values.
+    """
+
+    def __init__(
+        self,
+        field: Field[T],
+        called: str,
+        read: Callable[[Any], T],
+        *,
+        note: str | Callable[[], str] = "",
+        write: Callable[[T], str] | None = None,
+        heading: str = "",
+    ) -> None:
+        """`called`: the name of the change; `read`: reads the value from a record; `note`: the explanation beside
+        the field; `write`: the value in words; `heading`: the caption of a check box."""
+        self.field = field
+        self.called = called
+        self.read = read
+        self.heading = heading
+        self.has_note = bool(note or write)
+        self.is_unread: Callable[[], bool] = bool
+        """Returns whether the records only have an assumed value."""
+        self.label: QWidget | None = None
+        self.note = WrappedLabel(role="muted", name=f"{field.control.objectName()} note")
+        self._note = note
+        self._write = write
+        self._was: T | None = None
+        self._why_blank = ""
+        self._is_filled = False
+        self._is_touched = False
+        self._is_filling = False
+        if isinstance(field.control, QAbstractSpinBox):
+            _make_plain(field.control)
+        if isinstance(field.control, QCheckBox):
+            field.control.checkStateChanged.connect(self._on_check_state)
+        field.changed.connect(self._on_changed)
+
+    @classmethod
+    def as_built(cls, field: Field[T]) -> Setting[T]:
+        """Return the setting of a field that already shows its value, on a page that is rebuilt when that changes."""
+        value = field.value
+        caption = without_mnemonic(field.caption) or field.control.accessibleName() or field.control.objectName()
+        setting = cls(field, caption[:1].lower() + caption[1:], lambda _: value)
+        setting._was = value
+        setting._is_filled = True
+        return setting
+
+    def _on_check_state(self) -> None:
+        """Notice a change from "different values" to selected, which Qt doesn't report."""
+        if self._why_blank and not self._is_filling:
+            self.field.changed.emit()
+
+    def _on_changed(self) -> None:
+        if self._is_filling:
+            return
+        self._is_touched = True
+        if self._why_blank:
+            settle(self.field)
+            self._update_stand_in()
+
+    def _update_stand_in(self) -> None:
+        self.field.stand_in = None
+        if self._why_blank and is_left_open(self.field):
+            self.field.stand_in = (cast("T", self._was),)
+
+    @property
+    def is_changed(self) -> bool:
+        """Whether the user has entered another value."""
+        if not self._is_touched:
+            return False
+        if self._why_blank:
+            return not is_left_open(self.field)
+        try:
+            return self.field.value != self._was
+        except ValueError:
+            # Half-typed text in a field that has since been disabled can't be corrected, so it is ignored.
+            return bool(self.field.why_unread())
+
+    def of(self, record: Any) -> T:
+        """Return the value for one of the objects. Raises ValueError with a sentence if the entry can't be read."""
+        if self.is_changed:
+            return self.field.value
+        return self.read(record)
+
+    def changes(self, record: Any) -> bool:
+        """Return whether the user has entered a value that this object doesn't have, or isn't known to have."""
+        return self.is_changed and (self.is_unread() or self.field.value != self.read(record))
+
+    def follow(self, records: Sequence[Any]) -> None:
+        """Update from the new state of the cluster, unless the user has changed the value."""
+        first = self.read(records[0])
+        why_blank = ""
+        if self.is_unread():
+            why_blank = tr(NOT_READ)
+        elif any(map(ne, map(self.read, records), repeat(first))):
+            why_blank = tr(DIFFERENT_VALUES)
+        if self._is_filled and (first, why_blank) == (self._was, self._why_blank):
+            return
+        is_changed = self.is_changed
+        self._was = first
+        self._why_blank = why_blank
+        self._is_filled = True
+        if not is_changed:
+            self._fill(first)
+
+    def _fill(self, value: T) -> None:
+        self._is_filling = True
+        self._is_touched = False
+        try:
+            self.field.value = value
+            settle(self.field)
+            if self._why_blank:
+                leave_open(self.field, self._why_blank)
+            if self.is_unread() and isinstance(self.field.control, CheckList):
+                self.field.control.show_ticks(())
+            self._update_stand_in()
+        finally:
+            self._is_filling = False
+
+    def forget(self) -> None:
+        """Discard the change, so that `follow` shows the object's value."""
+        self._is_filled = False
+        self._is_touched = False
+
+    def refresh(self, problem: str = "") -> None:
+        """Show the error, the previous value or the explanation beside the field."""
+        if self.is_changed and not problem:
+            problem = self.field.why_unread()
+        self.note.setText(problem or self._explanation())
+        set_role(self.note, "" if problem else "muted")
+        set_tone(self.note, "bad" if problem else "")
+        self.field.mark(is_wrong=bool(problem))
+        # A field in a row of several has no place for a caption or a note.
+        if self.note.parent() is None:
+            return
+        is_shown = self.field.details.get("shown", lambda: True)()
+        self.note.setVisible(is_shown and bool(self.note.text()))
+        if self.label is not None:
+            self.label.setVisible(is_shown)
+
+    def _explanation(self) -> str:
+        note = self._note if isinstance(self._note, str) else self._note()
+        if self._why_blank and not self.is_changed:
+            return f"{self._why_blank}. {note}".strip()
+        if self.is_changed and not self._why_blank and self._write is not None and self._was is not None:
+            before = tr("Previously {value}.", value=self._write(self._was))
+            return f"{before} {note}".strip()
+        return note
+
+
+def _make_plain(control: QAbstractSpinBox) -> None:
+    """Hide the arrows of a number field. The arrow keys still work."""
+    control.setProperty("role", "plain")
+    control.setFixedHeight(control.fontMetrics().height() + _AROUND)
+
+
+def leave_open(field: Field[Any], why: str) -> None:
+    """Make the field blank, and show why where it has room for that."""
+    control = field.control
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            # Qt shows a special text in place of the minimum.
+            if control.property(_LEAST) is None:
+                control.setProperty(_LEAST, control.minimum())
+                control.setProperty(_LEAST_TEXT, control.specialValueText())
+            below = int(control.property(_LEAST)) - 1
+            control.setMinimum(below)
+            control.setSpecialValueText("–")
+            control.setValue(below)
+        case QCheckBox():
+            control.setTristate(True)
+            control.setCheckState(Qt.CheckState.PartiallyChecked)
+        case QComboBox():
+            control.setPlaceholderText(why)
+            control.setCurrentIndex(-1)
+        case QLineEdit() | QPlainTextEdit():
+            control.setPlaceholderText(why)
+            control.clear()
+        case ChoiceButtons():
+            control.leave_open()
+        case _:
+            pass
+
+
+def is_left_open(field: Field[Any]) -> bool:
+    """Return whether the field is still blank."""
+    control = field.control
+    is_open = False
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            is_open = control.property(_LEAST) is not None
+        case QCheckBox():
+            is_open = control.checkState() is Qt.CheckState.PartiallyChecked
+        case QComboBox():
+            is_open = control.currentIndex() < 0
+        case QLineEdit():
+            is_open = not control.text()
+        case QPlainTextEdit():
+            is_open = not control.toPlainText()
+        case ChoiceButtons():
+            is_open = control.is_left_open
+        case _:
+            pass
+    return is_open
+
+
+def settle(field: Field[Any]) -> None:
+    """Give the field a value, and stop offering "Different values"."""
+    control = field.control
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            least = control.property(_LEAST)
+            if least is not None and control.value() != control.minimum():
+                control.setProperty(_LEAST, None)
+                control.setSpecialValueText(control.property(_LEAST_TEXT))
+                control.setMinimum(least)
+        case QCheckBox() if control.checkState() is not Qt.CheckState.PartiallyChecked:
+            control.setTristate(False)
+        case _:
+            pass

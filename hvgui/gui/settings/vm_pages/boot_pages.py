@@ -1,0 +1,150 @@
+"""Boot order and DVD drive pages: the devices that a VM starts from, and the image in its drive."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtWidgets import QListWidgetItem, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import VmPage
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.forms.fields import Field, text
+from hvgui.gui.widgets.forms.lists import text_listing
+from hvgui.requests.vms.settings import LONGEST_PATH, SetDvdDrive, SetStartOrder, home_of
+
+_DEVICES = {
+    StartDevice.DVD: "DVD drive",
+    StartDevice.HARD_DISK: "Hard disk",
+    StartDevice.NETWORK: "Network adapter",
+    StartDevice.FLOPPY: "Floppy disk",
+}
+_SECOND = {device: words if device is StartDevice.DVD else words.lower() for device, words in _DEVICES.items()}
+_DEVICE = int(Qt.ItemDataRole.UserRole)
+_HEIGHT = 116
+
+_PATH_WIDTH = 320
+
+
+class DeviceOrder(QWidget):
+    """A list whose rows can be moved with buttons, or with Alt+Up and Alt+Down."""
+
+    changed = Signal()
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.list = text_listing("start devices", tr("Boot order"))
+        self.list.setFixedHeight(_HEIGHT)
+        self.up = push_button(tr("Up"), "start earlier", lambda: self._move(-1))
+        self.down = push_button(tr("Down"), "start later", lambda: self._move(+1))
+        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
+            button.setShortcut(keys)
+            button.setToolTip(f"{button.text()} ({keys})")
+        self.setLayout(hbox((self.list, 1), vbox(self.up, self.down, spring(), margins=0), margins=0))
+        self.setFocusProxy(self.list)
+        self.list.currentRowChanged.connect(self._update_buttons)
+
+    @property
+    def order(self) -> tuple[StartDevice, ...]:
+        """Return the devices in their order."""
+        return tuple(StartDevice(self.list.item(row).data(_DEVICE)) for row in range(self.list.count()))
+
+    def show_order(self, order: tuple[StartDevice, ...]) -> None:
+        """Show another order."""
+        self.list.clear()
+        for device in order:
+            item = QListWidgetItem(tr(_DEVICES[device]), self.list)
+            item.setData(_DEVICE, device.value)
+            item.setSizeHint(QSize(0, self.fontMetrics().height() + 10))
+        self.list.setCurrentRow(0)
+
+    def _update_buttons(self, row: int) -> None:
+        self.up.setEnabled(row > 0)
+        self.down.setEnabled(0 <= row < self.list.count() - 1)
+
+    def _move(self, step: int) -> None:
+        row = self.list.currentRow()
+        self.list.insertItem(row + step, self.list.takeItem(row))
+        self.list.setCurrentRow(row + step)
+        self.changed.emit()
+
+
+class BootOrderPage(VmPage):
+    """The boot order of one VM."""
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe the first two devices."""
+        del cluster
+        first, second, *_ = start_order_of(vm.generation, vm.start_order)
+        return tr("{first}, then {second}", first=tr(_DEVICES[first]), second=tr(_SECOND[second]))
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm start order")
+        devices = DeviceOrder()
+        self.order: Setting[tuple[StartDevice, ...]] = self.setting(
+            Field(
+                "start order",
+                "",
+                devices,
+                (lambda: devices.order, devices.show_order),
+                (devices.changed,),
+                disabled_reason=self.fixed,
+            ),
+            tr("boot order"),
+            lambda vm: start_order_of(vm.generation, vm.start_order),
+        )
+        self.off(self.order)
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[SetStartOrder]:
+        yield SetStartOrder(vm.id, self.order.field.value)
+
+
+class DvdPage(VmPage):
+    """An empty path ejects the disc."""
+
+    topics = (Topic.NODE, Topic.DVD_DRIVES)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe the disc in the drive."""
+        del cluster
+        return vm.dvd.file_name if vm.dvd is not None else tr("Empty")
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm dvd drive")
+        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
+        self.path = self.setting(
+            text("dvd image", tr("&Image file"), "", example=example, most=LONGEST_PATH, codes=("path",)),
+            tr("DVD drive"),
+            lambda vm: vm.dvd.path if vm.dvd is not None else "",
+            note=tr("Clear this field to eject the disc."),
+        )
+        self.path.field.control.setMinimumWidth(_PATH_WIDTH)
+        self.now(self.path)
+        if subject.is_one:
+            self.card(tr("Effect on migration"), Explanation(self._reach, name="dvd reach", role=""))
+
+    def _reach(self) -> str:
+        vm, path = self.first, self.path.of(self.first)
+        if not path:
+            return tr("The drive is empty. {vm} can run on any node.", vm=vm.name)
+        home = vm.dvd.node if vm.dvd is not None and not self.path.is_changed else home_of(self.cluster, vm, path)
+        if home is None:
+            return tr("All nodes can access the file. {vm} can run on any of them.", vm=vm.name)
+        node = self.cluster.nodes.get(home)
+        words = "The file is on a local disk of {node}. {vm} can't live migrate or fail over to another node."
+        return tr(words, node="?" if node is None else node.name, vm=vm.name)
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[SetDvdDrive]:
+        """Return the requests. VMs that already have this disc are skipped."""
+        path = self.path.field.value
+        if path != self.path.read(vm):
+            yield SetDvdDrive(vm.id, path)

@@ -1,0 +1,105 @@
+"""Checkpoints page: the checkpoint type of a VM, and its existing checkpoints."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.snapshots import file_bytes, shown, taken_text
+from hvgui.cluster.records.vm_settings import CheckpointType
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.vms.checkpoints.commands import COMMANDS
+from hvgui.gui.model.labels.releases import CHECKPOINT_TYPES
+from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage, commands_named
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import check_box, choice
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.settings import SetCheckpointType, SetDomainController, checkpoint_type
+
+_MAX_NAMED = 12
+_NOTES = {
+    CheckpointType.PRODUCTION: "The guest prepares its disks. If it can't, a standard checkpoint is taken.",
+    CheckpointType.PRODUCTION_ONLY: "The guest prepares its disks. If it can't, no checkpoint is taken.",
+    CheckpointType.STANDARD: "A checkpoint of the running VM contains its memory.",
+    CheckpointType.DISABLED: "No checkpoints can be taken.",
+}
+"""The consequences of each type."""
+
+
+def _types() -> dict[CheckpointType, str]:
+    return {kind: tr(words) for kind, words in CHECKPOINT_TYPES.items()}
+
+
+class SnapshotsPage(VmPage):
+    """The checkpoint type, and the checkpoints of a single VM."""
+
+    topics = (Topic.NODE, Topic.CHECKPOINTS)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe how many there are."""
+        del cluster
+        count = len(shown(vm.snapshots))
+        return counted(count, "{count} snapshot", "{count} snapshots") if count else tr("None")
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm snapshots")
+        self.kind: Setting[CheckpointType] = self.setting(
+            choice(
+                "checkpoint type",
+                tr("Snapshot &type"),
+                CheckpointType.PRODUCTION,
+                _types(),
+                disabled_reason=self._no_choice,
+            ),
+            tr("snapshot type"),
+            lambda vm: checkpoint_type(self.cluster, vm),
+            note=lambda: self._no_choice() or tr(_NOTES[self.kind.field.value]),
+            write=lambda value: tr(CHECKPOINT_TYPES[value]),
+        )
+        self.controller = self.setting(
+            check_box("domain controller", tr("The guest is a &domain controller"), False),
+            tr("domain controller"),
+            lambda vm: vm.guest.is_domain_controller,
+            note=tr("Only production checkpoints are supported for domain controllers."),
+        )
+        self.now(self.kind, self.controller)
+        if not subject.is_one:
+            return
+        buttons = CommandButtons(subject, commands_named(COMMANDS, "vm.snapshot", "vm.revert"))
+        self.card(tr("Oldest first"), Explanation(self._list, name="snapshot list", role=""), buttons)
+        words = tr("A snapshot contains the saved settings, not your unsaved changes.")
+        self.card("", Explanation(words))
+
+    def _no_choice(self) -> str:
+        """Return why the type can't be changed, or an empty string if it can."""
+        wanted = SetCheckpointType(self.first.id, CheckpointType.PRODUCTION)
+        found = blockers(wanted.check(self.cluster))
+        return next((str(one) for one in found if one.code in ("no-production", "vm-version")), "")
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
+        if self.kind.is_changed:
+            yield SetCheckpointType(vm.id, self.kind.of(vm))
+        if self.controller.is_changed:
+            yield SetDomainController(vm.id, self.controller.of(vm))
+
+    def _list(self) -> str:
+        found = shown(self.first.snapshots)
+        lines = [
+            tr(
+                "{name}, taken at {moment}, {size}",
+                name=one.name,
+                moment=taken_text(one),
+                size=format_bytes(file_bytes(one)),
+            )
+            for one in found[:_MAX_NAMED]
+        ]
+        if len(found) > _MAX_NAMED:
+            lines.append(tr("{count} more", count=len(found) - _MAX_NAMED))
+        return "\n".join(lines) or tr("This VM has no snapshots.")

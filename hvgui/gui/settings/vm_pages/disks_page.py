@@ -1,0 +1,108 @@
+"""Controllers and disks page: lists attached disks and removes them on Save. New disks have their own dialog."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_wording import no_disks_text
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.storage.disks.commands import COMMANDS
+from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
+from hvgui.gui.model.labels.storage import place_text
+from hvgui.gui.settings.page import Row
+from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage, commands_named
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.requests.checks.disk_plan import slot_text
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import AddController, RemoveController, RemoveDisk
+
+
+class AttachedDisksPage(VmPage):
+    """The disks of one VM."""
+
+    topics = (Topic.NODE, Topic.VM_DISKS)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe how many disks there are, and their total size."""
+        del cluster
+        size = format_bytes(sum(disk.size_bytes for disk in vm.disks))
+        return counted(len(vm.disks), "{count} disk", "{count} disks") + (f", {size}" if vm.disks else "")
+
+    def __init__(self, subject: Subject) -> None:
+        self.grid: SlotGrid | None = None
+        super().__init__(subject, "vm disks")
+        self.removals: dict[str, tuple[VirtualDisk, Setting[bool]]] = {}
+
+    def shape(self) -> object:
+        return tuple((disk.slot, disk.path, disk.name) for disk in self.first.disks)
+
+    def build_anew(self) -> None:
+        self.grid = None
+        super().build_anew()
+
+    def build(self) -> None:
+        vm = self.first
+        self.removals = {slot_text(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
+        buttons = CommandButtons(self.subject, commands_named(COMMANDS, "vm.add-disk", "vm.disk-management"))
+        rows: list[Row] = [setting for _, setting in self.removals.values()]
+        self.card(tr("Disks"), *(rows or [Explanation(no_disks_text(self.cluster, vm))]), buttons)
+        self.controllers = self.setting(
+            number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), disabled_reason=self.fixed),
+            tr("SCSI controllers"),
+            lambda one: one.scsi_controller_count,
+            write=str,
+        )
+        self.off(self.controllers)
+        self.grid = SlotGrid()
+        self.card(tr("Controller locations"), self.grid)
+        self.refresh()
+
+    def refresh(self) -> None:
+        """Refresh the page, including the controllers that Save will add."""
+        super().refresh()
+        if self.grid is not None and self.records:
+            vm = self.first
+            self.grid.show_vm(self.cluster, vm, replace(vm, scsi_controllers=self.controllers.of(vm)))
+
+    def _removal(self, disk: VirtualDisk) -> Setting[bool]:
+        vm, slot = self.first.id, disk.slot
+
+        def fixed() -> str:
+            found = blockers(RemoveDisk(vm, slot).check(self.cluster))
+            return str(found[0]) if found else ""
+
+        def note() -> str:
+            place = place_text(self.cluster, disk)
+            words = tr(
+                "{size} on {place}, {slot}", size=format_bytes(disk.size_bytes), place=place, slot=slot_text(slot)
+            )
+            return f"{words}. {fixed()}".rstrip(" ")
+
+        return self.setting(
+            check_box(f"remove {slot_text(slot)}".lower(), tr("Remove"), False, disabled_reason=fixed),
+            tr("{disk} removed", disk=disk.name),
+            lambda _: False,
+            note=note,
+            heading=disk.name,
+        )
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
+        """Return the requests. The files of removed disks remain as detached disks."""
+        for disk, setting in self.removals.values():
+            if setting.is_changed:
+                yield RemoveDisk(vm.id, disk.slot)
+        more = self.controllers.of(vm) - vm.scsi_controller_count
+        for _ in range(abs(more)):
+            yield AddController(vm.id) if more > 0 else RemoveController(vm.id)

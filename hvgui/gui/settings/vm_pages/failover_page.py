@@ -1,0 +1,265 @@
+"""Failover page: what the cluster does when a VM or its node fails. Changes apply immediately."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.failover import FAILBACKS, priority_of
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import VmPage
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, text
+from hvgui.gui.widgets.forms.lists import node_check_list
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
+from hvgui.requests.failover_rules.limits import default_failures
+
+_PRIORITIES = {Priority.HIGH: "High", Priority.MEDIUM: "Medium", Priority.LOW: "Low"}
+_OWNERS_HEIGHT = 120
+
+
+class FailoverPage(VmPage):
+    """The settings of the tabs General, Failover and Advanced Policies in Failover Cluster Manager."""
+
+    topics = (Topic.ROLES,)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe priority and owners."""
+        if not vm.highly_available:
+            return tr("Not clustered")
+        priority = tr("{priority} priority", priority=priority_of(vm)) if vm.priority else ""
+        if vm.possible_owners is None:
+            return priority or tr("All nodes")
+        owners = counted(len(vm.possible_owners), "{count} possible owner", "{count} possible owners")
+        return tr("{priority}, {owners}", priority=priority, owners=owners) if priority else owners
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm properties")
+        self._everybody = tuple(self.cluster.nodes)
+        self._lone_of: tuple[object, VirtualMachine | None] = (None, None)
+
+    def add_cards(self) -> Iterator[None]:
+        for add in (self._general, self._failures, self._failback, self._advanced):
+            add()
+            yield
+
+    def _lone(self) -> str:
+        """Explain why the cluster does nothing for a VM that isn't clustered."""
+        records = self.records
+        if self._lone_of[0] is not records:  # Every field asks, for what may be thousands of VMs.
+            self._lone_of = (records, next((vm for vm in records if not vm.highly_available), None))
+        lone = self._lone_of[1]
+        if lone is None:
+            return ""
+        return tr("{vm} isn't clustered, so the cluster doesn't move or restart it.", vm=lone.name)
+
+    def _unless(self, reason: Callable[[], str]) -> Callable[[], str]:
+        return lambda: self._lone() or reason()
+
+    def _general(self) -> None:
+        cluster = self.cluster
+        preferred = node_check_list(
+            "preferred owners", tr("Preferred owners"), cluster, self._preferred(), ordered=True
+        )
+        preferred.details["disabled_reason"] = self._lone
+        preferred.control.setMaximumHeight(_OWNERS_HEIGHT)
+        self.preferred = self.setting(
+            preferred, tr("preferred owners"), lambda vm: vm.preferred_owners, topic=Topic.PREFERRED_OWNERS
+        )
+        self.auto_start = self.setting(
+            check_box("auto start", tr("A&uto start"), True, disabled_reason=self._lone),
+            tr("auto start"),
+            lambda vm: vm.priority is not Priority.NO_AUTO_START,
+            note=tr("The cluster restarts it after a failure."),
+        )
+        no_start = tr("The VM doesn't start automatically, so its priority has no effect.")
+        self.priority = self.setting(
+            choice(
+                "priority",
+                tr("P&riority"),
+                Priority.MEDIUM,
+                {one: tr(title) for one, title in _PRIORITIES.items()},
+                disabled_reason=self._unless(lambda: "" if self.auto_start.of(self.first) else no_start),
+            ),
+            tr("priority"),
+            lambda vm: vm.priority if vm.priority is not Priority.NO_AUTO_START else Priority.MEDIUM,
+            note=tr("VMs with high priority are placed and started first."),
+        )
+        order = Explanation(tr("Preferred owners, in order of preference"), role="")
+        self.card(
+            tr("General"),
+            Explanation(self._lone, name="not clustered"),
+            order,
+            self.preferred,
+            self.auto_start,
+            self.priority,
+        )
+
+    def _preferred(self) -> tuple[NodeId, ...]:
+        return self.first.preferred_owners
+
+    def _failures(self) -> None:
+        usual = default_failures(self.cluster)
+        self.is_usual = self.setting(
+            check_box(
+                "usual failures", tr("Use the default: number of nodes &minus one"), True, disabled_reason=self._lone
+            ),
+            tr("maximum failures"),
+            lambda vm: vm.failover.most_failures is None,
+            note=tr("Currently {count}", count=usual),
+        )
+        given = tr("Clear the check box above to enter a number.")
+        self.failures = self.setting(
+            number(
+                "failures",
+                tr("Ma&ximum failures"),
+                usual,
+                (0, 1_000_000),
+                disabled_reason=self._unless(lambda: given if self.is_usual.of(self.first) else ""),
+            ),
+            tr("maximum failures"),
+            lambda vm: usual if vm.failover.most_failures is None else vm.failover.most_failures,
+            note=tr("in the specified period. After that, the VM is left in the failed state."),
+        )
+        self.period = self.setting(
+            decimal("period", tr("P&eriod"), 6.0, (0.1, 10_000.0), unit=tr("hours"), disabled_reason=self._lone),
+            tr("period"),
+            lambda vm: vm.failover.period_hours,
+            write=lambda value: tr("{hours} hours", hours=f"{value:g}"),
+        )
+        self.card(tr("Failover"), self.is_usual, self.failures, self.period)
+
+    def _failback(self) -> None:
+        kinds = [Choice(kind, tr(words)) for kind, words in FAILBACKS.items()]
+        self.failback = self.setting(
+            options("failback", "", Failback.PREVENT, kinds, disabled_reason=self._lone),
+            tr("failback"),
+            lambda vm: vm.failover.failback,
+            note=tr("The VM moves back to its most preferred owner when that node is available again."),
+        )
+
+        def no_hours() -> str:
+            by_hours = self.failback.of(self.first) is Failback.BETWEEN_HOURS
+            return "" if by_hours else tr("To set hours, select failback between hours first.")
+
+        disabled_reason = self._unless(no_hours)
+        self.from_hour = self.setting(
+            number("from hour", tr("From hour"), 0, (0, 23), disabled_reason=disabled_reason),
+            tr("first hour of failback"),
+            lambda vm: vm.failover.from_hour,
+            note=tr("Uses the lab's clock"),
+        )
+        self.to_hour = self.setting(
+            number("to hour", tr("To hour"), 0, (0, 23), disabled_reason=disabled_reason),
+            tr("last hour of failback"),
+            lambda vm: vm.failover.to_hour,
+        )
+        self.card(tr("Failback"), self.failback, self.from_hour, self.to_hour)
+
+    def _advanced(self) -> None:
+        cluster, everybody = self.cluster, self._everybody
+        has_drain = cluster.profile.features.drain
+        possible = node_check_list("possible owners", tr("Possible owners"), cluster, everybody)
+        possible.details["disabled_reason"] = self._lone
+        possible.control.setMaximumHeight(_OWNERS_HEIGHT)
+        self.possible = self.setting(
+            possible,
+            tr("possible owners"),
+            lambda vm: everybody if vm.possible_owners is None else vm.possible_owners,
+            topic=Topic.POSSIBLE_OWNERS,
+        )
+        self.classes = self.setting(
+            text(
+                "anti-affinity",
+                tr("A&nti-affinity classes"),
+                "",
+                example=tr("domain controllers, web farm"),
+                disabled_reason=self._lone,
+            ),
+            tr("anti-affinity classes"),
+            lambda vm: ", ".join(vm.anti_affinity),
+            note=tr("The cluster tries to keep VMs with a common class on different nodes."),
+        )
+        self.delay = self.setting(
+            decimal(
+                "start delay",
+                tr("Start &delay"),
+                0.0,
+                (0.0, 86_400.0),
+                decimals=0,
+                unit=tr("s"),
+                disabled_reason=self._lone,
+            ),
+            tr("start delay"),
+            lambda vm: vm.start_delay_seconds,
+            is_collected=False,
+            note=tr("After a failover")
+            if has_drain
+            else tr("After a failover. Releases before 2012 don't have this setting."),
+            write=lambda value: f"{value:g} s",
+        )
+        no_type = "" if has_drain else tr("Releases before 2012 don't have this setting.")
+        self.move_type = self.setting(
+            choice(
+                "move type",
+                tr("Move t&ype"),
+                MoveType.LIVE,
+                {MoveType.LIVE: tr("Live migration"), MoveType.QUICK: tr("Quick migration")},
+                disabled_reason=self._unless(lambda: no_type),
+            ),
+            tr("move type"),
+            lambda vm: vm.move_type,
+            topic=Topic.MOVE_TYPES,
+            note=tr("How drains and failback move the VM. A quick migration disconnects its clients."),
+        )
+        words = Explanation(tr("Possible owners (the VM runs only on these nodes)"), role="")
+        self.card(tr("Advanced Policies"), words, self.possible, self.classes, self.delay, self.move_type)
+
+    # Requests
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
+        """Return the requests. If all nodes are selected as possible owners, nodes added later are included."""
+        if not vm.highly_available:
+            return
+        if self.preferred.is_changed or self.possible.is_changed:
+            possible = vm.possible_owners
+            if self.possible.is_changed:
+                given = self.possible.field.value
+                possible = None if set(given) == set(self._everybody) else given
+            yield SetOwners(vm=vm.id, preferred=self.preferred.of(vm), possible=possible)
+        if self.move_type.is_changed:
+            yield SetMoveType(vm.id, self.move_type.of(vm))
+        if set(self.changes()) - {self.preferred.called, self.possible.called, self.move_type.called}:
+            yield SetFailoverPolicy(
+                vm=vm.id,
+                policy=self._policy(vm),
+                anti_affinity=self._classes(vm),
+                start_delay_seconds=self.delay.of(vm),
+                priority=self._priority(vm),
+            )
+
+    def _policy(self, vm: VirtualMachine) -> FailoverPolicy:
+        return FailoverPolicy(
+            most_failures=None if self.is_usual.of(vm) else self.failures.of(vm),
+            period_hours=self.period.of(vm),
+            failback=self.failback.of(vm),
+            from_hour=self.from_hour.of(vm),
+            to_hour=self.to_hour.of(vm),
+        )
+
+    def _classes(self, vm: VirtualMachine) -> tuple[str, ...]:
+        """Return the classes. Names may contain commas, so unchanged classes are kept as they are."""
+        if not self.classes.is_changed:
+            return vm.anti_affinity
+        return tuple(dict.fromkeys(part.strip() for part in self.classes.field.value.split(",") if part.strip()))
+
+    def _priority(self, vm: VirtualMachine) -> Priority:
+        return self.priority.of(vm) if self.auto_start.of(vm) else Priority.NO_AUTO_START

@@ -1,0 +1,72 @@
+"""Memory page: shows a VM's memory, and leads to Dynamic Memory, which has the only form for it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.vms.commands import DYNAMIC_MEMORY_COMMANDS
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import memory_size
+from hvgui.requests.checks.memory_checks import MIN_BYTES
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+
+class MemoryPage(VmPage):
+    """A release without Dynamic Memory has only a size, which is set here."""
+
+    topics = (Topic.NODE, Topic.VM_MEMORY)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe how much memory the VM may have."""
+        del cluster
+        settings = vm.memory.settings
+        if not settings.dynamic:
+            return tr("Static, {size}", size=format_bytes(settings.startup_bytes))
+        least = format_bytes(settings.least_bytes)
+        most = format_bytes(settings.most_bytes)
+        return tr("Dynamic, {least} to {most}", least=least, most=most)
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm memory")
+        if self.cluster.profile.features.dynamic_memory:
+            values = Explanation(self._values, name="memory values", role="")
+            self.card("", values, CommandButtons(subject, DYNAMIC_MEMORY_COMMANDS))
+            self.explain(tr("Dynamic Memory changes static memory too, and shows what that does to the node."))
+            return
+        self.startup = self.setting(
+            memory_size("startup", tr("&Memory"), MIN_BYTES, disabled_reason=self.fixed),
+            tr("memory"),
+            lambda vm: vm.memory.settings.startup_bytes,
+            write=format_bytes,
+        )
+        self.off(self.startup)
+
+    def _values(self) -> str:
+        if self.subject.is_unread(self.topics):
+            return tr("The memory settings weren't read.")
+        settings = self.first.memory.settings
+        if any(vm.memory.settings != settings for vm in self.records):
+            return tr("The virtual machines have different memory settings.")
+        if not settings.dynamic:
+            return self.summary(self.cluster, self.first)
+        lines = [
+            self.summary(self.cluster, self.first),
+            tr("Startup memory: {size}", size=format_bytes(settings.startup_bytes)),
+            tr("Weight: {weight} of 10,000", weight=f"{settings.weight:,}"),
+        ]
+        if not self.subject.is_unread((Topic.MEMORY_BUFFERS,)):
+            lines.append(tr("Buffer: {percent} %", percent=settings.buffer_percent))
+        return "\n".join(lines)
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[SetMemory]:
+        yield SetMemory(vm.id, replace(vm.memory.settings, startup_bytes=self.startup.of(vm)))

@@ -1,0 +1,187 @@
+"""Network adapters page: the connection and the MAC address of each adapter, and adding or removing adapters."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import every_switch, switch_name
+from hvgui.cluster.rules.versions import protects_networks
+from hvgui.gui.model.labels.network import connection_text
+from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.vm_pages.vm_page import VmPage
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.forms.fields import check_box, choice, number
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.adapters import (
+    HIGHEST_VLAN,
+    AddAdapter,
+    RemoveAdapter,
+    SetAdapter,
+    changes_adapters_while_running,
+)
+
+
+def _refusal(cluster: Cluster, request: Request) -> str:
+    """Return why the cluster would refuse a request. Empty: it wouldn't."""
+    found = blockers(request.check(cluster))
+    return str(found[0]) if found else ""
+
+
+class AdapterSettings:
+    """The settings of one adapter. It is identified by its MAC address, because its position may change."""
+
+    def __init__(self, page: AdaptersPage, adapter: NetworkAdapter, place: int) -> None:
+        self.mac, cluster = adapter.mac, page.cluster
+        name = adapter.name if len(page.first.adapters) == 1 else f"{adapter.name} {place + 1}"
+        self.title = tr("{name} (legacy)", name=name) if adapter.legacy else name
+        self.switch = page.setting(
+            choice(f"switch {place}", tr("Virtual &switch"), "", page.switches(), codes=("no-switch",)),
+            tr("virtual switch"),
+            lambda vm: switch_name(cluster, self._in(vm) or adapter),
+            write=lambda value: value or tr("not connected"),
+        )
+        self.vlan = page.setting(
+            number(f"vlan {place}", tr("&VLAN"), 0, (0, HIGHEST_VLAN), codes=("vlan",)),
+            tr("VLAN"),
+            lambda vm: (self._in(vm) or adapter).vlan,
+            note=tr("0 means untagged."),
+            write=str,
+        )
+        vm_id = page.first.id
+        self.protected = page.setting(
+            check_box(
+                f"protected {place}",
+                tr("Protected network"),
+                True,
+                disabled_reason=lambda: _refusal(page.cluster, SetAdapter(vm_id, place, protected=True)),
+            ),
+            tr("protected network"),
+            lambda vm: (self._in(vm) or adapter).protected and protects_networks(cluster.profile),
+            note=tr("The cluster moves the VM to another node if this network is down on its current node."),
+        )
+        self.static_mac = page.setting(
+            check_box(
+                f"static mac {place}",
+                tr("Static MAC address"),
+                False,
+                disabled_reason=lambda: _refusal(
+                    page.cluster, SetAdapter(vm_id, place, static_mac=not adapter.static_mac)
+                ),
+            ),
+            tr("static MAC address"),
+            lambda vm: (self._in(vm) or adapter).static_mac,
+            note=tr("{mac}. A dynamic address changes when the VM starts on another node.", mac=adapter.mac),
+            is_collected=False,
+        )
+        self.settings: tuple[Setting[Any], ...] = (self.switch, self.vlan, self.protected, self.static_mac)
+        self.removes = page.setting(
+            check_box(
+                f"remove adapter {place}",
+                tr("Remove {adapter}", adapter=escape_mnemonic(self.title)),
+                False,
+                disabled_reason=lambda: _refusal(cluster, RemoveAdapter(page.first.id, place)),
+            ),
+            tr("adapter removed"),
+            lambda _: False,
+        )
+
+    def _in(self, vm: VirtualMachine) -> NetworkAdapter | None:
+        return next((adapter for adapter in vm.adapters if adapter.mac == self.mac), None)
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
+        """Return the requests for its changes. Raises ValueError if the adapter was removed."""
+        if not any(setting.is_changed for setting in (*self.settings, self.removes)):
+            return
+        place = next((place for place, adapter in enumerate(vm.adapters) if adapter.mac == self.mac), None)
+        if place is None:
+            raise ValueError(tr("{adapter} has been removed from {vm} in the meantime", adapter=self.title, vm=vm.name))
+        if self.removes.is_changed:
+            yield RemoveAdapter(vm.id, place)
+            return
+        switch, vlan, protected, static_mac = (
+            setting.field.value if setting.is_changed else None for setting in self.settings
+        )
+        yield SetAdapter(vm.id, place, switch, vlan, protected, static_mac)
+
+
+class AdaptersPage(VmPage):
+    """The adapters of one VM. They are removed from last to first, so that positions stay valid."""
+
+    topics = (Topic.NODE, Topic.VM_ADAPTERS)
+
+    @staticmethod
+    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe what the adapter is connected to, or how many adapters there are."""
+        if not vm.adapters:
+            return tr("None")
+        if len(vm.adapters) == 1:
+            words = connection_text(cluster, vm.adapters[0])
+            return f"{words[:1].upper()}{words[1:]}"
+        return counted(len(vm.adapters), "{count} adapter", "{count} adapters")
+
+    def __init__(self, subject: Subject) -> None:
+        super().__init__(subject, "vm network adapters")
+        self.adapters: tuple[AdapterSettings, ...] = ()
+
+    def shape(self) -> object:
+        return tuple(adapter.mac for adapter in self.first.adapters), tuple(self.switches())
+
+    def switches(self) -> dict[str, str]:
+        """Return the virtual switches of the VM's node, and "Not connected"."""
+        vm, cluster = self.first, self.cluster
+        names = [switch.name for switch in every_switch(cluster) if switch.is_on(vm.owner)]
+        names += [name for adapter in vm.adapters if (name := switch_name(cluster, adapter))]
+        return {"": tr("Not connected")} | {name: name for name in names}
+
+    def build(self) -> None:
+        self.adapters = tuple(
+            AdapterSettings(self, adapter, place) for place, adapter in enumerate(self.first.adapters)
+        )
+        for adapter in self.adapters:
+            self.card(adapter.title, *adapter.settings)
+        rows = (*(adapter.removes for adapter in self.adapters), *self._another())
+        vm, profile = self.first, self.cluster.profile
+        if changes_adapters_while_running(profile, vm):
+            self.card(tr("Add and remove"), *rows)
+        else:
+            self.off(*rows)
+
+    def _another(self) -> tuple[Setting[Any], ...]:
+        def fixed() -> str:
+            found = blockers(AddAdapter(self.first.id).check(self.cluster))
+            return str(found[0]) if found else ""
+
+        self.adds = self.setting(
+            check_box("add adapter", tr("&Add a network adapter"), False, disabled_reason=fixed),
+            tr("new network adapter"),
+            lambda _: False,
+        )
+
+        def not_added() -> str:
+            return "" if self.adds.is_changed else tr("Select the check box above first.")
+
+        self.new_switch = self.setting(
+            choice("new adapter switch", tr("Virtual s&witch"), "", self.switches(), disabled_reason=not_added),
+            tr("its virtual switch"),
+            lambda _: "",
+        )
+        self.is_legacy = self.setting(
+            check_box("new adapter legacy", tr("&Legacy network adapter"), False, disabled_reason=not_added),
+            tr("legacy"),
+            lambda _: False,
+        )
+        return self.adds, self.new_switch, self.is_legacy
+
+    def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
+        for adapter in reversed(self.adapters):
+            yield from adapter.requests_for(vm)
+        if self.adds.is_changed:
+            yield AddAdapter(vm.id, self.new_switch.of(vm), legacy=self.is_legacy.of(vm))

@@ -1,0 +1,141 @@
+"""The base class of the pages of VMs, whose hardware is partly fixed while they run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import partial
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QFrame, QWidget
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.model.labels.vms import vm_status
+from hvgui.gui.settings.page import Row, SettingsPage
+from hvgui.gui.settings.subject import Subject
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.lifecycle import ShutDownVm
+
+_ASIDE, _GAP = 232, 12
+_STOPPED = (VmState.OFF, VmState.CRITICAL)
+
+
+class VmPage(SettingsPage[VirtualMachine]):
+    """Subclasses add their cards with `now`, `off` and `card`."""
+
+    def now(self, *rows: Row) -> None:
+        """Add values that can be changed at any time."""
+        self.card(tr("Can be changed now"), *rows)
+
+    def off(self, *rows: Row) -> None:
+        """Add values that can be changed only while the VM is off."""
+        self.card(tr("Can be changed only while the VM is off"), *rows, aside=Locked(self))
+
+    def fixed(self) -> str:
+        """Return why hardware settings can't be changed now, or an empty string if they can."""
+        vm = next((vm for vm in self.records if vm.state not in _STOPPED), None)
+        if vm is None:
+            return ""
+        words = "This can't be changed while {vm} is {state}. Shut it down first."
+        return tr(words, vm=vm.name, state=label(vm.state))
+
+    def refresh(self) -> None:
+        super().refresh()
+        if not self.records:
+            return
+        for locked in self.findChildren(Locked):
+            locked.refresh()
+        for buttons in self.findChildren(CommandButtons):
+            buttons.refresh()
+
+
+class Locked(QFrame):
+    """Explains why values can't be changed now, and offers to shut down the VM."""
+
+    def __init__(self, page: VmPage) -> None:
+        super().__init__()
+        self._page = page
+        self.setProperty("role", "aside")
+        self.setFixedWidth(_ASIDE)
+        self.reason = WrappedLabel(name="fixed because")
+        self.price = WrappedLabel(role="muted", name="price of shutting down")
+        self.button = push_button(tr("Shut down and change"), "shut down and change", self._shut_down)
+        self.button.setIcon(icon("power"))
+        sign = Label()
+        sign.setPixmap(pixmap("lock", "muted", 16))
+        sign.setAlignment(Qt.AlignmentFlag.AlignTop)
+        words = vbox(self.reason, self.button, self.price, spring(), margins=0, spacing=8)
+        self.setLayout(hbox(sign, (words, 1), margins=(_GAP, 0, 0, 0), spacing=8))
+
+    def refresh(self) -> None:
+        """Update the reason, and hide the card once all VMs are off."""
+        is_fixed = bool(self._page.fixed())
+        self.setVisible(is_fixed)
+        if not is_fixed:
+            return
+        vm = next(vm for vm in self._page.records if vm.state not in _STOPPED)
+        name = tr("the virtual machine") if self._page.subject.is_one else vm.name
+        state = vm_status(self._page.cluster, vm).lower()
+        self.reason.setText(tr("These settings can't be changed while {vm} is {state}.", vm=name, state=state))
+        requests = self._requests()
+        going = [request for request in requests if not blockers(request.check(self._page.cluster))]
+        self.button.setEnabled(bool(going))
+        if going or not requests:
+            self.price.setText(self._price(going))
+        else:
+            self.price.setText(str(blockers(requests[0].check(self._page.cluster))[0]))
+
+    def _requests(self) -> list[ShutDownVm]:
+        return [ShutDownVm(vm.id) for vm in self._page.records if vm.state.holds_memory]
+
+    def _price(self, going: Sequence[ShutDownVm]) -> str:
+        if not going:
+            return ""
+        cluster = self._page.cluster
+        clients = sum(cluster.vms[request.vm].clients.connections for request in going)
+        minutes = max(1, round(cluster.profile.timings.shutdown_seconds / 60))
+        lost = counted(
+            clients, "{count} client will lose its connection.", "{count} clients will lose their connections."
+        )
+        return f"{tr('This will take about {minutes} min.', minutes=minutes)} {lost if clients else ''}".strip()
+
+    def _shut_down(self) -> None:
+        requests = self._requests()
+        self._page.subject.shut_down.update(request.vm for request in requests)
+        self._page.subject.context.submit(tuple(requests), starts_clock=True)
+
+
+class CommandButtons(QWidget):
+    """A row of command buttons. An unavailable button shows the reason as a tooltip."""
+
+    def __init__(self, subject: Subject, commands: Iterable[Command]) -> None:
+        super().__init__()
+        self._subject = subject
+        self._buttons = {
+            command: push_button(tr(command.title), command.id, partial(self._give, command)) for command in commands
+        }
+        self.setLayout(hbox(*self._buttons.values(), spring(), margins=0, spacing=8))
+
+    def refresh(self) -> None:
+        """Update which commands are available."""
+        context = self._subject.context.about(self._subject.refs)
+        for command, button in self._buttons.items():
+            availability = verdict(command, context)
+            button.setEnabled(availability.enabled)
+            button.setToolTip(availability.reason or tr(command.explanation))
+
+    def _give(self, command: Command) -> None:
+        context = self._subject.context.about(self._subject.refs)
+        offered = command.as_offered(context)
+        if offered.run is not None:
+            offered.run(context)
+
+
+def commands_named(commands: Iterable[Command], *ids: str) -> tuple[Command, ...]:
+    """Return some of a feature's commands, in the order of the IDs."""
+    command_of_id = {command.id: command for command in commands}
+    return tuple(command_of_id[command_id] for command_id in ids)
