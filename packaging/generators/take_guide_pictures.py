@@ -28,7 +28,7 @@ from hvgui.cli.window import draw_off_screen
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.details.failure_forecast import FailureForecast
-from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
@@ -132,12 +132,10 @@ class GuideScene(Scene):
         """Show a plan that empties one node of the small business sample."""
         window, (_, bridge) = self._app.window, self.open_sample("small-business-2")
         window.registry.actions["cluster.balance"].trigger()
-        plan = window.findChild(PlanWindow)
+        plan = window.findChild(BalanceDialog)
         assert plan is not None  # noqa: S101
         plan.form.toggle_emptied(max(bridge.cluster.nodes))
-        self._wait(lambda: plan.run is not None and not plan.asker.is_busy)
-        plan.resize(1040, 700)
-        plan.sheet.view.setCurrentIndex(plan.sheet.moves.index(0, 0))
+        self._wait(lambda: not plan.job.draft.is_checking)
         self._settle(600)
         self._take("plan", plan)
         plan.reject()

@@ -28,7 +28,7 @@ def _has_night() -> bool:
 
 
 def _has_moves() -> bool:
-    return any(window.run is not None for window in _shown("PlanWindow"))
+    return any(dialog.job.draft.plan is not None for dialog in _shown("BalanceDialog"))
 
 
 def _has_findings() -> bool:

@@ -6,12 +6,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
-from PySide6.QtCore import QRectF, QSize, Qt, Signal
+from PySide6.QtCore import QRectF, QSize, QSizeF, Qt, Signal
 from PySide6.QtGui import QColor, QKeyEvent, QMouseEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.lab_picture import PictureMaker
+from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -134,6 +135,10 @@ class _JobCards(CardsView):
         super().__init__(parent)
         self._maker = maker
         keep_space(self)
+
+    def places_to_keep(self) -> CardsLayout:
+        """Findings come and go below the picture. Rows that were packed for another height would lose their names."""
+        return self.placed if self.placed.size == QSizeF(self.size()) else CardsLayout()
 
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.base)

@@ -165,7 +165,7 @@ class Window(Protocol):
     def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
         """Show live and quick migration side by side. One that was `recorded` stands for its type."""
 
-    def open_job(self, task: Task | Operation) -> bool:
+    def open_job(self, task: Task | Operation, *, alone: bool = False) -> bool:
         """Open a task or an operation in the dialog of its job. Return False if it has none."""
 
     def open_latest_job(self, vm: VmId) -> None:

@@ -224,7 +224,7 @@ class Calls(msgspec.Struct, frozen=True):
 
 
 def calls(function: str) -> Calls:
-    """Return a `run` function that calls one by name: `calls("features.balancing.optimize.window:open_plan")`."""
+    """Return a `run` function that calls one by name: `calls("features.balancing.balance.dialog:open_balance")`."""
     return Calls(function)
 
 

@@ -10,7 +10,6 @@ import msgspec
 from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
-from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.rules.quorum import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
@@ -24,7 +23,6 @@ from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.health import Depth
-from hvgui.gui.model.labels.balancing import open_tips
 from hvgui.gui.model.objects import (
     Kind,
     Ref,
@@ -63,7 +61,6 @@ from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.details.summary_tab import SummaryTab
-    from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
     from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
@@ -89,8 +86,6 @@ class DetailsPane(QWidget):
     """Emitted with the position on the screen."""
     snapshot_wanted = Signal(object)
     """Forwards `wanted` of the snapshots tab."""
-    tip_asked = Signal(str, int)
-    """Forwards `asked` of the tips tab."""
     tab_wanted = Signal(object, str)
     """Emitted with an object and the name of its tab to show."""
     what_if_wanted = Signal()
@@ -143,7 +138,6 @@ class DetailsPane(QWidget):
         self._snapshots: SnapshotsTab | None = None
         self._map: NetworkMapTab | None = None
         self._disks: DisksTab | None = None
-        self._tips = LazyTab("tips", self._new_tips_tab, home)
         self._forward_selection(self.overview)
         # It has to hear the events from the beginning.
         self._event_model = EventModel(cluster_view.bridge, self)
@@ -151,7 +145,7 @@ class DetailsPane(QWidget):
         self._own_events = LazyTab("own events", self._new_own_events, home)
         self._own_events.hide()
         self.happened = LazyTab("what happened", self._new_happened_page, home)
-        for widget in (self._summary, self._tips, self._events, self.happened):
+        for widget in (self._summary, self._events, self.happened):
             widget.hide()
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)
@@ -259,8 +253,6 @@ class DetailsPane(QWidget):
             self.summary.show_ref(self._cluster_view, self._ref)
         if self._map is not None and self._map.isVisible() and refresh:
             self._map.refresh()
-        if self._tips.isVisible() and refresh:
-            self._tips.contents.refresh(refresh)
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
             self.pool.refresh()
         self._count_on_tabs()
@@ -277,7 +269,7 @@ class DetailsPane(QWidget):
         for events in (self._events, self._own_events):
             if events.is_built:
                 events.contents.redraw()
-        for tab in (self._snapshots, self._tips.contents if self._tips.is_built else None, self.pool):
+        for tab in (self._snapshots, self.pool):
             if tab is not None:
                 tab.redraw()
 
@@ -365,8 +357,6 @@ class DetailsPane(QWidget):
             yield self._snapshots_tab(), tr("Snapshots")
         if page.map:
             yield self._map_tab(), tr("Map")
-        if page.tips:
-            yield self._tips, tr("Balance")
         if page.events:
             yield self.happened, tr("What happened")
             yield self._events, tr("All events")
@@ -396,15 +386,6 @@ class DetailsPane(QWidget):
             number = len(vm.snapshots)
             words = tr("Snapshots ({count})", count=number) if number else tr("Snapshots")
             self._name_tab(self._snapshots_tab(), words)
-        place = self.tabs.indexOf(self._tips)
-        if place >= 0:
-            cluster = self._cluster_view.cluster
-            is_on = cluster.load_watch.mode is not WatchMode.OFF or bool(cluster.tips.all)
-            is_wanted = is_on or self.tabs.currentWidget() is self._tips
-            if is_wanted != self.tabs.isTabVisible(place):
-                self.tabs.setTabVisible(place, is_wanted)
-            number = len(open_tips(self._cluster_view.cluster))
-            self._name_tab(self._tips, tr("Balance ({count})", count=number) if number else tr("Balance"))
 
     def _name_tab(self, widget: QWidget, title: str) -> None:
         place = self.tabs.indexOf(widget)
@@ -418,9 +399,7 @@ class DetailsPane(QWidget):
             self._forward_selection(view)
         return self.tables[kind.id]
 
-    def _forward_selection(
-        self, tab: TableView | OverviewTab | NetworkMapTab | HealthTab | TipsTab | VolumeTab
-    ) -> None:
+    def _forward_selection(self, tab: TableView | OverviewTab | NetworkMapTab | HealthTab | VolumeTab) -> None:
         tab.chosen.connect(self.chosen)
         tab.opened.connect(self.opened)
         tab.menu_wanted.connect(self.menu_wanted)
@@ -464,14 +443,6 @@ class DetailsPane(QWidget):
         events.opened.connect(self.opened)
         events.said.connect(self.said)
         return events
-
-    def _new_tips_tab(self, parent: QWidget) -> TipsTab:
-        from hvgui.gui.features.balancing.tips_tab import TipsTab  # noqa: PLC0415  not before it is wanted
-
-        tab = TipsTab(self._cluster_view, parent)
-        tab.asked.connect(self.tip_asked)
-        self._forward_selection(tab)
-        return tab
 
     def _snapshots_tab(self) -> SnapshotsTab:
         if self._snapshots is None:
@@ -613,8 +584,6 @@ class ObjectTabs(msgspec.Struct, frozen=True):
     graphs: bool = False
     memory: bool = False
     snapshots: bool = False
-    tips: bool = False
-    """Whether there is a tab with load balancing recommendations."""
     map: bool = False
     """Whether there is a tab with the network map."""
     events: bool = False
@@ -715,7 +684,6 @@ PAGES: dict[Kind, ObjectTabs] = {
         health=True,
         capacity=True,
         properties=True,
-        tips=True,
     ),
     Kind.SERVICES: ObjectTabs(((VM_TABLE, _all_vms),)),
     Kind.FOLDER: ObjectTabs(((VM_TABLE, _vms_in),)),

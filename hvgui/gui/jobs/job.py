@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar
 
 from PySide6.QtCore import QObject, Signal
@@ -104,6 +104,10 @@ class Job(QObject, Generic[D]):
 
     def follow(self, frame: Frame) -> None:
         """Note what the graphs need of a frame, from sending to the end. It's also called without a dialog."""
+
+    def due_parts(self) -> Sequence[JobPart]:
+        """Return the parts to send now. A job that works in rounds has its venue send the others later."""
+        return self.parts
 
     def phase_of_parts(self) -> JobPhase:
         """Return the phase. A job that goes on after its tasks, such as with the start of a VM, adds that here."""

@@ -44,11 +44,17 @@ class LabVenue(Venue):
         self._job.begin(self._job.draft)
         self._sending.begin(self._send_and_start_clock())
 
-    def _send_and_start_clock(self) -> Iterator[None]:
-        for part in self._job.parts:
+    def send_due_parts(self) -> None:
+        self._sending.begin(self._send_due_parts())
+
+    def _send_due_parts(self) -> Iterator[None]:
+        for part in self._job.due_parts():
             if part.phase is JobPhase.SENT:
                 self._send(part)
                 yield
+
+    def _send_and_start_clock(self) -> Iterator[None]:
+        yield from self._send_due_parts()
         if not self._bridge.pace.playing:
             self._bridge.session.play()
         self._job.update()

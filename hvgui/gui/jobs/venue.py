@@ -43,6 +43,9 @@ class Venue(QObject):
         """Carry out the draft in a simulation."""
         raise NotImplementedError
 
+    def send_due_parts(self) -> None:
+        """Send the next round of a job that runs in a lab."""
+
     def ask_for_real_step(self) -> None:
         """Open the confirmation that carries out the draft on the real cluster. A lab has none."""
 

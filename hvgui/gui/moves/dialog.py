@@ -6,10 +6,12 @@ from typing import Any, TypeVar
 
 from PySide6.QtCore import QSize
 
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.move_list import MoveList
@@ -30,6 +32,8 @@ class MovesDialog(JobDialog[J]):
         super().__init__(context, job, page, view)
         self.list = move_list
         self.view = view
+        self._plain_brief = Brief("")
+        self._brief_with_guesses = Brief("")
         move_list.vm_chosen.connect(view.picture.select_vm)
         move_list.opened.connect(self._open_move)
         view.picture.cards.chosen.connect(self._on_chosen_in_picture)
@@ -40,6 +44,13 @@ class MovesDialog(JobDialog[J]):
     @property
     def opening_size(self) -> QSize:
         return super().opening_size.expandedTo(QSize(round(_WIDTH * text_scale(self)), 0))
+
+    def with_guesses(self, brief: Brief) -> Brief:
+        """Return an answer whose assumptions list what wasn't read. That goes through all VMs, so it is kept."""
+        if brief != self._plain_brief:
+            self._plain_brief = brief
+            self._brief_with_guesses = with_guesses(brief, self.job.cluster)
+        return self._brief_with_guesses
 
     def _on_chosen_in_picture(self, refs: tuple[Ref, ...]) -> None:
         if len(refs) == 1 and refs[0].kind is Kind.VM:
@@ -52,6 +63,6 @@ class MovesDialog(JobDialog[J]):
     def _open_move(self, move: VmMove) -> None:
         """A VM that has no migration yet is shown in the main window."""
         if move.task is not None:
-            self.context.window.open_job(move.task)
+            self.context.window.open_job(move.task, alone=True)
         elif move.vm in self.job.cluster.vms:
             self.context.window.reveal(vm_ref(move.vm))

@@ -100,9 +100,11 @@ class VmMove:
             return None
         return self.expected
 
-    @property
-    def done_share(self) -> float:
-        """How far a running migration has got, 0..1."""
+    def done_share(self, now_ns: int) -> float:
+        """Return how far a running migration has got, 0..1: by its time if it's on time, and else by its steps."""
         if self.task is None or not self.is_running:
             return 0.0
+        start_ns = self.task.started_ns or self.task.asked_ns
+        if self.expected is not None and start_ns <= now_ns < self.expected.end_ns:
+            return (now_ns - start_ns) / (self.expected.end_ns - start_ns)
         return share_of(steps_in(self.task, self.progress))

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QKeyEvent, QKeySequence, QPainter
+from PySide6.QtGui import QColor, QKeyEvent, QKeySequence, QPainter, QPaintEvent
 from PySide6.QtWidgets import (
     QApplication,
     QListView,
@@ -21,6 +21,7 @@ from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_styl
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import MoveRow, row_of
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
 
@@ -69,6 +70,7 @@ class MoveList(QListView):
         self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
         self.doubleClicked.connect(self._open_current)
         self._followed_row = 0
+        self.empty_text = tr("No migrations")
 
     @property
     def moves(self) -> Sequence[VmMove]:
@@ -132,6 +134,15 @@ class MoveList(QListView):
             QApplication.clipboard().setText("\n".join(row.text.replace("\n", "\t") for row in self.rows()))
         else:
             super().keyPressEvent(event)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        """Say so if there are no rows."""
+        super().paintEvent(event)
+        if not self.moves:
+            painter = QPainter(self.viewport())
+            painter.setPen(QColor(colors().muted))
+            painter.drawText(self.viewport().rect(), Qt.AlignmentFlag.AlignCenter, self.empty_text)
+            painter.end()
 
     def sizeHint(self) -> QSize:
         """Ask for little, so that a form beside it stays in view. The list gets all the room that is left."""

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from hvgui.cluster.values.units import in_seconds
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.moves.move import VmMove
 
@@ -48,7 +48,7 @@ def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds:
         if move.task is not None and (move.has_arrived or move.is_running):
             start_seconds = in_seconds(move.task.started_ns or move.task.asked_ns)
             end_seconds = now_seconds if move.task.ended_ns is None else in_seconds(move.task.ended_ns)
-            done_bytes = move.size_bytes * (1.0 if move.has_arrived else move.done_share)
+            done_bytes = move.size_bytes * (1.0 if move.has_arrived else move.done_share(nanoseconds(now_seconds)))
             past.append(Drop(start_seconds, end_seconds, done_bytes))
         if move.expected is not None and move.is_ahead:
             start_seconds = max(now_seconds, in_seconds(move.expected.start_ns))

@@ -90,7 +90,7 @@ def _as_running(row: MoveRow, move: VmMove, task: Task, now_ns: int) -> MoveRow:
     status = tr(PHASES[task.phase])
     if move.expected is not None and move.expected.end_ns > now_ns:
         status = tr("{span} left", span=format_time_left(in_seconds(move.expected.end_ns - now_ns)))
-    return row._replace(status=status, rating=Rating.IN_PROGRESS, done_share=move.done_share)
+    return row._replace(status=status, rating=Rating.IN_PROGRESS, done_share=move.done_share(now_ns))
 
 
 def _as_ended(row: MoveRow, task: Task, expected: MoveCourse | None, *, knows_clients: bool) -> MoveRow:

@@ -120,7 +120,6 @@ _PRELOADED_DIALOGS = (
 _PRELOADED_TABS = (
     "hvgui.gui.features.vms.checkpoints.tab",
     "hvgui.gui.features.health.votes_panel",
-    "hvgui.gui.features.balancing.tips_tab",
     "hvgui.exchange.runbook.request_checks",
     "hvgui.exchange.runbook.steps",
     "hvgui.gui.features.health.finding_list",

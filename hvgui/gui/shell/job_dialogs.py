@@ -10,6 +10,8 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.features.balancing.balance import dialog as balance
+from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.failures import dialog as failures
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
@@ -34,6 +36,7 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     AddDiskJob: add_disk.dialog_of_job,
     ExpandDiskJob: expand_disk.dialog_of_job,
     MigrateJob: migrate_dialog.dialog_of_job,
+    BalanceJob: balance.dialog_of_job,
     DrainJob: drain.dialog_of_job,
     FailbackJob: drain.dialog_of_job,
     FailureJob: failures.dialog_of_job,
@@ -42,15 +45,20 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
 """For each kind of job, the function that builds a dialog around one."""
 
 
-def open_job(context: CommandContext, work: Task | Operation | Job[Any]) -> bool:
-    """Open a job, or that of a task or an operation. Return False if there is no job to show."""
+def open_job(context: CommandContext, work: Task | Operation | Job[Any], *, alone: bool = False) -> bool:
+    """Open a job, or that of a task or an operation. Return False if there is no job to show.
+
+    `alone`: a task of a plan gets a dialog of its own.
+    """
     if context.bridge is None:
         return False
     finish_assemblies()
     if isinstance(work, Job):
         _open(work, None, context)
         return True
-    job = job_with_task(context.bridge, work) or _job_from_task(context.bridge, work)
+    job = job_with_task(context.bridge, work)
+    if job is None or (alone and job.chip_title):
+        job = _job_from_task(context.bridge, work)
     if job is None or job.has_lost_its_vms:
         return False
     _open(job, work.vm, context)

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Frame, Pace
 
 _CLOSED = ("branches dialog", "import dialog", "maintenance progress")
-_ENDED = ("plan window", "add node dialog")
+_ENDED = ("add node dialog",)
 """These windows ask or report something when the user closes them, but not when their lab is closed."""
 
 
@@ -122,7 +122,6 @@ class LabControls(QObject):
         panes.chosen.connect(self._take_chosen)
         panes.menu_wanted.connect(self._show_menu)
         panes.snapshot_wanted.connect(self._ask_snapshot)
-        panes.tip_asked.connect(self.services.answer_tip)
         panes.dropped.connect(self._ask_dropped)
         panes.dropped_on_volume.connect(self._ask_storage_migration)
         panes.cancel_wanted.connect(self._cancel)

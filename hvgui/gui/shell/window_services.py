@@ -479,11 +479,11 @@ class WindowServices(QObject):
         if (bridge := self._window.context.bridge) is not None:
             compare_window(self._window, bridge).compare("migration", vm, None, target, recorded)
 
-    def open_job(self, task: Task | Operation) -> bool:
+    def open_job(self, task: Task | Operation, *, alone: bool = False) -> bool:
         """Open a task or an operation in the dialog of its job. Return False if it has none."""
         from hvgui.gui.shell.job_dialogs import open_job  # noqa: PLC0415  not before it is wanted
 
-        return open_job(self._window.context, task)
+        return open_job(self._window.context, task, alone=alone)
 
     def open_latest_job(self, vm: VmId) -> None:
         """Open the running job of a VM, or else its last one."""
@@ -506,10 +506,6 @@ class WindowServices(QObject):
         """Select an object in the tree and open one of its tabs."""
         if self._window.panes is not None:
             self._window.panes.show_tab(ref, tab)
-
-    def answer_tip(self, what: str, tip: int) -> None:
-        """Run a command for a recommendation on its tab."""
-        import_named("features.balancing.tips_tab:run_tip_action")(what, tip, self._window.context)
 
     def show_message(self, text: str, tone: str = "info") -> None:
         """Show a notice: `info`, `warning` or `bad`."""

@@ -27,7 +27,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import Command, plan, verdict
 from hvgui.gui.commands.opens import is_assembling
-from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
@@ -261,8 +261,8 @@ class Tour:
             if isinstance(window, MaintenanceWindow):
                 # The first run of the night is enough. The others repeat it with other loads and choices.
                 return window.is_busy and window.forecast is None
-            if isinstance(window, PlanWindow):
-                return window.asker.is_busy
+            if isinstance(window, BalanceDialog):
+                return window.job.draft.is_checking
             return any(isValid(asker) and asker.is_busy for asker in asking)
 
         if is_busy():

@@ -41,7 +41,7 @@ from hvgui.exchange.tables.sizing import calculate_sizing, propose_node_count
 from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.details.failure_forecast import failure_forecast_of
-from hvgui.gui.features.balancing.optimize.plan_labels import plan_brief
+from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
 from hvgui.gui.features.health.what_if.answer import badness_of, value_of
 from hvgui.gui.features.overview.top_line import assess as overview_verdicts
 from hvgui.gui.features.vms.import_vm.answer import forecast_brief

@@ -8,15 +8,15 @@ from typing import TypeVar
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QDialog, QLabel, QWidget
+from PySide6.QtWidgets import QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.balancing import LoadWatch, TipState, WatchedResource, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.balancing.tip_card import TipCard
-from hvgui.gui.features.balancing.tips_tab import TipsTab
-from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.widgets.forms.form_page import FormPage
@@ -73,77 +73,52 @@ def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
     qtbot.waitUntil(lambda: all(abs(vm.load.cpu.level - level) < 1e-9 for vm in vms.values()))
 
 
-def _tips_tab(app: Application) -> TipsTab:
-    select_object(app, Ref(Kind.CLUSTER))
-    run_command(app, "cluster.balance#tips")
-    return visible_widget(app, TipsTab)
-
-
-def _card(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> TipCard:
-    """Wait for a recommendation and return its card. The simulation is paused again by then."""
-    tab = _tips_tab(app)
-    _play(app, speed)
-    qtbot.waitUntil(lambda: bool(tab.cards))
-    _pause(qtbot, app)
-    (card,) = tab.cards.values()
-    return card
-
-
-def test_overloaded_node_raises_a_tip_that_is_shown_and_implemented(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(_record())
-    cluster = cluster_of(app)
-    tab = _tips_tab(app)
-    assert tab.sentence.text() == "Automatic balancing is off."
-    qtbot.waitUntil(lambda: len(tab.bars.rows) == 3)
-    press(qtbot, tab, "switch-on")
-    qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.MANUAL)
-    qtbot.waitUntil(lambda: "recommends moves" in tab.sentence.text())
-    _overload(qtbot, app)
-    card = _card(qtbot, app)
-    assert card.reason.text() == "NODE1 has used 95% of its processor time over the last 5 minutes, which exceeds 85%."
-    assert card.title.text().startswith("NODE1: processors from 9")
-    assert len(card.graph.evidence.samples if card.graph.evidence is not None else ()) == 30
+def _recommendation(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> BalanceDialog:
+    """Wait for a recommendation and open it from the badge. The simulation is paused again by then."""
     panes = app.window.panes
     assert panes is not None
+    _play(app, speed)
+    qtbot.waitUntil(lambda: bool(cluster_of(app).tips.all))
+    _pause(qtbot, app)
     qtbot.waitUntil(lambda: panes.badge.isVisible() and panes.badge.text() == "1 recommendation")
-    assert panes.details.tabs.tabText(panes.details.tabs.currentIndex()) == "Balance (1)"
-    assert panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data() == "Overloaded"
-    assert "overloaded (" in str(panes.model.index_of_ref(node_ref(0)).data(Qt.ItemDataRole.ToolTipRole))
-    (tip,) = cluster.tips.all
-    assert tip.vm is not None
-    card.show_button.menu().aboutToShow.emit()
-    shown = {one.objectName(): one for one in card.show_button.menu().actions()}
-    trigger(shown["show-node"])
-    assert (panes.details.ref, panes.details.tabs.tabText(panes.details.tabs.currentIndex())) == (
-        node_ref(0),
-        "Graphs",
-    )
-    trigger(shown["show-vm"])
-    assert panes.details.ref == vm_ref(tip.vm)
     qtbot.mouseClick(panes.badge, Qt.MouseButton.LeftButton)
-    assert visible_widget(app, TipsTab) is tab
-    press(qtbot, card, "implement")
-    qtbot.waitUntil(lambda: card.state.text().startswith("In progress"))
-    assert not card.implement.isEnabled()
-    assert card.implement.toolTip() == "The migration is already in progress."
-    _play(app)
-    qtbot.waitUntil(lambda: not tab.cards)
+    return visible_widget(app, BalanceDialog)
+
+
+def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(LoadWatch(WatchMode.MANUAL)))
+    cluster = cluster_of(app)
+    _overload(qtbot, app)
+    dialog = _recommendation(qtbot, app)
+    assert "NODE1 has used 95% of its processor time over the last 5 minutes, which exceeds 85%." in dialog.answer.text
+    assert "NODE1 goes from 9" in dialog.answer.brief.sentence
+    (tip,) = cluster.tips.all
+    assert [(move.vm, move.target) for move in dialog.list.moves] == [(tip.vm, tip.target)]
+    (curve,) = dialog.load_chart.curves
+    assert (len(curve.measured[1]), curve.forecast[1][-1]) == (30, tip.source_after)
+    qtbot.waitUntil(lambda: dialog.answer.brief.details[-1].link == "Loads")
+    assert dialog.answer.brief.details[-1].lines[1].startswith("NODE1: processors 9")
+    panes = app.window.panes
+    assert panes is not None
+    assert panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data() == "Overloaded"
+    assert dialog.buttons.main.text() == "&Implement"
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
     assert cluster.vms[tip.vm].owner == tip.target
     qtbot.waitUntil(panes.badge.isHidden)
 
 
 @pytest.mark.thorough
-def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
+def test_dismissed_tip_stays_visible_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     cluster = cluster_of(app)
     _overload(qtbot, app)
-    card = _card(qtbot, app)
-    card.dismiss.setFocus()
-    qtbot.keyClick(card.dismiss, Qt.Key.Key_Space)
-    qtbot.waitUntil(lambda: card.state.text().startswith("Dismissed"))
-    assert card.state.text() == "Dismissed until the average load falls below 75 %"
+    dialog = _recommendation(qtbot, app)
+    qtbot.keyClick(dialog.dismiss_button, Qt.Key.Key_Space)
+    qtbot.waitUntil(lambda: "Dismissed until the average load falls below 75 %" in dialog.answer.text)
     assert [tip.state for tip in cluster.tips.all] == [TipState.DISMISSED]
-    assert card.implement.isHidden()
+    assert not dialog.buttons.main.isEnabled()
+    dialog.close()
     panes = app.window.panes
     assert panes is not None
     qtbot.waitUntil(panes.badge.isHidden)
@@ -156,7 +131,7 @@ def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furni
 def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)
-    _card(qtbot, app)
+    _recommendation(qtbot, app).close()
     panes = app.window.panes
     assert panes is not None
     panes.show_tab(node_ref(0), "summary")
@@ -175,10 +150,10 @@ def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -
     cluster = cluster_of(app)
     _overload(qtbot, app)
     # Slow enough that the clock is paused before the scheduled hours begin, even on a busy machine.
-    card = _card(qtbot, app, speed=20.0)
+    dialog = _recommendation(qtbot, app, speed=20.0)
     assert app.bridge is not None
     assert app.bridge.time_ns < 360 * 10**9
-    assert card.state.text() == "Waiting for the migration hours, which begin at 00:06"
+    assert "Waiting for the migration hours, which begin at 00:06" in dialog.answer.text
     (tip,) = cluster.tips.all
     _play(app)
     qtbot.waitUntil(lambda: any(vm.owner != NodeId(0) for vm in cluster.vms.values()))
@@ -268,7 +243,7 @@ def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: Q
 def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)
-    card = _card(qtbot, app)
+    dialog = _recommendation(qtbot, app)
     (tip,) = cluster_of(app).tips.all
     past = app.window.context.past
     assert past is not None
@@ -279,7 +254,6 @@ def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furn
     _pause(qtbot, app)
     past.look_at(seen_ns)
     qtbot.waitUntil(lambda: past.is_looking)
-    tab = _tips_tab(app)
-    qtbot.waitUntil(lambda: tip.id in tab.cards and not tab.cards[tip.id].implement.isEnabled())
-    assert "the past can't be changed" in tab.cards[tip.id].implement.toolTip()
-    assert not isinstance(card, QDialog)
+    assert dialog.form.tip.id == tip.id
+    assert not dialog.buttons.main.isEnabled()
+    assert "the past can't be changed" in dialog.buttons.main.toolTip()

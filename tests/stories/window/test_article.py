@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.balancing.tips_tab import TipsTab
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.health.validation_panel import ValidationPanel
 from hvgui.gui.features.migration.comparison import MigrationComparison
@@ -280,7 +280,9 @@ def _by_hand(user: Newcomer) -> None:
 
 def _system_center(user: Newcomer) -> None:
     _step(user, 1)
-    user.reads(user.sees(TipsTab).roles.text, "Operations Manager", "Virtual Machine Manager")
+    dialog = user.sees(BalanceDialog)
+    user.reads(dialog.form.automatic.text, "Operations Manager", "Virtual Machine Manager")
+    dialog.close()
     _step(user, 2)
     user.until(lambda: user.bridge.pace.wanted_speed == 10.0)
     user.holds_clock()

@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
@@ -132,8 +132,8 @@ def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None
     app = _medium(furnished)
     cluster = cluster_of(app)
     run_command(app, "cluster.balance")
-    window = visible_widget(app, PlanWindow)
-    assert window.automatic.text().startswith("The cluster balances itself when a node joins")
+    window = visible_widget(app, BalanceDialog)
+    assert window.form.automatic.text().startswith("The cluster balances itself when a node joins")
 
     def save(mode: object) -> Sequence[Request]:
         press(qtbot, window, "automatic settings")
@@ -144,12 +144,12 @@ def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None
         return requests
 
     save(WatchMode.MANUAL)
-    qtbot.waitUntil(lambda: window.automatic.text() == "Automatic balancing recommends moves")
+    qtbot.waitUntil(lambda: window.form.automatic.text().startswith("Automatic balancing recommends moves"))
     assert cluster.auto_balancer.level is not BalancerLevel.HIGH, "a hidden field changes nothing"
     assert SetAutoBalancer(BalancerMode.OFF) in save(WatchMode.OFF), "a runbook mustn't write the level too"
-    qtbot.waitUntil(lambda: window.automatic.text() == "Automatic balancing is off.")
+    qtbot.waitUntil(lambda: window.form.automatic.text() == "Automatic balancing is off.")
     save("cluster")
-    qtbot.waitUntil(lambda: window.automatic.text().startswith("The cluster balances itself"))
+    qtbot.waitUntil(lambda: window.form.automatic.text().startswith("The cluster balances itself"))
     assert (cluster.auto_balancer.level, cluster.load_watch.mode) == (BalancerLevel.HIGH, WatchMode.OFF)
     window.close()
 

@@ -68,7 +68,12 @@ def _crash_drained_node(user, work):
     user.app.bridge.submit(CrashNode(work.node))
 
 
+def _empty_first_node(dialog):
+    dialog.form.emptied.value = (min(dialog.job.cluster.nodes),)
+
+
 CASES = {
+    "balance": JobCase("cluster.balance", _empty_first_node),
     "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
     "memory": JobCase("vm.memory", _higher_minimum),
     # Restore takes the place of Cancel, and has its own story.

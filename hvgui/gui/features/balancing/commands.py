@@ -12,21 +12,13 @@ from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_B
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.opens import calls
 from hvgui.gui.commands.request_commands import no_lab
-from hvgui.gui.model.objects import Kind, Ref
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 RAISED = (WatchedResource.PROCESSORS, WatchedResource.DISK, WatchedResource.NETWORK)
 """Resources whose load can be raised. Memory isn't one, because most guests can't change their demand."""
 _RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
-
-
-def _balance(context: CommandContext) -> None:
-    if context.page == "tips":
-        context.window.show_tab(Ref(Kind.CLUSTER), "tips")
-    else:
-        import_named("features.balancing.optimize.window:open_plan")(context)
 
 
 COMMANDS = (
@@ -35,7 +27,7 @@ COMMANDS = (
         "Balance...",
         CLUSTER_MENU,
         icon="scale",
-        run=_balance,
+        run=calls("features.balancing.balance.dialog:open_balance"),
         pages=(
             CommandPage("tips", "Recommendations", ("Show recommendations", "Implement or dismiss recommendation")),
         ),

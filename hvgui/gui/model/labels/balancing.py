@@ -176,7 +176,7 @@ def waiting_text(cluster: Cluster, tip: Tip, time_ns: int) -> str:
     """Describe what happens to an open recommendation without user action."""
     watch = cluster.load_watch
     if watch.mode is not WatchMode.AUTOMATIC or tip.vm is None:
-        return tr("Open")
+        return tr("It waits for you")
     if watch.acts_at(time_ns):
         return tr("Will be implemented as soon as no other migration involves either node")
     return tr("Waiting for the migration hours, which begin at {hour}", hour=hour_text(watch.quiet_from_hour or 0.0))

@@ -55,8 +55,6 @@ class LabPanes(QObject):
     """Emitted with the position on the screen."""
     snapshot_wanted = Signal(object)
     """Forwards `wanted` of the snapshots tab."""
-    tip_asked = Signal(str, int)
-    """Forwards `asked` of the tips tab."""
     command_wanted = Signal(object)
     """Emitted with a command to run on the selection."""
     way_chosen = Signal(object)
@@ -210,7 +208,6 @@ class LabPanes(QObject):
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
         self.details.snapshot_wanted.connect(self.snapshot_wanted)
         self.details.source_chosen.connect(self._correct)
-        self.details.tip_asked.connect(self.tip_asked)
         self.badge.clicked.connect(self._show_tips)
         self.tasks.chosen.connect(self._chosen_in_tasks)
         self.tasks.opened.connect(self._open_task)
@@ -260,7 +257,7 @@ class LabPanes(QObject):
         import_named("details.corrections:open_correction")(self._context, mark)
 
     def _show_tips(self) -> None:
-        self.show_tab(Ref(Kind.CLUSTER), "tips")
+        self._context.window.run_command("cluster.balance", "tips")
 
     def _open_what_if(self) -> None:
         self._give_on_page(BY_ID["cluster.what-if"])

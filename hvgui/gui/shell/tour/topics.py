@@ -290,7 +290,7 @@ TOPICS = (
         "Operations Manager notices an overloaded node, and Virtual Machine Manager live migrates a VM away. Nobody "
         "has to decide where VMs run.",
         (
-            TourStep("Turn on load balancing", _CLUSTER, does=(needs.balancing_on,), tab="tips"),
+            TourStep("Turn on load balancing", _CLUSTER, does=(needs.balancing_on,), command="cluster.balance"),
             TourStep(
                 "Overload NODE1 and watch at 10×",
                 _CLUSTER,

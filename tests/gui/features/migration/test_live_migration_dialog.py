@@ -20,7 +20,6 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.features.balancing.optimize.plan_sheet import Tiles
 from hvgui.gui.features.migration.migrate.answer import figures_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.target_notes import steady_order
@@ -287,18 +286,6 @@ def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     context.change(msgspec.structs.replace(live_task(), state=TaskState.QUEUED, phase=Phase.QUEUED, started_ns=None))
     assert _verdict(dialog) == ("VM00 is waiting in the queue.", "accent")
     assert {step.state for step in dialog.page.steps.steps} == {StepState.PENDING}
-
-
-def test_long_value_is_not_cut_off(context: OpenDialogs) -> None:
-    tiles = Tiles(("Rest", "Time left"), context.window)
-    tiles.resize(200, 80)
-    tile = tiles.tiles[1]
-    tile.show_message("2 min 35 s – 4 min 12 s")
-    tiles.show()
-    wide = tile.minimumWidth()
-    assert wide >= tile.figure.sizeHint().width() + 20
-    tile.show_message("12 s")
-    assert tile.minimumWidth() == wide, "it does not jump about"
 
 
 @pytest.mark.thorough

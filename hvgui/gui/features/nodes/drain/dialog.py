@@ -16,7 +16,6 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.moves.move import VmMove
@@ -63,8 +62,6 @@ class DrainDialog(MovesDialog[DrainJob]):
     def __init__(self, context: CommandContext, job: DrainJob, form: DrainForm, view: MovesView) -> None:
         super().__init__(context, job, form, form.list, view)
         self.form = form
-        self._plain_brief = Brief("")
-        self._brief_with_guesses = Brief("")
         if not job.venue.is_simulated:
             self.count_chart = view.add_chart(tr("VMs still to move"), Quantity.COUNT)
         view.picture.node_clicked.connect(self._choose_node)
@@ -87,10 +84,7 @@ class DrainDialog(MovesDialog[DrainJob]):
         view = self.context.cluster_view
         if view is not None and view.health.caveat:
             brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])
-        if brief != self._plain_brief:  # Listing the guesses goes through all VMs.
-            self._plain_brief = brief
-            self._brief_with_guesses = with_guesses(brief, self.job.cluster)
-        return self._brief_with_guesses
+        return self.with_guesses(brief)
 
     def draw(self) -> None:
         job = self.job

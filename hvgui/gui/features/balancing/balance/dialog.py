@@ -1,0 +1,238 @@
+"""The Balance dialog. It connects the form, the job, the answer and the picture with its graph."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from PySide6.QtCore import QObject, QPoint, Qt
+from PySide6.QtWidgets import QCheckBox, QMenu
+
+from hvgui.cluster.records.balancing import TipState
+from hvgui.cluster.results.brief import Brief, extended
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
+from hvgui.gui.features.balancing.balance import export
+from hvgui.gui.features.balancing.balance.answer import balance_answer
+from hvgui.gui.features.balancing.balance.draft import BalanceDraft
+from hvgui.gui.features.balancing.balance.form import BalanceForm
+from hvgui.gui.features.balancing.balance.job import BalanceJob
+from hvgui.gui.features.balancing.balance.load_graphs import draw_spread, draw_tip
+from hvgui.gui.features.balancing.balance.moves import moves_of
+from hvgui.gui.features.balancing.node_loads import LoadRequester, loads_detail
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.export import copy_picture
+from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.balancing import open_tips
+from hvgui.gui.model.objects import Kind, Ref, exists, vm_ref
+from hvgui.gui.moves.dialog import MovesDialog
+from hvgui.gui.moves.view import MovesView
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import push_button, with_name
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.requests.balancing.load_balancing import DismissTip
+
+
+def open_balance(context: CommandContext) -> None:
+    """Open the plan that is shown or running, or else a new one. The page `tips` begins with a recommendation."""
+    if context.bridge is None or context.cluster_view is None:
+        return
+    tips = open_tips(context.cluster) or context.cluster.tips.all
+    tip_id = tips[0].id if tips and context.page == "tips" else None
+    dialog = next((dialog for dialog in context.parent.findChildren(BalanceDialog) if dialog.isVisible()), None)
+    jobs = [job for job in jobs_in(context.bridge) if isinstance(job, BalanceJob) and job.phase.is_active]
+    if dialog is not None and tip_id is not None and dialog.job.phase is JobPhase.DRAFTING:
+        dialog.form.goal.value = tip_id
+    steps = dialog or dialog_of_job(jobs[0] if jobs else _new_job(context.bridge, context), context, tip_id)
+    open_in_steps(context, steps, OpenMode.BESIDE, ())
+
+
+def _new_job(bridge: Bridge, context: CommandContext) -> BalanceJob:
+    job = BalanceJob(bridge)
+    _HaltNotice(job, context)
+    return job
+
+
+def dialog_of_job(job: BalanceJob, context: CommandContext, tip_id: int | None = None) -> Steps:
+    """Build the dialog for a job in any phase."""
+    cluster_view = context.cluster_view
+    if cluster_view is None:
+        raise RuntimeError("no lab is open")
+    form = BalanceForm(job, cluster_view, tip_id)
+    yield form
+    view = MovesView(job, cluster_view)
+    yield view
+    return BalanceDialog(context, job, form, view, cluster_view)
+
+
+class _HaltNotice(QObject):
+    """Tells in the main window that a plan in the background has ended or waits, until the user goes on."""
+
+    def __init__(self, job: BalanceJob, context: CommandContext) -> None:
+        super().__init__(job)
+        self._job = job
+        self._window = context.window
+        self._text = ""
+        job.halted.connect(self._show)
+        job.bridge.request_sent.connect(self._withdraw)
+        job.bridge.world_replaced.connect(self._withdraw)
+
+    def _show(self) -> None:
+        self._withdraw()
+        if not self._job.is_watched:
+            brief = balance_answer(self._job, moves_of(self._job))
+            self._text = tr("Balance: {what}", what=brief.summary)
+            self._window.show_message(self._text, "warning" if brief.rating.is_trouble else "info")
+
+    def _withdraw(self) -> None:
+        if self._text:
+            self._window.withdraw_message(self._text)
+            self._text = ""
+
+
+class BalanceDialog(MovesDialog[BalanceJob]):
+    """Shows a plan or a recommendation, and then follows its rounds."""
+
+    def __init__(
+        self, context: CommandContext, job: BalanceJob, form: BalanceForm, view: MovesView, cluster_view: ClusterView
+    ) -> None:
+        super().__init__(context, job, form, form.list, view)
+        self.form = form
+        self.load_chart = view.add_chart(tr("Load"), Quantity.SHARE)
+        self._loads = LoadRequester(job.bridge, self)
+        self._loads.arrived.connect(self.redraw_soon)
+        cluster_view.refreshed.connect(self._loads.follow)
+        self._loads.request()
+        self._add_buttons()
+        form.settings_wanted.connect(partial(context.window.run_command, "cluster.settings", "balancing"))
+        self.list.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
+        self.list.customContextMenuRequested.connect(self._open_menu_of_list)
+        view.picture.cards.menu_wanted.connect(self._open_menu_of_picture)
+
+    def _add_buttons(self) -> None:
+        self.save_button = push_button(tr("Sa&ve"), "export plan", parent=self)
+        menu = QMenu(self.save_button)
+        cards = self.view.picture.cards
+        table = tr("Table (*.csv)")
+        pictures = (tr("Picture (*.png)"), tr("Drawing (*.svg)"))
+        menu.addAction(tr("Copy picture")).triggered.connect(lambda: copy_picture(cards))
+        self._add_saving(menu, tr("Save picture"), pictures, partial(export.save_cards, cards))
+        self._add_saving(menu, tr("Save migrations"), (table,), partial(export.save_moves, self.job))
+        self._add_saving(menu, tr("Save loads of the nodes"), (table,), partial(export.save_nodes, self.job))
+        self.save_button.setMenu(menu)
+        self.dismiss_button = push_button("", "dismiss", self._dismiss, self)
+        self.go_on_button = push_button("", "next round", self.job.go_on, self)
+        self.pause_box = with_name(QCheckBox(tr("Pause after each &round"), self), "pause after round")
+        self.pause_box.setChecked(self.job.pauses_after_round)
+        self.pause_box.toggled.connect(self._set_pausing)
+        for widget in (self.save_button, self.dismiss_button, self.pause_box, self.go_on_button):
+            self.buttons.add_own(widget)
+
+    def _add_saving(self, menu: QMenu, title: str, kinds: tuple[str, ...], write: Callable[[Path], None]) -> None:
+        save = partial(save_at, write=write, show_message=self.context.window.show_message)
+        menu.addAction(f"{title}...").triggered.connect(lambda: ask_new_file(self, title, kinds, save))
+
+    # The form
+
+    def read_draft(self) -> BalanceDraft:
+        return self.form.read_draft()
+
+    def show_phase(self) -> None:
+        self.form.show_phase()
+
+    def reset_form(self, *, was_done: bool) -> None:
+        del was_done
+        self.form.plan_anew()
+
+    def _set_pausing(self, is_checked: bool) -> None:
+        self.job.pauses_after_round = is_checked
+        self.job.update()
+
+    def _dismiss(self) -> None:
+        if self.job.draft.tip is not None:
+            self.context.submit((DismissTip(self.job.draft.tip.id),))
+
+    def show_buttons(self) -> None:
+        super().show_buttons()
+        job = self.job
+        tip = job.draft.tip
+        dismiss = None
+        if job.phase is JobPhase.DRAFTING and tip is not None and tip.state is TipState.OPEN:
+            dismiss = Offer(tr("&Dismiss"), job.why_frozen(), tr("Hides it until the load has decreased."))
+        show_offer(self.dismiss_button, dismiss)
+        go_on = None
+        if job.is_waiting:
+            go_on = Offer(tr("Co&ntinue anyway" if job.change else "&Next round"), job.why_frozen())
+            self.buttons.skip.hide()
+        elif job.phase.is_active and not job.why_frozen():
+            self.buttons.skip.show()
+        show_offer(self.go_on_button, go_on)
+        self.pause_box.setVisible(tip is None and job.venue.is_simulated and not job.phase.is_over)
+        self.save_button.setVisible(tip is None and not job.phase.is_active)
+
+    # Menus
+
+    def menu_of(self, ref: Ref) -> QMenu:
+        """Return the menu for a VM or a node."""
+        menu = QMenu(self)
+        menu.setObjectName("plan menu")
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.setToolTipsVisible(True)
+        if ref.kind is Kind.VM:
+            change = menu.addAction(tr("Keep this virtual machine on its node"))
+            change.triggered.connect(lambda: self.form.keep_vm(ref.vm))
+        else:
+            change = menu.addAction(tr("Empty this node"))
+            change.setCheckable(True)
+            change.setChecked(ref.node in self.form.emptied.value)
+            change.triggered.connect(lambda: self.form.toggle_emptied(ref.node))
+        if self.job.phase is not JobPhase.DRAFTING or self.job.draft.tip is not None:
+            change.setEnabled(False)
+            change.setToolTip(tr("Only a plan that hasn't been started can be changed."))
+        menu.addAction(tr("Show in main window")).triggered.connect(lambda: self._reveal(ref))
+        return menu
+
+    def _reveal(self, ref: Ref) -> None:
+        if exists(self.job.cluster, ref):
+            self.context.window.show_tab(ref, "graphs")
+
+    def _open_menu_of_list(self, place: QPoint) -> None:
+        if self.list.current_move is not None:
+            self.menu_of(vm_ref(self.list.current_move.vm)).popup(self.list.viewport().mapToGlobal(place))
+
+    def _open_menu_of_picture(self, place: QPoint) -> None:
+        for ref in self.view.picture.cards.selected[:1]:
+            if ref.kind in (Kind.VM, Kind.NODE):
+                self.menu_of(ref).popup(place)
+
+    # The answer and the graph
+
+    def brief(self) -> Brief:
+        brief = balance_answer(self.job, moves_of(self.job))
+        if self.job.phase is not JobPhase.DRAFTING:
+            return brief
+        brief = self.with_guesses(brief)
+        if self._loads.figures is None:
+            return brief
+        return extended(brief, details=(loads_detail(self.job.cluster, self._loads.figures),))
+
+    def draw(self) -> None:
+        job = self.job
+        moves = moves_of(job)
+        self.form.show_job()
+        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
+        self.view.draw_picture(moves)
+        if job.phase is JobPhase.DRAFTING and job.draft.tip is not None:
+            self.view.switch_to(self.load_chart)
+            draw_tip(self.load_chart, job.bridge, job.draft.tip, self._loads.figures)
+        elif moves:
+            self.view.draw_memory(moves, job.bridge.time_ns)
+        else:
+            self.view.switch_to(self.load_chart)
+            draw_spread(self.load_chart, job.bridge)

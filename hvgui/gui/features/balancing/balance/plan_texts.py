@@ -1,0 +1,189 @@
+"""Describes a plan: what it gains, what it costs, and which VMs it can't move."""
+
+from __future__ import annotations
+
+from operator import itemgetter
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
+from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, forecast_remarks, rests_on, sentences_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import format_time_range
+from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.core.request import vm_name
+
+_MAX_LEFT_OUT = 100
+
+
+def score_explained() -> str:
+    """Explain the score."""
+    return tr(
+        "The score measures how unevenly the nodes are loaded. It adds the standard deviations of memory in use, "
+        "virtual processors, and the load on processors, memory, disks and network. Each node without N-1 "
+        "capacity adds 1, and each virtual machine on a node that should be empty adds 20. A score of 0 means "
+        "perfect balance. The score is compatible with hbal from Ganeti."
+    )
+
+
+def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
+    """Return what the plan achieves, and the problems that remain."""
+    brief = _with_moves(cluster, plan) if plan.moves else Brief(*_without_moves(cluster, plan))
+    remarks = forecast_remarks(plan.assessment)
+    if plan.doubt:
+        remarks.append(Remark(Rating.UNKNOWN, tr("N-1 capacity is unknown: {doubt}.", doubt=plan.doubt)))
+    scores = tr("It goes from {before} to {after}.", before=f"{plan.score_before:.4f}", after=f"{plan.score_after:.4f}")
+    if emptied := emptied_text(cluster, plan):
+        remarks.append(Remark(Rating.IN_PROGRESS, emptied))
+    details = (
+        Detail("Before and after", tuple(_node_line(cluster, node, plan.doubt) for node in plan.nodes)),
+        Detail("Not moved", tuple(left_out_text(cluster, vm) for vm in plan.left_out[:_MAX_LEFT_OUT])),
+        Detail("Score", (*sentences_of(score_explained()), scores)),
+        rests_on(plan.assessment),
+    )
+    return extended(brief, remarks, details)
+
+
+def _with_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
+    gain = _gain_text(cluster, plan)
+    effort = _effort_text(cluster, plan)
+    if price := _lost_cover_text(cluster, plan):
+        return Brief(price, Rating.WARNING, (Remark(Rating.IN_PROGRESS, gain),), outcome=effort)
+    return Brief(gain, Rating.GOOD, outcome=effort)
+
+
+def _without_moves(cluster: Cluster, plan: BalancePlan) -> tuple[str, Rating]:
+    hindrance = nothing_to_move(cluster)
+    if hindrance:
+        return hindrance, Rating.WARNING
+    if plan.left_out:
+        why = left_out_text(cluster, plan.left_out[0])
+        return tr("No virtual machine can be moved now: {why}", why=why), Rating.WARNING
+    if plan.policy is Policy.PACK and plan.emptied:
+        return tr("The virtual machines already run on as few nodes as possible."), Rating.GOOD
+    if plan.policy is Policy.PACK:
+        return tr("No node can be emptied, because the others don't have enough capacity."), Rating.GOOD
+    return tr("The cluster is balanced. No migration would improve it noticeably."), Rating.GOOD
+
+
+def _lost_cover_text(cluster: Cluster, plan: BalancePlan) -> str:
+    lost = [cluster.nodes[row.node].name for row in plan.nodes if row.covered_before and not row.covered_after]
+    if plan.doubt or not lost:
+        return ""
+    return tr("The cluster will no longer survive the failure of {nodes}.", nodes=list_names(lost, word="or"))
+
+
+def _effort_text(cluster: Cluster, plan: BalancePlan) -> str:
+    duration = tr("about {span}", span=format_seconds(plan.seconds))
+    if ends := migration_range_seconds(cluster, plan.seconds):
+        duration = format_time_range(*ends)
+    return tr(
+        "This takes {moves} in {rounds} and {time}.",
+        moves=counted(len(plan.moves), "{count} live migration", "{count} live migrations"),
+        rounds=counted(plan.rounds, "{count} round", "{count} rounds"),
+        time=duration,
+    )
+
+
+def _gain_text(cluster: Cluster, plan: BalancePlan) -> str:
+    if plan.policy is Policy.PACK:
+        return counted(len(plan.emptied), "{count} node will be empty.", "{count} nodes will be empty.")
+    if plan.score_after > plan.score_before:  # Separating VMs that belong apart, or emptying a node, may cost balance.
+        return tr("The load will be less even.")
+    return _relief_text(cluster, plan)
+
+
+def _relief_text(cluster: Cluster, plan: BalancePlan) -> str:
+    """Name the most loaded node that the plan relieves, and a node that ends up with more than that one had."""
+    memory, processors = tr("memory"), tr("processors")
+    loads = [(row.memory_before, row.memory_after, memory, row.node) for row in plan.nodes]
+    loads += [(row.processor_before, row.processor_after, processors, row.node) for row in plan.nodes]
+    relieved = max((load for load in loads if round(100 * load[1]) < round(100 * load[0])), default=None)
+    if relieved is None:
+        return tr("The load of no node's memory or processors falls by a whole percent.")
+    burdened = max((load for load in loads if load[1] > max(load[0], relieved[0])), key=itemgetter(1), default=None)
+    return " ".join(
+        tr(
+            "{node} {goes} from {before} to {after} of its {resource}.",
+            node=node_name(cluster, node),
+            goes=tr("goes" if after < before else "rises"),
+            before=_percent(before),
+            after=_percent(after),
+            resource=resource,
+        )
+        for before, after, resource, node in filter(None, (relieved, burdened))
+    )
+
+
+def nothing_to_move(cluster: Cluster) -> str:
+    """Return why a plan can't have any moves in this cluster, or an empty string if it can."""
+    up = [node for node in cluster.nodes.values() if node.is_up]
+    running = [vm for vm in cluster.vms.values() if vm.state is VmState.RUNNING and cluster.nodes[vm.owner].is_up]
+    if not up:
+        return tr("No node of {cluster} is up. Start a node first.", cluster=cluster.name)
+    if len(up) == 1:
+        return tr("Only {node} is up, so there is no other node to migrate to.", node=up[0].name)
+    if not any(node.takes_vms for node in up):
+        return tr("All nodes are paused. Resume a node first.")
+    if not running:
+        return tr("There is nothing to balance because no virtual machines are running.")
+    if not any(vm.highly_available for vm in running):
+        return tr("Only clustered virtual machines can be balanced, and none of the running ones is clustered.")
+    return ""
+
+
+def left_out_text(cluster: Cluster, stay: LeftOut) -> str:
+    """Describe a VM that can't be moved, with the reason."""
+    if stay.target == stay.source:
+        vm, node = vm_name(cluster, stay.vm), node_name(cluster, stay.source)
+        return tr("{vm} stays on {node}: {reason}.", vm=vm, node=node, reason=stay.reason)
+    return tr(
+        "{vm} to {node}: {reason}.",
+        vm=vm_name(cluster, stay.vm),
+        node=node_name(cluster, stay.target),
+        reason=stay.reason,
+    )
+
+
+def emptied_text(cluster: Cluster, plan: BalancePlan) -> str:
+    """Describe the nodes that can be turned off, or return an empty string."""
+    names = sorted((node_name(cluster, node) for node in plan.emptied), key=name_key)
+    if not names:
+        return ""
+    return tr("These nodes will be empty and can be turned off: {nodes}.", nodes=list_names(names, 6, commas_only=True))
+
+
+def _node_line(cluster: Cluster, node: NodeBalance, doubt: str) -> str:
+    figures = tr(
+        "{node}: {vms_before} → {vms_after} VMs, memory {memory_before} → {memory_after}, "
+        "processors {processors_before} → {processors_after}.",
+        node=node_name(cluster, node.node),
+        vms_before=node.vms_before,
+        vms_after=node.vms_after,
+        memory_before=_percent(node.memory_before),
+        memory_after=_percent(node.memory_after),
+        processors_before=_percent(node.processor_before),
+        processors_after=_percent(node.processor_after),
+    )
+    return f"{figures} {tr('N-1 capacity is unknown.') if doubt else _cover_text(node)}"
+
+
+def _percent(share: float) -> str:
+    """Format a share without a minus sign for rounding errors."""
+    return f"{abs(round(share * 100))} %"
+
+
+def _cover_text(node: NodeBalance) -> str:
+    if node.covered_after:
+        if node.covered_before:
+            return tr("The other nodes have capacity for its virtual machines (N-1).")
+        return tr("The other nodes will have capacity for its virtual machines (N-1), which they don't have now.")
+    if node.covered_before:
+        return tr("The other nodes have capacity for its virtual machines now, but not after the plan (N-1).")
+    return tr("The other nodes don't have capacity for its virtual machines, neither before nor after the plan (N-1).")

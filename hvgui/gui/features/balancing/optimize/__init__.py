@@ -1,1 +1,0 @@
-"""Optimize Cluster: plans live migrations that balance the cluster, and runs them in rounds."""
