@@ -31,7 +31,7 @@ from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling import Pacing
@@ -145,10 +145,10 @@ class GuideScene(Scene):
         window = self._app.window
         self.open_sample("hyperconverged-2")
         window.registry.actions["cluster.maintenance"].trigger()
-        self._wait(lambda: any(one.isVisible() for one in window.findChildren(MaintenanceWindow)))
-        plan = window.findChildren(MaintenanceWindow)[0]
+        self._wait(lambda: any(one.isVisible() for one in window.findChildren(MaintenanceDialog)))
+        plan = window.findChildren(MaintenanceDialog)[0]
         plan.resize(1120, 668)
-        self._wait(lambda: not plan.is_busy)
+        self._wait(lambda: not plan.planner.is_busy)
         self._settle(600)
         self._take("maintenance", plan)
         plan.reject()

@@ -22,6 +22,7 @@ BENCH = Path(__file__).resolve().parent
 RUNS = {
     "balance_speed.py": "uneven",
     "chaos_runs.py --runs 1 --hours 0.05 --processes 1": "0 went wrong",
+    "drain_speed.py": "a frame",
     "first_answers.py article-lab cluster.balance": "first answer after",
     "first_contact.py": "operations",
     "following.py": "objects per reading",

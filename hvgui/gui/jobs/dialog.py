@@ -57,7 +57,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self.buttons.reserve_width([anyway(job.verb)])
         self.buttons.main.clicked.connect(self.accept)
         self.buttons.real_step.clicked.connect(job.venue.ask_for_real_step)
-        self.buttons.stop.clicked.connect(self._cancel_job)
+        self.buttons.stop.clicked.connect(self.cancel_job)
         self.buttons.skip.clicked.connect(job.skip_ahead)
         self.lay_out(self.buttons)
 
@@ -118,7 +118,8 @@ class JobDialog(GraphDialog, Generic[J]):
         if not self.buttons.is_harmful or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
 
-    def _cancel_job(self) -> None:
+    def cancel_job(self) -> None:
+        """Cancel what can still be canceled."""
         self.job.cancel(self.job.parts)
 
     def apply_fix(self, fix: Fix) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar
 
 from PySide6.QtCore import QObject, Signal
@@ -30,7 +31,7 @@ from hvgui.requests.core.request import Request, vm_name
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.forecasts.preview import PreviewQuestion
-    from hvgui.lab.messages.frames import Frame
+    from hvgui.lab.messages.frames import Frame, Receipt
 
 D = TypeVar("D", bound=Draft)
 
@@ -51,6 +52,8 @@ class Job(QObject, Generic[D]):
     cancel_text: ClassVar[str]
     again_text: ClassVar[str]
     """The button that leads from the result back to the form."""
+    starts_clock: ClassVar[bool] = True
+    """Whether sending it starts a paused clock."""
     keeps_sent_forecast: ClassVar[bool] = True
     """Whether the forecast stays as it was when the job was sent, so that the result can be compared with it."""
 
@@ -104,6 +107,10 @@ class Job(QObject, Generic[D]):
 
     def follow(self, frame: Frame) -> None:
         """Note what the graphs need of a frame, from sending to the end. It's also called without a dialog."""
+
+    def submit(self, request: Request, undo_step: object) -> Future[Receipt]:
+        """Hand one of its requests to the lab. Raises RuntimeError if the lab is being closed."""
+        return self.bridge.ask(request, undo_step)
 
     def due_parts(self) -> Sequence[JobPart]:
         """Return the parts to send now. A job that works in rounds has its venue send the others later."""

@@ -55,7 +55,7 @@ class LabVenue(Venue):
 
     def _send_and_start_clock(self) -> Iterator[None]:
         yield from self._send_due_parts()
-        if not self._bridge.pace.playing:
+        if self._job.starts_clock and not self._bridge.pace.playing:
             self._bridge.session.play()
         self._job.update()
 
@@ -63,7 +63,7 @@ class LabVenue(Venue):
         if part.request is None:
             return
         try:
-            answer = self._bridge.ask(part.request, self._undo_step)
+            answer = self._job.submit(part.request, self._undo_step)
         except RuntimeError as error:  # The lab is being closed.
             part.give_up(JobPhase.FAILED, tr("The lab doesn't accept requests: {why}.", why=str(error)))
             return

@@ -18,6 +18,8 @@ from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.nodes.drain import dialog as drain
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
+from hvgui.gui.features.nodes.maintenance import dialog as maintenance
+from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
@@ -37,6 +39,7 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     ExpandDiskJob: expand_disk.dialog_of_job,
     MigrateJob: migrate_dialog.dialog_of_job,
     BalanceJob: balance.dialog_of_job,
+    MaintenanceJob: maintenance.dialog_of_job,
     DrainJob: drain.dialog_of_job,
     FailbackJob: drain.dialog_of_job,
     FailureJob: failures.dialog_of_job,

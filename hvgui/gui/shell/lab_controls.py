@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.tour.strip import TourStrip
     from hvgui.lab.messages.frames import Frame, Pace
 
-_CLOSED = ("branches dialog", "import dialog", "maintenance progress")
+_CLOSED = ("branches dialog", "import dialog")
 _ENDED = ("add node dialog",)
 """These windows ask or report something when the user closes them, but not when their lab is closed."""
 

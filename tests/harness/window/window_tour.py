@@ -32,7 +32,7 @@ from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
 from hvgui.gui.features.new_lab.import_table import TableDialog
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
@@ -258,9 +258,9 @@ class Tour:
         def is_busy() -> bool:
             if not isValid(window):
                 return False
-            if isinstance(window, MaintenanceWindow):
+            if isinstance(window, MaintenanceDialog):
                 # The first run of the night is enough. The others repeat it with other loads and choices.
-                return window.is_busy and window.forecast is None
+                return window.planner.is_busy and window.planner.forecast is None
             if isinstance(window, BalanceDialog):
                 return window.job.draft.is_checking
             return any(isValid(asker) and asker.is_busy for asker in asking)

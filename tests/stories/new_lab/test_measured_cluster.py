@@ -14,7 +14,7 @@ from collector_runs import MEASURED_STAND_INS, QUIET, needs_powershell
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.new_lab.import_cluster import ReadClusterPage
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from powershell_program import POWERSHELL
@@ -82,8 +82,8 @@ def test_cluster_is_measured_and_then_a_vm_migrates_and_maintenance_is_planned(
 
     select_object(app, Ref(Kind.CLUSTER))
     run_command(app, "cluster.maintenance")
-    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceWindow)))
-    window = visible_widget(app, MaintenanceWindow)
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceDialog)))
+    window = visible_widget(app, MaintenanceDialog)
     qtbot.waitUntil(window.save_report.isEnabled)
-    assert label_text(window, "plan verdict").startswith("Done at ")
+    assert label_text(window, "verdict").startswith("Done at ")
     window.close()

@@ -8,7 +8,7 @@ from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
@@ -95,8 +95,8 @@ def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
 @pytest.mark.thorough
 def test_plan_gives_the_range_of_its_end(qtbot, real):
     run_command(real, "cluster.maintenance")
-    qtbot.waitUntil(lambda: any(window.isVisible() for window in real.window.findChildren(MaintenanceWindow)))
-    window = visible_widget(real, MaintenanceWindow)
+    qtbot.waitUntil(lambda: any(window.isVisible() for window in real.window.findChildren(MaintenanceDialog)))
+    window = visible_widget(real, MaintenanceDialog)
     qtbot.waitUntil(window.guess.isVisible)
-    assert "depending on the speed" in window.forecast.verdict
+    assert "depending on the speed" in window.planner.forecast.verdict
     window.close()

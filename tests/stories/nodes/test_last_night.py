@@ -9,8 +9,8 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
-from hvgui.gui.features.nodes.maintenance_form import remember_choices, remembered_choices
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
+from hvgui.gui.features.nodes.maintenance.remembered import remember_choices, remembered_choices
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.shell.application import Application
 from logged_nights import Logs
@@ -24,8 +24,8 @@ Furnish = Callable[[ClusterRecord], Application]
 def test_plan_has_the_measured_times_and_leads_to_the_night(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(imported(Logs().night().inventory(), tmp_path).record)
     run_command(app, "cluster.maintenance")
-    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceWindow)))
-    window = visible_widget(app, MaintenanceWindow)
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceDialog)))
+    window = visible_widget(app, MaintenanceDialog)
     assert (window.form.install.value, label_text(window, "times source")) == (1800, "Both measured on 21 November.")
     press(qtbot, window, "last night")
     dialog = visible_widget(app, LastNightComparison)
@@ -34,7 +34,7 @@ def test_plan_has_the_measured_times_and_leads_to_the_night(qtbot: QtBot, furnis
     assert "Install took 30 min; hvgui 10 min" in dialog.chart.text_of((0, 0))
     dialog.window().close()
     qtbot.waitUntil(window.save_report.isEnabled)
-    window.write_report(str(tmp_path / "plan.html"))
+    window.files.save_report(str(tmp_path / "plan.html"))
     window.close()
     qtbot.waitUntil((tmp_path / "plan.html").exists)
     assert "21 November took 2 h 12 min" in (tmp_path / "plan.html").read_text(encoding="utf-8")

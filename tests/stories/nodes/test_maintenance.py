@@ -17,7 +17,7 @@ from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.maintenance_status import maintenance_result
-from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
@@ -32,6 +32,8 @@ from user_actions import (
     label_text,
     press,
     reveal,
+    run_command,
+    select_object,
     send_job,
     trigger,
     visible_page,
@@ -49,13 +51,13 @@ def _open_lab(furnished: Furnish) -> tuple[Application, Cluster]:
     return app, app.bridge.cluster
 
 
-def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceResult:
+def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceDialog:
     """Start maintenance without a forecast, as a scenario does."""
     cluster = cluster_of(app)
     app.window.context.submit((PatchNodes(restarts=restarts, offline_seconds=60.0),))
     qtbot.waitUntil(lambda: cluster.maintenance.present is not None)
-    trigger(app.window.registry.actions["cluster.maintenance"])
-    return visible_widget(app, MaintenanceResult)
+    run_command(app, "cluster.maintenance")
+    return visible_widget(app, MaintenanceDialog)
 
 
 def _play(app: Application) -> None:
@@ -64,10 +66,8 @@ def _play(app: Application) -> None:
     app.bridge.session.play()
 
 
-def _shown_text(progress: MaintenanceResult, row: int, column: int = 1) -> str:
-    item = progress.list.topLevelItem(row)
-    assert item is not None
-    return item.text(column)
+def _shown_text(progress: MaintenanceDialog, row: int) -> str:
+    return progress.page.steps.steps[row].explanation
 
 
 def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: QtBot, furnished: Furnish) -> None:
@@ -118,11 +118,12 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
     _play(app)
     qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.COMPLETED)
     qtbot.waitUntil(lambda: progress.answer.text.startswith("Done at "))
-    shown = {progress.list.headerItem().text(column): _shown_text(progress, 0, column) for column in range(12)}
-    assert [shown[title] for title in ("Status", "Restart", "Forecast")] == ["Done", "4 min", ""]
-    assert [shown[title] for title in ("Moved", "Stopped", "Back")] == ["1", "0", "1"]
-    assert not progress.cancel.isEnabled()
-    assert "No maintenance is in progress" in progress.cancel.toolTip()
+    (detail,) = progress.answer.brief.details
+    assert detail.lines[0].startswith("NODE1: Done. ")
+    assert "Restart 4 min" in detail.lines[0]
+    assert detail.lines[0].endswith("Moved: VM00. Back: VM00.")
+    assert progress.progress.count.curves[0].measured[1][[0, -1]].tolist() == [3, 0]
+    assert progress.buttons.stop.isHidden()
     qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance succeeded in "))
     assert "3 of 3 nodes are done." in band.text
     qtbot.waitUntil(lambda: app.window.panes is not None and app.window.panes.task_model.under_way == 0)
@@ -168,9 +169,9 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=False)
     assert cluster.maintenance.step is PlanStep.DRAINING
-    qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
+    qtbot.mouseClick(progress.buttons.stop, Qt.MouseButton.LeftButton)
     visible_widget(app, Question).reject()
-    qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
+    qtbot.mouseClick(progress.buttons.stop, Qt.MouseButton.LeftButton)
     question = visible_widget(app, Question)
     assert any("is draining. It's resumed without its updates" in one.text() for one in question.findChildren(QLabel))
     assert cluster.maintenance.state is PlanState.RUNNING

@@ -21,9 +21,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.reports.runbook_report import is_another_page
-from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult, TranscriptDialog
-from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVmsDialog
-from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
+from hvgui.gui.features.nodes.maintenance.form import OTHER_CHOICES
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
@@ -53,28 +52,28 @@ def _lab(furnished: Furnish) -> Application:
     return furnished(small_record(tuple(vms), 3, PROFILES["2019"]))
 
 
-def _open(qtbot: QtBot, app: Application, ref: Ref = Ref(Kind.CLUSTER)) -> MaintenanceWindow:  # noqa: B008
+def _open(qtbot: QtBot, app: Application, ref: Ref = Ref(Kind.CLUSTER)) -> MaintenanceDialog:  # noqa: B008
     select_object(app, ref)
     run_command(app, "cluster.maintenance")
-    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceWindow)))
-    return visible_widget(app, MaintenanceWindow)
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceDialog)))
+    return visible_widget(app, MaintenanceDialog)
 
 
-def _forecast(qtbot: QtBot, window: MaintenanceWindow) -> MaintenanceForecast:
+def _forecast(qtbot: QtBot, window: MaintenanceDialog) -> MaintenanceForecast:
     qtbot.waitUntil(window.save_report.isEnabled)
-    assert window.forecast is not None
-    return window.forecast
+    assert window.planner.forecast is not None
+    return window.planner.forecast
 
 
-def _choose_file(window: MaintenanceWindow, path: Path) -> None:
+def _choose_file(window: MaintenanceDialog, path: Path) -> None:
     dialog = next(one for one in window.findChildren(QFileDialog) if one.isVisible())
     dialog.findChildren(QLineEdit, "fileNameEdit")[0].setText(str(path))
     dialog.accept()
 
 
-def _is_withheld(window: MaintenanceWindow) -> bool:
-    buttons = (window.rehearse, window.save_report, window.save_runbook)
-    return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.findings.isEnabled()
+def _is_withheld(window: MaintenanceDialog) -> bool:
+    buttons = (window.buttons.main, window.save_report, window.save_runbook)
+    return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.sheet.findings.isEnabled()
 
 
 def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
@@ -84,13 +83,14 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     bridge, before = app.bridge, cluster_of(app).record()
     assert bridge is not None
     window = _open(qtbot, app)
+    assert window.sheet.picture.isVisible(), "it isn't blank before the first forecast"
     window.form.moves_back.value, window.form.install.value = False, 300.0
     first = _forecast(qtbot, window)
     window.take_way(WayOut("Use 4", replace(first.choices, simultaneous_migrations=4)))
     assert _is_withheld(window)
     forecast = _forecast(qtbot, window)
-    assert label_text(window, "plan verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
-    assert window.to_shortcuts.isVisible() and window.to_findings.isHidden()
+    assert label_text(window, "verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
+    assert window.sheet.to_shortcuts.isVisible() and window.sheet.to_findings.isHidden()
     press(qtbot, window, "save report")
     _choose_file(window, tmp_path / "plan")
     assert label_text(window, "problems") == "Saved as plan.html."
@@ -109,17 +109,20 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     page.window().close()
     assert (cluster_of(app).record(), bridge.time_ns) == (before, 0)
 
-    press(qtbot, window, "rehearse")
+    press(qtbot, window, "apply")
     qtbot.waitUntil(lambda: bridge.pace.playing and bridge.pace.wanted_speed > 1)
     assert 40 < forecast.night.seconds / bridge.pace.wanted_speed < 90
     bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
-    qtbot.waitUntil(lambda: app.window.findChild(MaintenanceResult) is not None)
-    cluster, result = cluster_of(app), visible_widget(app, MaintenanceResult)
+    qtbot.waitUntil(lambda: window.job.phase.is_over)
+    window.redraw()
+    cluster, result = cluster_of(app), visible_widget(app, MaintenanceDialog)
     assert (cluster.maintenance.began_ns, cluster.maintenance.ended_ns) == (forecast.start_ns, forecast.night.end_ns)
     owners = {vm.id: vm.owner for vm in cluster.vms.values()}
     assert owners == {one.vm: one.last_node for one in forecast.night.vms} != {vm.id: vm.owner for vm in before.vms}
     assert "as long as its forecast. Every VM ended where the plan said." in result.answer.text
     qtbot.waitUntil(lambda: not bridge.pace.playing)
+    assert [step.explanation for step in window.page.steps.steps] == ["Done"] * 3
+    assert window.progress.night.isVisible() and window.progress.picture.isVisible()
 
     title = bridge.timeline and bridge.timeline.undo_title
     assert title and "rolling maintenance" in title and title.endswith(", with the plan's settings")
@@ -156,22 +159,25 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
         # A small lab would be at the start before anybody could click.
         go_on = EngineLoop._go_to_next_event
         held.setattr(EngineLoop, "_go_to_next_event", lambda loop: None if loop._rehearsal else go_on(loop))
-        press(qtbot, window, "rehearse")
-        assert not window.form.isEnabled() and not window.rehearse.isEnabled()
-        press(qtbot, window, "cancel planning")
-        qtbot.waitUntil(window.rehearse.isEnabled)
-    assert "canceled" in label_text(window, "problems") and window.form.isEnabled()
+        press(qtbot, window, "apply")
+        assert window.answer.text.startswith("Running the lab to Sat 22:00") and not window.form.isVisible()
+        press(qtbot, window, "cancel job")
+        qtbot.waitUntil(window.buttons.main.isEnabled)
+    assert window.answer.text == "The rehearsal was canceled before the window started."
+    press(qtbot, window, "apply")
+    forecast = _forecast(qtbot, window)
     assert bridge.time_ns < forecast.start_ns and cluster_of(app).maintenance.state is PlanState.NONE
 
-    press(qtbot, window, "rehearse")
+    press(qtbot, window, "apply")
     qtbot.waitUntil(lambda: bridge.pace.playing and bridge.pace.wanted_speed > 1)
     bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
-    qtbot.waitUntil(lambda: app.window.findChild(MaintenanceResult) is not None)
-    plan, words = cluster_of(app).maintenance, visible_widget(app, MaintenanceResult).answer.text
+    qtbot.waitUntil(lambda: window.job.phase.is_over)
+    window.redraw()
+    plan, words = cluster_of(app).maintenance, visible_widget(app, MaintenanceDialog).answer.text
     assert (plan.state, plan.ended_ns, plan.release) == (PlanState.COMPLETED, forecast.night.end_ns, "2022")
     assert words.splitlines()[0].endswith(f". {vms[0].name} had downtime while moving.")
-    assert words.endswith("Every VM ended where the plan said.")
-    visible_widget(app, MaintenanceResult).close()
+    assert words.splitlines()[1].endswith("Every VM ended where the plan said.")
+    visible_widget(app, MaintenanceDialog).close()
     band, update = app.window.panes.page.status_line, "status cluster.functional-level"
     qtbot.waitUntil(lambda: any(one.objectName() == update for one in band.buttons))
     press(qtbot, band, update)
@@ -191,7 +197,7 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
         (form.nodes, (), "Select at least one node."),
     ):
         good, field.value = field.value, value  # type: ignore[attr-defined]  # fields of several types
-        window.plan()
+        window.page.plan()
         assert label_text(window, f"{field.control.objectName()} problem").startswith(sentence)  # type: ignore[attr-defined]
         assert _is_withheld(window)
         field.value = good  # type: ignore[attr-defined]
@@ -205,11 +211,11 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
     third = _forecast(qtbot, window)
     bridge.session.skip_to(first.start_ns)
     qtbot.waitUntil(lambda: bridge.time_ns == first.start_ns)
-    assert window.rehearse.isEnabled() and window.forecast is not None
-    assert window.forecast.night is third.night, "time alone doesn't plan again"
+    assert window.buttons.main.isEnabled() and window.planner.forecast is not None
+    assert window.planner.forecast.night is third.night, "time alone doesn't plan again"
     bridge.session.skip_to(third.start_ns + 1)
     qtbot.waitUntil(lambda: _is_withheld(window))
-    assert "clock has passed Sun 01:00" in label_text(window, "plan verdict") and not window.is_busy
+    assert "clock has passed Sun 01:00" in label_text(window, "verdict") and not window.planner.is_busy
     press(qtbot, window, "plan again")
     assert _forecast(qtbot, window).start_ns == third.start_ns + DAY_NS
 
@@ -219,16 +225,15 @@ def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished
     app = _lab(furnished)
     window, path = _open(qtbot, app), tmp_path / "night.txt"
     path.write_text("Something else.", "utf-8")
-    window.read_transcript([str(path)])
+    window.files.read_transcript([str(path)])
     qtbot.waitUntil(lambda: "night.txt" in label_text(window, "problems"))
     path.write_text(_TRANSCRIPT, "utf-8")
     press(qtbot, window, "compare")
     _choose_file(window, path)
-    qtbot.waitUntil(lambda: window.findChild(TranscriptDialog) is not None)
-    dialog = visible_widget(app, TranscriptDialog)
-    assert dialog.verdict.words.text().startswith("This transcript is from LAB, not from ")
-    assert dialog.list.topLevelItemCount() > 0
-    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: window.answer.text.startswith("This transcript is from LAB, not from "))
+    assert window.transcript.isVisible() and window.transcript.list.topLevelItemCount() > 0
+    press(qtbot, window, "use times")
+    assert window.sheet.isVisible()
     choices = window.form.read()
     assert (choices.install_seconds, choices.restart_seconds) == (900.0, 300.0)
 
@@ -240,27 +245,26 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     form = window.form
     assert form.nodes.value == (1,)
     form.protected.value = None
-    picker = visible_widget(app, ProtectedVmsDialog)
+    picker = form.protection_list
     items = [picker.list.topLevelItem(row) for row in range(2)]
     assert [item and item.text(0) for item in items] == ["Tag: a&b", "<b>x</b>"]
     for item in filter(None, items):
         item.setCheckState(0, Qt.CheckState.Checked)
-    press(qtbot, picker)
     form.restart.control.findChildren(QLineEdit)[0].selectAll()
     qtbot.keyClicks(form.restart.control, "7,5")
     qtbot.keyClick(form.restart.control, Qt.Key.Key_Return)
     assert form.restart.value == 450.0
     usual = form.read()
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
-    window.plan()
+    window.page.plan()
     way = WayOut("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
     window.take_way(way)
     assert form.read() == way.choices
-    assert window.back.text() == "Take back: Simulate the failure"
+    assert window.sheet.back.text() == "Take back: Simulate the failure"
     press(qtbot, window, "take back")
-    assert form.read() == usual and window.back.isHidden()
+    assert form.read() == usual and window.sheet.back.isHidden()
     window.take_way(replace(way, choices=way.choices.without_failure))
-    assert window.back.text() == "Take back: Try a&&b"
+    assert window.sheet.back.text() == "Take back: Try a&&b"
     press(qtbot, window, "take back")
     window.take_way(way)
     assert label_text(window, "simultaneous_migrations") == "Simultaneous live migrations: 4"
@@ -271,7 +275,7 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     again = _open(qtbot, app).form
     assert again.read() == replace(usual, nodes=(NodeId(1), NodeId(2), NodeId(0)), moves_back=False)
     again.mode.value = True
-    assert _forecast(qtbot, visible_widget(app, MaintenanceWindow)).title.startswith("Upgrade 3 nodes")
+    assert _forecast(qtbot, visible_widget(app, MaintenanceDialog)).title.startswith("Upgrade 3 nodes")
 
 
 def test_every_choice_is_visible_in_the_form() -> None:
@@ -299,7 +303,7 @@ def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBo
     window = _open(qtbot, app)
 
     def labels() -> list[str]:
-        return [button.text() for row in window.findings.rows for button in row.buttons]
+        return [button.text() for row in window.sheet.findings.rows for button in row.buttons]
 
     def has_downtime() -> bool:
         return any(finding.kind is FindingKind.DOWNTIME for finding in _forecast(qtbot, window).findings)
@@ -307,14 +311,14 @@ def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBo
     assert has_downtime()
     qtbot.waitUntil(lambda: Stage.WAYS_OUT in _forecast(qtbot, window).stages)
     qtbot.waitUntil(lambda: "Cluster it" in labels())
-    assert [button.text() for button in window.findings.rows[0].buttons] == ["Cluster it"]
-    window.findings.rows[0].buttons[0].click()
-    qtbot.waitUntil(lambda: window.back.text() == "Take back: Cluster it")
+    assert [button.text() for button in window.sheet.findings.rows[0].buttons] == ["Cluster it"]
+    window.sheet.findings.rows[0].buttons[0].click()
+    qtbot.waitUntil(lambda: window.sheet.back.text() == "Take back: Cluster it")
     assert not has_downtime()
     assert window.buttons.reason.text() == "Before the night, run the lab's own runbook for: Cluster it."
-    window.back.click()
+    window.sheet.back.click()
     qtbot.waitUntil(lambda: not cluster_of(app).vms[held.id].highly_available)
-    qtbot.waitUntil(window.back.isHidden)
+    qtbot.waitUntil(window.sheet.back.isHidden)
     window.reject()
 
 
@@ -349,11 +353,12 @@ def test_rehearsal_that_stops_a_vm_does_not_end_with_reassurance(qtbot: QtBot, f
     app = furnished(small_record((alone, small_vm(1, owner=1)), 2, PROFILES["2019"]))
     window = _open(qtbot, app)
     _forecast(qtbot, window)
-    window.rehearse.click()
+    window.buttons.main.click()
     qtbot.waitUntil(lambda: app.bridge.pace.playing and app.bridge.pace.wanted_speed > 1)
     app.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
-    qtbot.waitUntil(lambda: app.window.findChild(MaintenanceResult) is not None)
-    result, panes = visible_widget(app, MaintenanceResult), app.window.panes
+    qtbot.waitUntil(lambda: window.job.phase.is_over)
+    window.redraw()
+    result, panes = visible_widget(app, MaintenanceDialog), app.window.panes
     assert panes is not None
     assert result.answer.brief.sentence.endswith(f"{alone.name} had to be stopped.")
     qtbot.waitUntil(lambda: f"{alone.name} had to be stopped." in panes.page.status_line.text)
@@ -394,12 +399,12 @@ def test_estimate_is_shown_as_unchecked_until_the_forecast_replaces_it(
     monkeypatch.setattr("hvgui.lab.maintenance.first_estimate.has_restless_memory", lambda _: True)
     window = _open(qtbot, _lab(furnished))
     try:
-        qtbot.waitUntil(lambda: window.chart.chart is not None)
-        assert label_text(window, "plan verdict").startswith("With the present loads, it would end at about 2")
-        assert label_text(window, "plan verdict").endswith("is still being checked.")
-        assert window.chart.summary() == "Unfinished: the night is still being checked."
+        qtbot.waitUntil(lambda: window.sheet.chart.chart is not None)
+        assert label_text(window, "verdict").startswith("With the present loads, it would end at about 2")
+        assert label_text(window, "verdict").endswith("is still being checked.")
+        assert window.sheet.chart.summary() == "Unfinished: the night is still being checked."
         assert _is_withheld(window)
     finally:
         may_go_on.set()
     _forecast(qtbot, window)
-    assert label_text(window, "plan verdict").startswith("Done at")
+    assert label_text(window, "verdict").startswith("Done at")

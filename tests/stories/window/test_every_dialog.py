@@ -33,8 +33,6 @@ _NOT_YET = frozenset(
     {
         "PageDialog",
         "AddNodeDialog",
-        "PlanWindow",
-        "MaintenanceWindow",
     }
 )
 _SHARES = 3

@@ -21,6 +21,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.gui.widgets.graph_dialog import SIZE
+from hvgui.gui.widgets.question import Question
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -45,6 +46,7 @@ class JobCase:
     """What is selected when the command is run."""
     prepare: Callable[[JobUser], None] = lambda _user: None
     can_cancel: bool = True
+    confirms_cancel: bool = False
     fail: Callable[[JobUser, Task | Operation], None] | None = _crash_target
     """Makes the running job fail. None: it can't."""
     ratings: tuple[Rating, ...] = (Rating.GOOD, Rating.WARNING)
@@ -72,7 +74,12 @@ def _empty_first_node(dialog):
     dialog.form.emptied.value = (min(dialog.job.cluster.nodes),)
 
 
+def _crash_maintained_node(user, _work):
+    user.app.bridge.submit(CrashNode(user.app.bridge.cluster.maintenance.present))
+
+
 CASES = {
+    "maintenance": JobCase("cluster.maintenance", confirms_cancel=True, fail=_crash_maintained_node),
     "balance": JobCase("cluster.balance", _empty_first_node),
     "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
     "memory": JobCase("vm.memory", _higher_minimum),
@@ -195,6 +202,8 @@ def test_job_goes_through_every_phase(user, qtbot):
     if user.case.can_cancel:
         user.sends()
         user.dialog.buttons.stop.click()
+        if user.case.confirms_cancel:
+            visible_widget(app, Question).accept()
         assert user.waits_for_end(job) is JobPhase.CANCELED
         assert user.rating is Rating.WARNING
         user.dialog.buttons.main.click()

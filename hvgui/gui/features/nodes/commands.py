@@ -11,11 +11,11 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Opens, calls, import_named, opens
+from hvgui.gui.commands.opens import OpenMode, Opens, Steps, calls, import_named, open_in_steps, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling import importing
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.nodes.failures import (
@@ -218,36 +218,24 @@ _PLANNING_MODULES = (
     "hvgui.cluster.results.maintenance_plan",
     "hvgui.lab.maintenance.choices",
     "hvgui.exchange.runbook.transcript",
-    "hvgui.gui.features.nodes.maintenance_chart",
-    "hvgui.gui.features.nodes.maintenance_dialogs",
-    "hvgui.gui.features.nodes.maintenance_form",
-    "hvgui.gui.features.nodes.maintenance_fixes",
-    "hvgui.gui.features.nodes.maintenance_findings",
+    "hvgui.gui.features.nodes.maintenance.chart",
+    "hvgui.gui.features.nodes.maintenance.form",
+    "hvgui.gui.features.nodes.maintenance.fixes",
     "hvgui.exchange.reports.maintenance_report",
     "hvgui.lab.batch.runbook",
     "hvgui.gui.widgets.runbook_dialog",
-    "hvgui.gui.features.nodes.maintenance_window",
+    "hvgui.gui.features.nodes.maintenance.page",
+    "hvgui.gui.features.nodes.maintenance.dialog",
 )
-_OPENING = "open maintenance plan"
-_show_maintenance = calls("features.nodes.maintenance_dialogs:show_result")
 
 
 def _plan_maintenance(context: CommandContext) -> None:
-    """Open the window in steps, or show the maintenance that is in progress."""
-    if context.bridge is None:
-        return
-    if context.cluster.maintenance.present is not None:
-        _show_maintenance(context)
-        return
-    opening = context.bridge.findChild(Slices, _OPENING) or Slices(_OPENING, context.bridge, steps=1)
-    opening.setObjectName(_OPENING)
-    if not opening.is_busy:
-        opening.begin(_opening_steps(context, tuple(ref.node for ref in context.chosen(NODE))), at_once=False)
+    open_in_steps(context, _planning_steps(_nodes(context), context), OpenMode.BESIDE, ())
 
 
-def _opening_steps(context: CommandContext, nodes: tuple[NodeId, ...]) -> Iterator[None]:
+def _planning_steps(nodes: tuple[NodeId, ...], context: CommandContext) -> Steps:
     yield from importing(*_PLANNING_MODULES)
-    yield from import_named("features.nodes.maintenance_window:open_window")(context, nodes)
+    return (yield from import_named("features.nodes.maintenance.dialog:maintenance_dialog")(nodes, context))
 
 
 def _no_maintenance(context: CommandContext) -> str:
@@ -272,7 +260,7 @@ MAINTENANCE_COMMANDS = (
         "Maintenance details",
         CLUSTER_MENU,
         icon="list-check",
-        run=_show_maintenance,
+        run=opens("features.nodes.maintenance.dialog:result_dialog", place=OpenMode.BESIDE),
         reason=_no_maintenance,
         changes=False,
         explanation="Shows the steps and VMs of each node in the present or last maintenance.",
@@ -294,7 +282,7 @@ MAINTENANCE_COMMANDS = (
         "Cancel maintenance...",
         CLUSTER_MENU,
         icon="x",
-        run=calls("features.nodes.maintenance_dialogs:ask_cancel"),
+        run=calls("features.nodes.maintenance.canceling:ask_cancel"),
         reason=why_not(CancelMaintenance()),
         changes=True,
         explanation="Resumes the current node. The remaining nodes aren't changed.",

@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QProgressBar, QWidget
 
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
+from hvgui.gui.features.nodes.maintenance.chart import MaintenanceChart
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import FittedArea

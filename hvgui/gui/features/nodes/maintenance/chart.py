@@ -52,6 +52,11 @@ class MaintenanceChart(PaintedChart):
             self._forecast, self._actual = forecast, tuple(actual)
             self._lay_out()
 
+    @property
+    def has_forecast(self) -> bool:
+        """Whether it was given a night to draw."""
+        return self._forecast is not None
+
     def show_comparison(self, comparison: NightComparison) -> None:
         """Show a past night beside its forecast instead."""
         self._comparison = comparison

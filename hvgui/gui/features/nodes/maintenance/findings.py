@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, Stage
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
-from hvgui.gui.features.nodes.maintenance_fixes import ways_with_fixes
+from hvgui.gui.features.nodes.maintenance.fixes import ways_with_fixes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.finding_list import FindingLine
 from hvgui.requests.health.report import HealthFinding

@@ -1,4 +1,4 @@
-"""The choices of a maintenance plan: their form, the list of VMs that must not be interrupted, and their memory."""
+"""The choices of a maintenance plan as a form."""
 
 from __future__ import annotations
 
@@ -7,27 +7,23 @@ from functools import partial
 from itertools import pairwise
 from typing import Any
 
-import msgspec
 from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
 from PySide6.QtGui import QValidator
-from PySide6.QtWidgets import QLineEdit, QSizePolicy, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QLineEdit, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
-from hvgui.cluster.rules.patch_times import USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS
-from hvgui.cluster.rules.versions import is_in_upgrade, next_release
-from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS, Calendar, format_time_of_day
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.rules.versions import next_release
+from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.features.nodes.maintenance.protection import Protection, ProtectionList
+from hvgui.gui.features.nodes.maintenance.remembered import no_upgrade
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.icons import icon
-from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Gap,
@@ -39,17 +35,12 @@ from hvgui.gui.widgets.controls import (
     tool_button,
     vbox,
 )
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import ExactNumber, Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
-from hvgui.gui.widgets.forms.lists import OwnerList, RowFilter, listing
+from hvgui.gui.widgets.forms.lists import OwnerList
 from hvgui.lab.maintenance.basis import usual_times
 from hvgui.lab.maintenance.choices import filled_in, mistake_in_start, tags_of, usual_order
-from hvgui.requests.nodes.maintenance import UpgradeNodes
-
-Protection = tuple[tuple[str, ...], tuple[VmId, ...]]
-"""The tags and the VMs that must not be interrupted."""
 
 _USUAL = MaintenanceChoices()
 _MINUTE, _MAX_MINUTES = 60.0, 24 * 60.0
@@ -58,7 +49,6 @@ _MAX_WINDOW_NS = 6 * DAY_NS
 _FIELD_WIDTH, _NODE_LIST_HEIGHT = 104, 96
 _MAX_TAGS = 30
 """Further tags are only in the list of VMs."""
-_KEY, _MAX_CLUSTERS = "maintenance/choices", 20
 _TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "compression", Transport.SMB: "SMB"}
 
 OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
@@ -87,94 +77,13 @@ OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
 """Describes the choices that have no field, because only a way out changes them."""
 
 
-# From one plan to the next
-
-
-class _Remembered(msgspec.Struct, frozen=True):
-    """The last choices for a cluster. They go by name, so that they also fit a newer inventory of it."""
-
-    cluster: str
-    choices: MaintenanceChoices
-    nodes: tuple[str, ...]
-    vms: tuple[str, ...]
-    calendar: Calendar = Calendar()
-    has_only_own_times: bool = False
-    """Earlier versions also kept the default times, which would hide those of a release or of a patch night."""
-
-    def without_defaults(self) -> _Remembered:
-        """Return the choices with only the times that the user has entered."""
-        old = {"install_seconds": USUAL_INSTALL_SECONDS, "restart_seconds": USUAL_RESTART_SECONDS}
-        usual = {name: None for name, seconds in old.items() if getattr(self.choices, name) == seconds}
-        return self if self.has_only_own_times else replace(self, choices=replace(self.choices, **usual))
-
-    def on(self, calendar: Calendar) -> _Remembered:
-        """Return the choices for a lab with another first day, in which Saturday night is another moment.
-
-        A window within a day of the reading only keeps its time of day, as the default one does.
-        """
-        start_ns, end_ns = self.choices.start_ns, self.choices.end_ns
-        if calendar == self.calendar or start_ns is None or end_ns is None:
-            return self
-        is_first = start_ns - self.calendar.read_ns < DAY_NS
-        when = format_time_of_day(start_ns) if is_first else self.calendar.weekday_and_time(start_ns)
-        moved_ns = calendar.parse(when, calendar.read_ns)
-        return replace(self, choices=replace(self.choices, start_ns=moved_ns, end_ns=moved_ns + end_ns - start_ns))
-
-
-def _all_remembered() -> Iterator[_Remembered]:
-    for text in remembered_list(_KEY):
-        try:
-            yield msgspec.json.decode(text, type=_Remembered).without_defaults()
-        except msgspec.DecodeError:  # It was edited, or written by another version.
-            continue
-
-
-def remember_choices(cluster: Cluster, choices: MaintenanceChoices) -> None:
-    """Keep the choices for the next plan of this cluster, except for simulated failures."""
-    nodes = tuple(cluster.nodes[node].name for node in choices.nodes if node in cluster.nodes)
-    vms = tuple(cluster.vms[vm].name for vm in choices.protected_vms if vm in cluster.vms)
-    plain = replace(choices.without_failure, nodes=(), protected_vms=())
-    times = zip(
-        ("install_seconds", "restart_seconds"), usual_times(cluster, is_upgrade=choices.is_upgrade), strict=True
-    )
-    plain = replace(plain, **{name: None for name, usual in times if getattr(plain, name) == usual.seconds})
-    others = [one for one in _all_remembered() if one.cluster != cluster.name]
-    kept = [_Remembered(cluster.name, plain, nodes, vms, cluster.calendar, has_only_own_times=True), *others][
-        :_MAX_CLUSTERS
-    ]
-    remember(_KEY, [msgspec.json.encode(one).decode() for one in kept])
-
-
-def remembered_choices(cluster: Cluster) -> MaintenanceChoices:
-    """Return the last choices for this cluster as far as they still apply. An upgrade that has begun continues."""
-    last = next((one.on(cluster.calendar) for one in _all_remembered() if one.cluster == cluster.name), None)
-    is_upgrade = (is_in_upgrade(cluster) or (last is not None and last.choices.is_upgrade)) and not no_upgrade(cluster)
-    if last is None:
-        return MaintenanceChoices(is_upgrade=is_upgrade)
-    names = set(last.vms)
-    vms = tuple(vm.id for vm in cluster.vms.values() if vm.name in names) if names else ()
-    if is_upgrade != last.choices.is_upgrade:
-        return replace(last.choices, is_upgrade=is_upgrade, install_seconds=None, moves_back=True, protected_vms=vms)
-    usual = UpgradeNodes().meant(cluster) if is_upgrade else cluster.nodes
-    ids = {cluster.nodes[node].name: node for node in usual if cluster.nodes[node].is_member}
-    return replace(last.choices, nodes=tuple(ids[name] for name in last.nodes if name in ids), protected_vms=vms)
-
-
-def no_upgrade(cluster: Cluster) -> str:
-    """Return why there is nothing to upgrade, or an empty string. What prevents an upgrade is found by planning it."""
-    problems = UpgradeNodes(UpgradeNodes().meant(cluster)[:1]).refusals(cluster)
-    return next((str(one) for one in problems if one.code in ("no-upgrade", "upgraded")), "")
-
-
-# The form
-
-
 class MaintenanceForm(QWidget):
-    """The left side of the window. Call `build` first."""
+    """Call `build` first."""
 
     changed = Signal()
     """Emitted when the user changes something. `read` tells whether it's valid."""
     last_night_asked = Signal()
+    transcript_asked = Signal()
 
     def __init__(self, cluster: Cluster, now_ns: Callable[[], int]) -> None:
         super().__init__()
@@ -189,6 +98,7 @@ class MaintenanceForm(QWidget):
         """The default times to install and to restart, when they were last shown."""
         self._is_filling = False
         self._other_rows: list[QWidget] = []
+        self.protection_list: ProtectionList | None = None
         self._listed: list[tuple[str, str]] = []
 
     def build(self) -> Iterator[None]:
@@ -250,6 +160,8 @@ class MaintenanceForm(QWidget):
         self.last_night = link_button(
             tr("Compare with the &last patch night"), "last night", self.last_night_asked.emit
         )
+        self.transcript = link_button(tr("&Compare with transcript..."), "compare", self.transcript_asked.emit)
+        self.transcript.setToolTip(tr("Sets the real night against its forecast, from a runbook's transcript."))
 
     def _make_vm_fields(self) -> None:
         self.moves_back = check_box(
@@ -266,8 +178,9 @@ class MaintenanceForm(QWidget):
             tip=tr("VMs move back after the repair instead of during it. The next drain always waits for the repair."),
             disabled_reason=self._no_waiting,
         )
+        tip = tr("A plan can't work if it stops one of these VMs, or if their clients notice a migration.")
         nothing: Protection | None = ((), ())
-        self.protected = choice("protected", "", nothing, {nothing: ""}, spoken=tr("Must not be interrupted"))
+        self.protected = choice("protected", "", nothing, {nothing: ""}, spoken=tr("Must not be interrupted"), tip=tip)
         stops = {
             Unmovable.SHUT_DOWN: tr("Shut them down"),
             Unmovable.SAVE: tr("Save them"),
@@ -280,11 +193,14 @@ class MaintenanceForm(QWidget):
         times.setVerticalSpacing(6)
         for field in (self.start, self.end, self.install, self.restart):
             add_row(times, field)
-        times.addRow(vbox(self.times_source, hbox(self.last_night, spring()), spacing=0))
+        times.addRow(
+            vbox(self.times_source, hbox(self.last_night, spring()), hbox(self.transcript, spring()), spacing=0)
+        )
         add_row(times, self.at_once)
         self._others_heading = Label(tr("Also in this plan"), self, role="section")
         self._others_heading.setContentsMargins(0, 6, 0, 0)
         self._others = vbox(spacing=0)
+        self._lists = vbox(spacing=0)
         every = link_button(tr("All"), "all nodes", self._select_all)
         none = link_button(tr("None"), "no nodes", partial(self._owners.show_ticks, ()))
         every.setAccessibleName(tr("Select all nodes"))
@@ -292,17 +208,18 @@ class MaintenanceForm(QWidget):
         self.setLayout(
             vbox(
                 *(self.title, Gap(2), self.mode, times, Gap(4), self.moves_back, self.waits, Gap(6)),
-                *(_heading(tr("Must not be interru&pted"), self.protected), self.protected, Gap(4)),
+                *(_heading(tr("Must not be interru&pted"), self.protected), self.protected, self._lists, Gap(4)),
                 *(_heading(tr("&VMs that can't move"), self.unmovable), self.unmovable),
                 *(self._others_heading, self._others, Gap(2)),
                 hbox(_heading(tr("&Nodes, in this order"), self._owners.list), spring(), every, none, spacing=10),
                 (self.nodes, 1),
-                margins=(20, 16, 16, 12),
+                margins=0,
                 spacing=6,
             )
         )
         stops = [one.control for one in self._fields[:-1]]
-        stops.insert(stops.index(self.at_once.control), self.last_night)
+        place = stops.index(self.at_once.control)
+        stops[place:place] = [self.last_night, self.transcript]
         stops += [every, none, self._owners.list, self._owners.up, self._owners.down]
         for before, after in pairwise(stops):
             QWidget.setTabOrder(before, after)
@@ -346,6 +263,7 @@ class MaintenanceForm(QWidget):
         self.moves_back.value = choices.moves_back and not choices.is_upgrade
         self.waits.value = choices.waits_for_repair
         self._is_filling = False
+        self._close_protection_list()
         self._show_protection((choices.protected_tags, choices.protected_vms))
         self._shown = choices
         self._show_window(*self._ahead(choices.start_ns or 0, choices.end_ns or 0))
@@ -471,13 +389,22 @@ class MaintenanceForm(QWidget):
             self.nodes.value = tuple(node for node in self.nodes.value if node in usual.nodes) or usual.nodes
 
     def _take_protection(self) -> None:
+        self._close_protection_list()
         if self.protected.value is not None:
             self._protection = self.protected.value
             return
         self._show_protection(self._protection)
-        dialog = ProtectedVmsDialog(self._cluster, self._protection, self)
-        dialog.chosen.connect(self._protect)
-        dialog.open()
+        self.protection_list = ProtectionList(self._cluster, self._protection, self)
+        self.protection_list.chosen.connect(self._protect)
+        self._lists.addWidget(self.protection_list)
+        QWidget.setTabOrder(self.protected.control, self.protection_list.filter)
+        QWidget.setTabOrder(self.protection_list.filter, self.protection_list.list)
+
+    def _close_protection_list(self) -> None:
+        if self.protection_list is not None:
+            self.protection_list.hide()
+            self.protection_list.deleteLater()
+            self.protection_list = None
 
     def _protect(self, protection: Protection) -> None:
         self._show_protection(protection)
@@ -586,58 +513,3 @@ def _heading(words: str, buddy: QWidget) -> Label:
     label = Label(words, role="section")
     label.setBuddy(buddy)
     return label
-
-
-class ProtectedVmsDialog(SecondaryWindow):
-    """Lists all tags and VMs with check boxes."""
-
-    chosen = Signal(object)
-    """Emitted with a `Protection`."""
-
-    def __init__(self, cluster: Cluster, protection: Protection, parent: QWidget) -> None:
-        super().__init__(parent, "protected vms")
-        self.setWindowTitle(tr("Must not be interrupted"))
-        self._tags: dict[str, QTreeWidgetItem] = {}
-        self._vms: dict[VmId, QTreeWidgetItem] = {}
-        self.list = listing("protected list", tr("VMs and tags"), (tr("Name"), tr("Node")), self, widths=(260, 120))
-        self._filter = RowFilter(self.list, tr("VMs and tags"))
-        self.buttons = BottomRow(self)
-        self.buttons.main.clicked.connect(self._choose)
-        about = tr("A plan can't work if it stops one of these VMs, or if their clients notice a migration.")
-        column = vbox(
-            WrappedLabel(about, role="muted"), self._filter, (self.list, 1), margins=(20, 16, 20, 4), spacing=10
-        )
-        self.setLayout(vbox((column, 1), self.buttons, margins=0, spacing=0))
-        QWidget.setTabOrder(self._filter, self.list)
-        self.resize(480, 520)
-        Slices("list vms", self).begin(self._fill(cluster, protection))
-
-    def _fill(self, cluster: Cluster, protection: Protection) -> Iterator[None]:
-        self._filter.setEnabled(False)
-        self.buttons.set_main_button(tr("Select"), tr("Loading..."), is_waiting=True)
-        for tag in dict.fromkeys((*protection[0], *tags_of(cluster))):
-            self._tags[tag] = self._add((tr("Tag: {tag}", tag=tag), ""), "tag", tag in protection[0])
-            yield
-        rows, protected = [], frozenset(protection[1])
-        for vm in tuple(cluster.vms.values()):
-            rows.append((name_key(vm.name), vm.id, vm.name, node_name(cluster, vm.owner)))
-            yield
-        for _, vm_id, name, node in sorted(rows):
-            self._vms[vm_id] = self._add((name, node), "device-desktop", vm_id in protected)
-            yield
-        self.buttons.set_main_button(tr("Select"), "")
-        self._filter.setEnabled(True)
-        self._filter.setFocus()
-
-    def _add(self, texts: tuple[str, str], drawing: str, is_checked: bool) -> QTreeWidgetItem:
-        item = QTreeWidgetItem(list(texts))
-        item.setIcon(0, icon(drawing, "muted"))
-        item.setCheckState(0, Qt.CheckState.Checked if is_checked else Qt.CheckState.Unchecked)
-        self.list.addTopLevelItem(item)
-        return item
-
-    def _choose(self) -> None:
-        tags = tuple(tag for tag, item in self._tags.items() if item.checkState(0) is Qt.CheckState.Checked)
-        vms = tuple(vm for vm, item in self._vms.items() if item.checkState(0) is Qt.CheckState.Checked)
-        self.chosen.emit((tags, vms))
-        self.accept()

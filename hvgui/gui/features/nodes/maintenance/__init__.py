@@ -1,0 +1,1 @@
+"""The Plan maintenance dialog: the forecast of a night, and its rehearsal as a job."""

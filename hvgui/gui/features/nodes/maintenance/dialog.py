@@ -1,0 +1,313 @@
+"""The Plan maintenance dialog. It connects the choices, the forecast, the files, and the rehearsal."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from msgspec.structs import replace
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QKeyEvent
+from PySide6.QtWidgets import QStackedWidget
+
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.tasks import Operation, TaskState
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.maintenance_plan import WayOut
+from hvgui.cluster.rules.calibration import accuracy_line
+from hvgui.cluster.rules.patch_times import MIN_RESTART_SECONDS
+from hvgui.cluster.values.ids import NodeId, TaskId
+from hvgui.exchange.runbook.transcript import RealNight
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.nodes.maintenance.answer import plan_answer, rehearsal_answer
+from hvgui.gui.features.nodes.maintenance.canceling import ask_cancel
+from hvgui.gui.features.nodes.maintenance.files import PlanFiles
+from hvgui.gui.features.nodes.maintenance.fixes import LabFix
+from hvgui.gui.features.nodes.maintenance.job import MaintenanceDraft, MaintenanceJob, why_no_runbook
+from hvgui.gui.features.nodes.maintenance.page import MaintenancePage
+from hvgui.gui.features.nodes.maintenance.progress import MaintenanceProgress
+from hvgui.gui.features.nodes.maintenance.sheet import NightSheet
+from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_from_cluster, transcript_answer
+from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.finding import job_with_task
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.settings import remember, remembered_bytes
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import link_button, push_button
+
+_GEOMETRY_KEY = "maintenance/geometry"
+_SIZE = QSize(1180, 780)
+_FORM_WIDTH = 320
+_STATES_OF_PLANS = {
+    PlanState.RUNNING: TaskState.RUNNING,
+    PlanState.COMPLETED: TaskState.SUCCEEDED,
+    PlanState.CANCELLED: TaskState.CANCELLED,
+    PlanState.FAILED: TaskState.FAILED,
+}
+
+
+def maintenance_dialog(nodes: tuple[NodeId, ...], context: CommandContext) -> Steps:
+    """Build the dialog for a new plan. One that is open, or a maintenance that is running, comes first."""
+    if context.bridge is None:
+        return None
+    if context.cluster.maintenance.present is not None and not context.is_following:
+        return (yield from result_dialog(context))
+    for dialog in _open_dialogs(context):
+        if dialog.job.phase is JobPhase.DRAFTING or dialog.job.phase.is_active:
+            dialog.page.select_nodes(nodes)
+            return dialog
+    return (yield from dialog_of_job(MaintenanceJob(context.bridge), context, nodes))
+
+
+def result_dialog(context: CommandContext) -> Steps:
+    """Build the dialog for the present or last maintenance."""
+    if context.bridge is None:
+        return None
+    operation = _last_maintenance(context.bridge)
+    job = job_with_task(context.bridge, operation)
+    for dialog in _open_dialogs(context):
+        if dialog.job is job:
+            return dialog
+    if not isinstance(job, MaintenanceJob):
+        job = MaintenanceJob.of_operation(context.bridge, operation)
+    return (yield from dialog_of_job(job, context))
+
+
+def _open_dialogs(context: CommandContext) -> list[MaintenanceDialog]:
+    return [dialog for dialog in context.parent.findChildren(MaintenanceDialog) if dialog.isVisible()]
+
+
+def _last_maintenance(bridge: Bridge) -> Operation:
+    """The cluster keeps its last plan for longer than the operation of that plan."""
+    plan = bridge.cluster.maintenance
+    operations = bridge.cluster.operations
+    for operation in (*operations.running, *reversed(operations.ended)):
+        if operation.request in PLAN_REQUESTS and operation.asked_ns == plan.began_ns:
+            return operation
+    state = _STATES_OF_PLANS.get(plan.state, TaskState.UNKNOWN)
+    return Operation(
+        TaskId(-1), PLAN_REQUESTS[0], bridge.cluster.name, plan.began_ns, state=state, message=plan.message
+    )
+
+
+def dialog_of_job(job: MaintenanceJob, context: CommandContext, nodes: tuple[NodeId, ...] = ()) -> Steps:
+    """Build the dialog for a job in any phase."""
+    cluster_view = context.cluster_view
+    if cluster_view is None:
+        raise RuntimeError("no lab is open")
+    page = MaintenancePage(job)
+    yield page
+    yield from page.build(nodes)
+    yield None
+    sheet = NightSheet(page.planner, cluster_view)
+    yield sheet
+    return MaintenanceDialog(context, job, page, sheet, cluster_view)
+
+
+class MaintenanceDialog(JobDialog[MaintenanceJob]):
+    """Its right side is the plan, the transcript of a real night, or the maintenance as it runs."""
+
+    page: MaintenancePage
+    remembers_size = True
+
+    def __init__(
+        self,
+        context: CommandContext,
+        job: MaintenanceJob,
+        page: MaintenancePage,
+        sheet: NightSheet,
+        cluster_view: ClusterView,
+    ) -> None:
+        self._views = QStackedWidget()
+        self._views.addWidget(sheet)
+        super().__init__(context, job, page, self._views, _FORM_WIDTH)
+        self._cluster_view = cluster_view
+        self.planner = page.planner
+        self.form = page.form
+        self.sheet = sheet
+        self.files = PlanFiles(job.bridge, page.planner, self)
+        self.progress: MaintenanceProgress | None = None
+        self.transcript: TranscriptView | None = None
+        self._shown_night: RealNight | None = None
+        self._closes_when_saved = False
+        self._add_buttons()
+        self._connect()
+        self.resize(_SIZE)
+        self.restoreGeometry(remembered_bytes(_GEOMETRY_KEY))
+        fit_on_screen(self)
+
+    def _add_buttons(self) -> None:
+        self.save_runbook = push_button("", "save runbook", self._save_runbook, self)
+        self.save_report = push_button("", "save report", self.files.ask_for_report, self)
+        self.view_report = link_button(tr("View report"), "view report", self.files.view_report)
+        for button in (self.save_runbook, self.save_report, self.view_report):
+            self.buttons.add_own(button)
+
+    def _connect(self) -> None:
+        window = self.context.window
+        self.planner.progressed.connect(self.sheet.show_progress)
+        self.planner.changed.connect(self._on_plan_changed)
+        self.page.fixes.refused.connect(partial(self.files.say, has_failed=True))
+        self.form.last_night_asked.connect(partial(window.run_command, "cluster.compare", "patch-night"))
+        self.form.transcript_asked.connect(self.files.ask_for_transcript)
+        window.theme.changed.connect(self.form.redraw)
+        self.sheet.findings.way_chosen.connect(self.take_way)
+        self.sheet.shortcuts.way_chosen.connect(self.take_way)
+        self.sheet.back.clicked.connect(self.page.take_back)
+        self.sheet.again.clicked.connect(lambda: self.page.plan())  # noqa: PLW0108  `clicked` has an argument
+        self.sheet.accuracy.clicked.connect(self._open_past_migrations)
+        self.files.changed.connect(self._on_files_changed)
+        self.files.night_read.connect(self._show_transcript)
+        self._cluster_view.refreshed.connect(self.redraw_soon)
+
+    # The plan
+
+    def read_draft(self) -> MaintenanceDraft:
+        return self.page.read_draft()
+
+    def show_phase(self) -> None:
+        self._shown_night = None
+        self.page.show_phase()
+        self.redraw()
+
+    def take_way(self, way: WayOut | LabFix) -> None:
+        """Plan with other choices, or fix the lab."""
+        self.page.take_way(way)
+        self.redraw()
+        self.sheet.back.setFocus()
+
+    def _on_plan_changed(self) -> None:
+        """What was saved or read belongs to the plan before, and its ways out must not be taken any more."""
+        if self.planner.forecast is None and self.planner.unfinished is None:
+            self.files.real_night = None
+            self._shown_night = None
+            self.files.say("")
+        self.redraw()
+
+    def _open_past_migrations(self) -> None:
+        choices = self.planner.choices
+        self.context.window.show_past_migrations(self, None if choices is None else choices.transport)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Enter in a field that was just changed plans at once."""
+        is_enter = event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+        if is_enter and self.job.phase is JobPhase.DRAFTING and self.job.draft.is_checking:
+            self.planner.hurry()
+        else:
+            super().keyPressEvent(event)
+
+    # The answer and the right side
+
+    def brief(self) -> Brief:
+        if self._shown_night is not None:
+            return transcript_answer(self._shown_night, self.job.cluster.name)
+        if self.job.phase is JobPhase.DRAFTING:
+            return plan_answer(self.planner)
+        seen = self._cluster_view.incidents.log.maintenance
+        return rehearsal_answer(self.job, [] if seen is None else list(seen.moves.values()))
+
+    def draw(self) -> None:
+        if self._shown_night is not None and self.transcript is not None:
+            self._views.setCurrentWidget(self.transcript)
+        elif self.job.phase is JobPhase.DRAFTING:
+            choices = self.planner.choices
+            accuracy = accuracy_line(self.job.cluster, None if choices is None else choices.transport)
+            self._views.setCurrentWidget(self.sheet)
+            self.sheet.draw(self.page.fixes.health, self.page.way_taken, accuracy)
+        else:
+            if self.progress is None:
+                self.progress = MaintenanceProgress(self.job, self._cluster_view, self._views)
+                self._views.addWidget(self.progress)
+            self._views.setCurrentWidget(self.progress)
+            self.page.show_turns()
+            self.progress.draw()
+
+    # Buttons
+
+    def show_buttons(self) -> None:
+        super().show_buttons()
+        is_drafting = self.job.phase is JobPhase.DRAFTING
+        forecast = self.job.draft.forecast
+        no_report = self.planner.obstacle or tr("The plan is being calculated.")
+        no_runbook = no_report
+        if forecast is not None:
+            no_report = ""
+            no_runbook = why_no_runbook(forecast)
+        runbook = Offer(tr("Save run&book..."), no_runbook, tr("Saves the plan as a script for the real cluster."))
+        report = Offer(tr("Save &report..."), no_report, tr("Saves the plan as a web page for a change request."))
+        show_offer(self.save_runbook, runbook if is_drafting else None)
+        show_offer(self.save_report, report if is_drafting else None)
+        self.view_report.setVisible(is_drafting and self.files.report is not None)
+        if is_drafting and self.job.venue.is_simulated:
+            self.buttons.hint(self.page.fixes.reminder or tr("Only a fix or a rehearsal changes the lab."))
+        if is_drafting and self.files.message:
+            self.buttons.hint(self.files.message)
+            set_tone(self.buttons.reason, "bad" if self.files.has_failed else "muted")
+
+    def cancel_job(self) -> None:
+        if self.job.phase is JobPhase.SENT:
+            self.job.call_off()
+        else:
+            ask_cancel(self.context, self)
+
+    # Files
+
+    def _save_runbook(self) -> None:
+        self.files.save_runbook(self.page.fixes.reminder)
+
+    def _on_files_changed(self) -> None:
+        self.show_buttons()
+        if self._closes_when_saved and not self.files.is_saving:
+            self._closes_when_saved = False
+            self.reject()
+
+    def _show_transcript(self, night: RealNight) -> None:
+        if self.transcript is None:
+            self.transcript = TranscriptView(self._views)
+            self._views.addWidget(self.transcript)
+            self.transcript.use.clicked.connect(self._use_measured_times)
+            self.transcript.back.clicked.connect(self._close_transcript)
+        self.files.real_night = night if is_from_cluster(night, self.job.cluster.name) else None
+        self.files.say("")
+        self._shown_night = night
+        self.transcript.show_night(night, is_upgrade=self.form.mode.value)
+        self.redraw()
+        self.transcript.back.setFocus()
+
+    def _close_transcript(self) -> None:
+        self._shown_night = None
+        self.redraw()
+        self.page.first_field().setFocus()
+
+    def _use_measured_times(self) -> None:
+        night = self._shown_night
+        choices = self.planner.choices
+        if night is None or choices is None:
+            return
+        if night.install_seconds is not None:
+            choices = replace(choices, install_seconds=night.install_seconds)
+        if night.restart_seconds is not None:
+            choices = replace(choices, restart_seconds=max(MIN_RESTART_SECONDS, night.restart_seconds))
+        self.take_way(WayOut(tr("Use measured times"), choices))
+
+    # Closing
+
+    def reject(self) -> None:
+        """The user has asked for a report, so the dialog stays until it's saved."""
+        if self.files.is_saving:
+            self._closes_when_saved = True
+        else:
+            super().reject()
+
+    def done(self, result: int) -> None:
+        """Remember the size."""
+        self.files.reading.close()
+        remember(_GEOMETRY_KEY, self.saveGeometry())
+        super().done(result)

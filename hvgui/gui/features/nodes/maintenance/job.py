@@ -1,0 +1,198 @@
+"""The rehearsal of a night as a job: the lab runs to the start of the window, and then plays the plan."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.tasks import Operation
+from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.maintenance_plan import MaintenanceForecast
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.bridge import WantedRehearsal
+from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.maintenance import CancelMaintenance
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.brief import Brief
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Receipt
+
+_PLAYING_SECONDS = 60.0
+"""About how long a rehearsal takes to watch."""
+
+
+@dataclass(frozen=True, kw_only=True, eq=False)
+class MaintenanceDraft(Draft):
+    """Its one request is the maintenance itself."""
+
+    forecast: MaintenanceForecast | None = None
+    settings: tuple[Request, ...] = ()
+    """Changes that the plan makes just before it."""
+
+    def commands(self, cluster: Cluster) -> tuple[str, ...]:
+        if self.forecast is None or why_no_runbook(self.forecast):
+            return ()
+        return tuple(request.powershell(cluster) for request in (*self.settings, *self.requests))
+
+    def what_was_checked(self, cluster: Cluster) -> Detail:
+        del cluster
+        if self.forecast is None:
+            return Detail("", ())
+        one = "The night was simulated once on a copy of the lab."
+        many = "The night was simulated {count} times on a copy of the lab."
+        lines = (counted(self.forecast.runs, one, many), self.forecast.not_known)
+        return Detail("What was checked", tuple(filter(None, lines)))
+
+
+def why_no_runbook(forecast: MaintenanceForecast) -> str:
+    """Return why a plan isn't fit for the real cluster, or an empty string."""
+    if forecast.choices.has_failure:
+        return tr("Can't save a runbook while the plan simulates a failure. Remove it at the left first.")
+    if not forecast.night.is_completed:
+        return tr("Can't save a runbook because this plan doesn't complete.")
+    return ""
+
+
+def playing_speed(forecast: MaintenanceForecast) -> float:
+    """Return the speed at which a rehearsal of a night can be watched."""
+    return max(1.0, float(f"{forecast.night.seconds / _PLAYING_SECONDS:.1g}"))
+
+
+class MaintenanceJob(Job[MaintenanceDraft]):
+    """It is in the phase `SENT` while the lab runs to the start of the window."""
+
+    empty_draft = MaintenanceDraft(is_checking=True)
+    operation_requests = PLAN_REQUESTS
+    send_text = "Re&hearse"
+    cancel_text = "Cancel &maintenance..."
+    again_text = "Plan an&other night"
+    starts_clock = False
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self.elsewhere_count: int | None = None
+        """How many VMs weren't on the node of the forecast at the end."""
+        self._was_called_off = False
+        self._speeds: tuple[float, float] | None = None
+        """While it plays the plan: its own speed, and the one before."""
+        self.phase_changed.connect(self._on_phase_changed)
+
+    @property
+    def operation(self) -> Operation | None:
+        """The maintenance, once it has begun."""
+        return self.parts[0].operation if self.parts else None
+
+    @property
+    def is_in_cluster(self) -> bool:
+        """Whether it's the present or last maintenance at the moment that is shown. The cluster only keeps that one."""
+        plan = self.cluster.maintenance
+        operation = self.operation
+        return operation is not None and plan.state is not PlanState.NONE and plan.began_ns == operation.asked_ns
+
+    def question(self) -> None:
+        """The night has its own forecast, which the form asks for."""
+
+    @property
+    def time_range(self) -> TimeRange | None:
+        forecast = self.draft.forecast
+        if self.phase is not JobPhase.DRAFTING or forecast is None or not forecast.depends_on_speed:
+            return None
+        return forecast.night.move_range
+
+    def forecast_end_ns(self) -> int | None:
+        return None if self.draft.forecast is None else self.draft.forecast.night.end_ns
+
+    # Sending
+
+    def why_not_send(self) -> str:
+        if self.venue.is_simulated and self.bridge.session.is_read_only:
+            return tr("Can't rehearse because the lab is read-only. Save it under another name first.")
+        return super().why_not_send()
+
+    def send(self) -> None:
+        self.bridge.tick()  # What the lab has just done may have outdated the forecast.
+        forecast = self.draft.forecast
+        if self.venue.is_simulated:
+            super().send()
+        elif forecast is not None and not self.why_not_send():
+            requests = (*self.draft.settings, *self.draft.requests)
+            self.bridge.hand_to_lab(WantedRehearsal(requests, forecast.start_ns, speed=playing_speed(forecast)))
+
+    def submit(self, request: Request, undo_step: object) -> Future[Receipt]:
+        """The settings and the maintenance are made together when the window starts, as one step of undo."""
+        del undo_step
+        start_ns = None if self.draft.forecast is None else self.draft.forecast.start_ns
+        return self.bridge.session.rehearse(start_ns, (*self.draft.settings, request))
+
+    def update(self) -> None:
+        """While a maintenance runs, such as after a redo, the form could only say that no other can begin."""
+        if self.phase is JobPhase.DRAFTING and self.is_watched and self.venue.is_simulated:
+            running = [work for work in self.cluster.operations.running if work.request in PLAN_REQUESTS]
+            if running and not self.parts and not self.bridge.is_in_past:
+                self.adopt_operation(running[0])
+                return
+        super().update()
+
+    # Playing
+
+    def _on_phase_changed(self) -> None:
+        forecast = self.draft.forecast
+        if self.phase is JobPhase.RUNNING and forecast is not None and self.operation is not None:
+            self.began_ns = self.operation.asked_ns
+            self._speeds = playing_speed(forecast), self.bridge.pace.wanted_speed
+            self.bridge.session.set_speed(self._speeds[0])
+            self.bridge.session.play()
+        elif not self.phase.is_active:
+            self._end_playing()
+
+    def _end_playing(self) -> None:
+        speeds, self._speeds = self._speeds, None
+        if speeds is not None and self.bridge.pace.wanted_speed == speeds[0]:
+            self.bridge.session.set_speed(speeds[1])
+        forecast = self.draft.forecast
+        if self.phase is JobPhase.DRAFTING:
+            self.elsewhere_count = None
+            self._was_called_off = False
+        elif speeds is not None and forecast is not None:
+            self.bridge.pause(tr("after the maintenance"))
+            vms = self.cluster.vms
+            planned = forecast.night.vms
+            self.elsewhere_count = sum(vm.vm not in vms or vms[vm.vm].owner != vm.last_node for vm in planned)
+
+    def skip_ahead(self) -> None:
+        if self.phase is JobPhase.RUNNING:  # Before that, the lab already runs as fast as it can.
+            super().skip_ahead()
+
+    # Canceling
+
+    def cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+        return [CancelMaintenance() for part in parts if part.phase is JobPhase.RUNNING]
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        return "" if self.phase is JobPhase.SENT else super().why_not_cancel(parts)
+
+    def call_off(self) -> None:
+        """Stop the lab on its way to the window."""
+        self._was_called_off = True
+        self.bridge.pause(tr("by Cancel"))
+
+    def phase_of_parts(self) -> JobPhase:
+        phase = super().phase_of_parts()
+        if self._was_called_off and self.operation is None and phase.is_over:
+            return JobPhase.CANCELED
+        return phase
+
+    def status(self) -> Brief | None:
+        return None if self.phase is JobPhase.CANCELED else super().status()

@@ -1,0 +1,91 @@
+"""How quick Drain, Balance and Plan maintenance are with 8,000 VMs, by hand: `python tests/bench/drain_speed.py`.
+
+Aims: opening one of them holds the window for at most 50 ms, and a frame of a drain of 250 VMs takes less than 16 ms.
+A frame is the dialog's update and its painting. All are processor times of the main thread, so other load on the
+machine matters little. The exit code is 1 if an aim is missed. With `drain`, the other two are left out.
+"""
+
+from __future__ import annotations
+
+import statistics
+import sys
+import time
+from functools import partial
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent))
+
+from measuring import IS_TINY, say, sized
+from PySide6.QtCore import QCoreApplication, QEvent
+from selection_speed import Hands
+from window_speed import Opened
+
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.shell.menus.all_commands import BY_ID
+
+_FRAME_MS = 16.0
+_HELD_MS = 50.0
+_DRAINED_VMS = sized(250, 1)
+_FRAMES = sized(100, 2)
+_SPEED = 10.0
+_NEVER_MS = 10**8
+
+
+def _open(hands: Hands, command: str, refs: tuple[Ref, ...]) -> JobDialog:
+    hands.panes.reveal(refs[0])
+    hands.window.context.refs = refs
+    hands.does(command, partial(hands.window.registry.give, BY_ID[command]), seconds=sized(3.0, 0.0))
+    return next(dialog for dialog in hands.window.findChildren(JobDialog) if dialog.isVisible())
+
+
+def _nodes_to_drain(app: Opened) -> tuple[Ref, ...]:
+    """Return as many nodes as have the VMs together. No node of the sample has so many alone."""
+    cluster = app.bridge.cluster
+    nodes = []
+    for node in sorted(cluster.nodes, key=cluster.vm_count_on, reverse=True):
+        if sum(map(cluster.vm_count_on, nodes)) < _DRAINED_VMS:
+            nodes.append(node)
+    return tuple(map(node_ref, nodes))
+
+
+def _frames_ms(app: Opened, dialog: JobDialog) -> list[float]:
+    """Draw the dialog ten times a second in place of its own timer."""
+    dialog._redraw_timer.rest_ms = _NEVER_MS
+    frames_ms = []
+    for _ in range(_FRAMES):
+        app.wait(0.1)
+        began = time.thread_time()
+        dialog.redraw()
+        QCoreApplication.sendPostedEvents(dialog, QEvent.Type.UpdateRequest)
+        frames_ms.append(1000 * (time.thread_time() - began))
+    return frames_ms
+
+
+def main() -> int:
+    """See the top of the file."""
+    with Opened(sized("todays-maximum", "article-lab")) as app:
+        app.wait(8.0)  # A user first looks at the lab, while the program loads the rest.
+        hands = Hands(app, patience=sized(1.0, 0.0))
+        for command in () if "drain" in sys.argv else ("cluster.balance", "cluster.maintenance"):
+            _open(hands, command, (Ref(Kind.CLUSTER),)).close()
+        dialog = _open(hands, "node.drain", _nodes_to_drain(app))
+        dialog.resize(1130, 648)
+        hands.wait_until(lambda: dialog.job.forecast.is_current)
+        app.bridge.session.set_speed(_SPEED)
+        hands.does("the drain begins", dialog.buttons.main.click, seconds=sized(3.0, 0.0))
+        hands.wait_until(lambda: bool(dialog.job.operations))
+        frames_ms = sorted(_frames_ms(app, dialog))
+        slow_ms = frames_ms[len(frames_ms) * 95 // 100]
+        moves = dialog.list.moves
+        moved = sum(move.has_arrived for move in moves)
+        say(f"{len(app.bridge.cluster.vms):,} VMs, of which {len(moves)} are drained and {moved} have moved")
+        say(f"a frame: median {statistics.median(frames_ms):.1f}, p95 {slow_ms:.1f}, max {frames_ms[-1]:.1f} ms")
+        if len(sys.argv) > 2:
+            dialog.grab().save(sys.argv[2])
+    is_met = slow_ms < _FRAME_MS and 1000 * max(hands.holds.values()) <= _HELD_MS
+    return 0 if is_met or IS_TINY else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
