@@ -33,7 +33,6 @@ from user_actions import (
     press,
     reveal,
     run_command,
-    select_object,
     send_job,
     trigger,
     visible_page,

@@ -101,6 +101,10 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         operation = self.operation
         return operation is not None and plan.state is not PlanState.NONE and plan.began_ns == operation.asked_ns
 
+    @property
+    def has_current_forecast(self) -> bool:
+        return not self.draft.is_checking
+
     def question(self) -> None:
         """The night has its own forecast, which the form asks for."""
 
