@@ -11,7 +11,6 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
-from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import calls
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.requests.vms.memory_and_processors import SetLoad

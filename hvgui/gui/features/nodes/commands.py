@@ -271,7 +271,7 @@ MAINTENANCE_COMMANDS = (
         "Update functional level...",
         CLUSTER_MENU,
         icon="lock",
-        run=opens("features.nodes.maintenance_dialogs:update_level"),
+        run=opens("features.nodes.functional_level:update_level"),
         needs=lambda release: release.features.rolling_upgrade,
         reason=why_not(UpdateFunctionalLevel()),
         changes=True,

@@ -21,7 +21,6 @@ from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.load_graphs import draw_spread, draw_tip
 from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.node_loads import LoadRequester, loads_detail
-from hvgui.gui.features.balancing.settings_dialog import load_balancing_settings
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.export import copy_picture
 from hvgui.gui.jobs.button_row import show_offer
@@ -43,9 +42,6 @@ from hvgui.requests.balancing.load_balancing import DismissTip
 def open_balance(context: CommandContext) -> None:
     """Open the plan that is shown or running, or else a new one. The page `tips` begins with a recommendation."""
     if context.bridge is None or context.cluster_view is None:
-        return
-    if context.page == "automatic":
-        load_balancing_settings(context).open()
         return
     tips = open_tips(context.cluster) or context.cluster.tips.all
     tip_id = tips[0].id if tips and context.page == "tips" else None
@@ -114,7 +110,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         cluster_view.refreshed.connect(self._loads.follow)
         self._loads.request()
         self._add_buttons()
-        form.settings_wanted.connect(partial(context.window.run_command, "cluster.balance", "automatic"))
+        form.settings_wanted.connect(partial(context.window.run_command, "cluster.settings", "balancing"))
         self.list.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
         self.list.customContextMenuRequested.connect(self._open_menu_of_list)
         view.picture.cards.menu_wanted.connect(self._open_menu_of_picture)
