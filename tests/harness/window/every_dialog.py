@@ -84,8 +84,10 @@ def subject_for(app: Application, command: Command) -> Ref | None:
     return None
 
 
-def dialogs_of(app: Application, commands: Iterable[Command]) -> Iterator[tuple[Command, QDialog]]:
-    """Run each command that may open a dialog, and yield that dialog. What the caller leaves open is closed."""
+def dialogs_of(
+    app: Application, commands: Iterable[Command], *, with_pages: bool = False
+) -> Iterator[tuple[str, QDialog]]:
+    """Run each command that may open a dialog, and yield its ID with that dialog. What stays open is closed."""
     context = app.window.context
     for command in commands:
         acts_at_once = command.request is not None and not command.asks and not context.is_following
@@ -93,20 +95,22 @@ def dialogs_of(app: Application, commands: Iterable[Command]) -> Iterator[tuple[
             continue
         if (subject := subject_for(app, command)) is None:
             continue
-        context.refs = (subject,)
-        _run(app, command.as_offered(context))
-        finish_deferred_work()
-        for dialog in open_dialogs():
-            yield command, dialog
-            if isValid(dialog):
-                dialog.done(QDialog.DialogCode.Rejected)
-        QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+        pages = [page.id for page in command.pages if with_pages and not page.why_missing(context.cluster)]
+        for page in pages or [""]:
+            context.refs = (subject,)
+            _run(app, command.as_offered(context), page)
+            finish_deferred_work()
+            for dialog in open_dialogs():
+                yield f"{command.id}#{page}".rstrip("#"), dialog
+                if isValid(dialog):
+                    dialog.done(QDialog.DialogCode.Rejected)
+            QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
-def _run(app: Application, command: Command) -> None:
+def _run(app: Application, command: Command, page: str) -> None:
     context = app.window.context
     if command.choices is None:
-        app.window.registry.give(command)
+        app.window.registry.give(command, page)
         return
     for entry in command.choices(context):
         if not entry.reason and entry.title.endswith("..."):

@@ -65,10 +65,10 @@ def _check_dialogs(qtbot: QtBot, app: Application, scheme: str, share: int) -> N
     faults = []
     count = 0
     try:
-        for command, dialog in dialogs_of(app, COMMANDS[share::_SHARES]):
+        for command, dialog in dialogs_of(app, COMMANDS[share::_SHARES], with_pages=scheme == "light"):
             if not isinstance(dialog, _NOT_OUR_DIALOGS) and type(dialog).__name__ not in _NOT_YET:
                 count += 1
-                faults += [f"{command.id}: {fault}" for fault in _faults_of(qtbot, dialog)]
+                faults += [f"{command}: {fault}" for fault in _faults_of(qtbot, dialog)]
     finally:
         app.theme.choose("system")
     assert not faults, "\n".join(faults)
