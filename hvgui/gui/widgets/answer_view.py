@@ -28,7 +28,8 @@ class FittedArea(QScrollArea):
 
     def __init__(self, contents: QWidget, parent: QWidget, max_lines: int = MAX_LINES) -> None:
         super().__init__(parent)
-        self._contents, self._max_lines = contents, max_lines
+        self._contents = contents
+        self._max_lines = max_lines
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setFocusPolicy(Qt.FocusPolicy.NoFocus)

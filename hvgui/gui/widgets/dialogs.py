@@ -46,10 +46,16 @@ class SecondaryWindow(QDialog):
         if visible and self.is_about_cluster:
             self._add_band()
         super().setVisible(visible)
-        focus, cancel = self.focusWidget(), self.findChild(QPushButton, "cancel")
+        focus = self.focusWidget()
+        cancel = self.findChild(QPushButton, "cancel")
         has_main = cancel is not None and not cancel.isDefault()
-        if visible and has_main and isinstance(focus, QPushButton) and (focus.isDefault() or focus is cancel):
-            (cancel if self.is_final and cancel is not None else self).setFocus()
+        is_on_button = isinstance(focus, QPushButton) and (focus.isDefault() or focus is cancel)
+        if not (visible and has_main and is_on_button):
+            return
+        if self.is_final and cancel is not None:
+            cancel.setFocus()
+        else:
+            self.setFocus()
 
     def _add_band(self) -> None:
         top: QWidget = self

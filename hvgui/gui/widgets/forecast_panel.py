@@ -65,7 +65,9 @@ class ForecastPanel(AnswerView):
         `advice`: the request's own warnings, which stay behind a link."""
         if request == self._asked or self._context.bridge is None:
             return
-        self._asked, self._known, self._advice = request, tuple(known), tuple(advice)
+        self._asked = request
+        self._known = tuple(known)
+        self._advice = tuple(advice)
         if not self.text:
             self.show_brief(Brief(tr("Calculating forecast..."), Rating.UNKNOWN, self._known))
         self._query.ask_once(partial(self._context.bridge.session.forecast, request))

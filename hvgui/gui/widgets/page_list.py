@@ -19,7 +19,11 @@ from hvgui.gui.style.translate import tr
 
 _LINE, _DRAWING, _CHANGED, _ID = (int(Qt.ItemDataRole.UserRole) + number for number in range(4))
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
-_WIDTH, _ICON, _MARGIN, _DOT, _EDGE = 256, 16, 12, 7, 8
+_WIDTH = 256
+_ICON = 16
+_MARGIN = 12
+_DOT = 7
+_EDGE = 8
 _AROUND_TITLE = 2 * _EDGE + _MARGIN + _ICON + 20
 
 
@@ -96,7 +100,8 @@ class _RowDelegate(QStyledItemDelegate):
         self, painter: QPainter, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex
     ) -> None:
         """Paint one row."""
-        scheme, area = colors(), option.rect.adjusted(_EDGE, 0, -_EDGE, 0)
+        scheme = colors()
+        area = option.rect.adjusted(_EDGE, 0, -_EDGE, 0)
         bold = QFont(option.font)
         bold.setWeight(QFont.Weight.DemiBold)
         painter.save()
@@ -116,15 +121,16 @@ class _RowDelegate(QStyledItemDelegate):
         left = area.left() + _MARGIN
         icon(index.data(_DRAWING), "muted").paint(painter, left, area.center().y() - _ICON // 2, _ICON, _ICON)
         left += _ICON + 10
-        width, half = area.right() - left - (_DOT + _EDGE if index.data(_CHANGED) else 0) - 4, area.height() // 2
+        width = area.right() - left - (_DOT + _EDGE if index.data(_CHANGED) else 0) - 4
+        half = area.height() // 2
         for text, top, font, tint in (
             (index.data(), area.top() + 2, bold if chosen else option.font, "text"),
             (index.data(_LINE) or "", area.top() + half - 1, option.font, "muted"),
         ):
             painter.setFont(font)
             painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, tint)))
-            words = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, width)
-            painter.drawText(QRect(left, top, width, half), _LEFT, words)
+            elided = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, width)
+            painter.drawText(QRect(left, top, width, half), _LEFT, elided)
         if index.data(_CHANGED):
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
             painter.setPen(Qt.PenStyle.NoPen)

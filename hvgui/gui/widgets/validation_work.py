@@ -61,18 +61,21 @@ class ValidationWork(BackgroundWork):
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent, "validation")
-        self.heard.connect(self._hear)
+        self.heard.connect(self._on_progress)
         self.succeeded.connect(self.ended)
-        self.raised.connect(self._break)
+        self.raised.connect(self._on_error)
 
     def begin(self, build: Callable[[], Cluster], plan: ValidationPlan, lab: Path | None) -> None:
         """Validate the copy that `build` returns on the thread, and save the report as the lab's latest."""
         self.begin_work(lambda channel: _validated(build(), plan, lab, _ValidationProgress(channel)))
 
-    def _hear(self, told: ValidationTest | ValidationResult) -> None:
-        (self.begun if isinstance(told, ValidationTest) else self.resulted).emit(told)
+    def _on_progress(self, news: ValidationTest | ValidationResult) -> None:
+        if isinstance(news, ValidationTest):
+            self.begun.emit(news)
+        else:
+            self.resulted.emit(news)
 
-    def _break(self, error: BaseException) -> None:
+    def _on_error(self, error: BaseException) -> None:
         why = str(error).rstrip(".") or type(error).__name__
         self.broke.emit(tr("The validation failed with an error: {why}.", why=why))
 
@@ -82,7 +85,8 @@ def _validated(
 ) -> FinishedValidation:
     from hvgui.lab.health.lab_caveat import lab_caveat  # noqa: PLC0415  the window opens without Health
 
-    report, caveat = validate(cluster, plan, progress), lab_caveat(cluster)
+    report = validate(cluster, plan, progress)
+    caveat = lab_caveat(cluster)
     if lab is None:
         return FinishedValidation(report, None, caveat=caveat)
     try:

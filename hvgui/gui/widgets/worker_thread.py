@@ -1,4 +1,4 @@
-"""The worker thread of a dialog, with progress and cancellation, for files and for slow questions to the lab."""
+"""The worker thread of a dialog, with progress and cancellation, for work on files."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class BackgroundWork(QObject):
         self._timer = QTimer(self)
         self._timer.setObjectName(name)
         self._timer.setInterval(poll_ms)
-        self._timer.timeout.connect(self._look)
+        self._timer.timeout.connect(self._poll)
 
     @property
     def is_busy(self) -> bool:
@@ -111,7 +111,7 @@ class BackgroundWork(QObject):
         while self._abandoned:
             self._abandoned.pop().join(timeout_seconds)
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         channel = self._channel
         if channel is None:
             return

@@ -69,9 +69,11 @@ class Field(QWidget, Generic[T]):
     ) -> None:
         """`access`: getter and setter of the control's value; `signals`: the control's change signals."""
         super().__init__()
-        self.caption, self.control, self.details = caption, control, details
+        self.caption = caption
+        self.control = control
+        self.details = details
         self.form: QFormLayout | None = None
-        """The widget for the field's row in the form."""
+        """The layout that has the field's row."""
         self._read, self._show = access
         self.stand_in: tuple[T] | None = None
         """The value while the control is blank because the value differs between objects, or wasn't read."""
@@ -81,17 +83,17 @@ class Field(QWidget, Generic[T]):
         if spoken:
             control.setAccessibleName(spoken)
         self.setFocusProxy(control)
-        self._wrong = WrappedLabel(name=f"{name} problem")
-        self._wrong.setProperty("tone", "bad")
-        self._wrong.hide()
+        self._error_label = WrappedLabel(name=f"{name} problem")
+        self._error_label.setProperty("tone", "bad")
+        self._error_label.hide()
         row = self._row = hbox(control, spacing=8)
-        for words in (details.get("unit", ""), details.get("hint", "")):
-            if words:
-                label = Label(words, self, role="muted")
+        for note in (details.get("unit", ""), details.get("hint", "")):
+            if note:
+                label = Label(note, self, role="muted")
                 row.addWidget(label)
         if control.sizePolicy().horizontalPolicy() is QSizePolicy.Policy.Fixed:
             row.addStretch(1)
-        self._column = vbox(row, self._wrong, margins=0, spacing=3)
+        self._column = vbox(row, self._error_label, margins=0, spacing=3)
         self.setLayout(self._column)
         for signal in signals:
             signal.connect(self._emit_changed)
@@ -145,8 +147,8 @@ class Field(QWidget, Generic[T]):
 
     def show_message(self, sentence: str) -> None:
         """Show an error for the value, or clear it."""
-        self._wrong.setText(sentence)
-        self._wrong.setVisible(bool(sentence))
+        self._error_label.setText(sentence)
+        self._error_label.setVisible(bool(sentence))
 
     def mark(self, *, is_wrong: bool) -> None:
         """Give the control a red border, or its usual one."""
@@ -183,11 +185,11 @@ def sentence(error: Exception) -> str:
     return f"{text[:1].upper()}{text[1:]}."
 
 
-def _short(control: QWidget, words: str = "") -> QWidget:
-    """Limit the width of a number field. `words` is a text that it shows in place of a number."""
+def _narrow_field(control: QWidget, special_text: str = "") -> QWidget:
+    """Limit the width of a number field. It shows `special_text` in place of a number."""
     metrics = control.fontMetrics()
     control.setFixedWidth(
-        max(_NUMBER_LETTERS * metrics.averageCharWidth(), metrics.horizontalAdvance(f"{words}nn")) + 36
+        max(_NUMBER_LETTERS * metrics.averageCharWidth(), metrics.horizontalAdvance(f"{special_text}nn")) + 36
     )
     control.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
     return control
@@ -212,12 +214,14 @@ def hour_of_day(name: str, caption: str, value: float, **details: Unpack[FieldOp
     shown = control.time()
 
     def read() -> float:
-        return value if control.time() == shown else control.time().msecsSinceStartOfDay() / 3_600_000.0
+        if control.time() == shown:
+            return value
+        return control.time().msecsSinceStartOfDay() / 3_600_000.0
 
     def show(hour: float) -> None:
         control.setTime(QTime(0, 0).addSecs(round(hour * 3600) % 86_400))
 
-    return Field(name, caption, _short(control), (read, show), (control.timeChanged,), **details)
+    return Field(name, caption, _narrow_field(control), (read, show), (control.timeChanged,), **details)
 
 
 def number(
@@ -237,7 +241,9 @@ def number(
     spin.setGroupSeparatorShown(True)
     spin.setSpecialValueText(least)
     spin.setValue(value)
-    return Field(name, caption, _short(spin, least), (spin.value, spin.setValue), (spin.valueChanged,), **details)
+    return Field(
+        name, caption, _narrow_field(spin, least), (spin.value, spin.setValue), (spin.valueChanged,), **details
+    )
 
 
 def decimal(
@@ -252,14 +258,17 @@ def decimal(
 ) -> Field[float]:
     """Create a field for a decimal number. `factor` converts the displayed unit."""
     spin = ExactNumber(value, span=span, decimals=decimals, factor=factor)
-    return Field(name, caption, _short(spin), (lambda: spin.number, spin.show_number), (spin.valueChanged,), **details)
+    return Field(
+        name, caption, _narrow_field(spin), (lambda: spin.number, spin.show_number), (spin.valueChanged,), **details
+    )
 
 
 def quantity(
     name: str, caption: str, value: float | None, measure: Measure, *, empty: str = "", **details: Unpack[FieldOptions]
 ) -> Field[float]:
     """Create a field for a size, rate or duration with its unit. `empty` explains an empty field, which means 0."""
-    line = QuantityField(measure, None, value or None if empty else value)
+    is_blank = bool(empty) and not value
+    line = QuantityField(measure, None, None if is_blank else value)
     if empty:
         line.setPlaceholderText(empty)
 
@@ -348,10 +357,13 @@ class ExactNumber(QDoubleSpinBox):
     def show_number(self, number: float) -> None:
         """Show another number."""
         self.setValue(number / self._factor)
-        self._exact, self._shown = number, self.value()
+        self._exact = number
+        self._shown = self.value()
 
     @property
     def number(self) -> float:
         """The exact number that was last shown, until the user enters another one."""
         # Rounded, because 57 hundredths would be 0.5700000000000001.
-        return self._exact if self.value() == self._shown else round(self.value() * self._factor, 12)
+        if self.value() == self._shown:
+            return self._exact
+        return round(self.value() * self._factor, 12)

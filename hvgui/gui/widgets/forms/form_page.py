@@ -47,7 +47,7 @@ class FormPage(Page):
         self.fields: tuple[Field[Any], ...] = ()
         self.begins_at: Field[Any] | None = None
         """The field that gets the focus, if it isn't the first."""
-        self._words: tuple[Explanation, ...] = ()
+        self._explanations: tuple[Explanation, ...] = ()
         self.form = rows_layout()
         add_layout(self.column, self.form)
         self.add_rows(rows)
@@ -63,12 +63,12 @@ class FormPage(Page):
         """Treat the fields and explanations in a widget as the page's own, wherever it stands."""
         for field in _of_kind(part, Field):
             self.fields += (field,)
-            field.changed.connect(self._take_change)
-        self._words += _of_kind(part, Explanation)
+            field.changed.connect(self._on_field_changed)
+        self._explanations += _of_kind(part, Explanation)
 
     def replace_rows(self, rows: Sequence[QWidget]) -> None:
         """Replace all rows."""
-        self.fields, self._words = (), ()
+        self.fields, self._explanations = (), ()
         while self.form.rowCount():
             self.form.removeRow(0)
         self.add_rows(rows)
@@ -83,19 +83,20 @@ class FormPage(Page):
     @contextmanager
     def filling(self) -> Iterator[None]:
         """Suppress `changed` while fields are being filled."""
-        was_filling, self._is_filling = self._is_filling, True
+        was_filling = self._is_filling
+        self._is_filling = True
         try:
             yield
         finally:
             self._is_filling = was_filling
 
-    def _take_change(self) -> None:
+    def _on_field_changed(self) -> None:
         if not self._is_filling:
             self.recheck()
 
     def emit_changed(self, *_: object) -> None:
         """Emit `changed` for something other than a field."""
-        self._take_change()
+        self._on_field_changed()
 
     def recheck(self) -> None:
         """Update everything that depends on the fields."""
@@ -106,8 +107,8 @@ class FormPage(Page):
         """Update which fields are visible and available, and the texts between them."""
         for field in self.fields:
             field.refresh()
-        for words in self._words:
-            words.refresh()
+        for explanation in self._explanations:
+            explanation.refresh()
 
     def show_record(self, record: Any) -> None:
         """Fill the fields from a record without emitting `changed`."""
@@ -142,7 +143,8 @@ class ReadingPage(FormPage):
 
     def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
         super().__init__(title, about, name, rows)
-        self.next_text, self.cancel_text = "", tr("Close")
+        self.next_text = ""
+        self.cancel_text = tr("Close")
 
 
 class FieldRow(QWidget):
@@ -154,8 +156,8 @@ class FieldRow(QWidget):
         self.first = first
         row = hbox(first, margins=0, spacing=8)
         self.setLayout(row)
-        for one in others:
-            for widget in (*_caption(one), one):
+        for part in others:
+            for widget in (*_caption(part), part):
                 row.addWidget(widget)
         row.addStretch(1)
         self.setFocusProxy(first)
@@ -211,8 +213,8 @@ def in_columns(rows: Iterable[Sequence[QWidget]]) -> QWidget:
     grid.setVerticalSpacing(8)
     for row, parts in enumerate(rows):
         cells: list[QWidget] = []
-        for one in parts:
-            cells += (*_caption(one), one)
+        for part in parts:
+            cells += (*_caption(part), part)
         for column, cell in enumerate(cells):
             grid.addWidget(cell, row, column)
     grid.setColumnStretch(grid.columnCount(), 1)

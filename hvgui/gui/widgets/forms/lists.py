@@ -32,14 +32,15 @@ from hvgui.gui.widgets.controls import hbox, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field
 
 K = TypeVar("K", bound=Hashable)
-_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
+_CHECKED = Qt.CheckState.Checked
+_UNCHECKED = Qt.CheckState.Unchecked
 _MIN_HEIGHT, _MAX_WIDTH = 220, 640
 _FRAME = 64
 """Space for the frame, a scroll bar and row margins."""
 _FILTERED_FROM = 16
 """Lists with this many rows have a filter."""
 
-_TO_THE_LIST = (Qt.Key.Key_Return, Qt.Key.Key_Enter, Qt.Key.Key_Down)
+_KEYS_TO_THE_LIST = (Qt.Key.Key_Return, Qt.Key.Key_Enter, Qt.Key.Key_Down)
 
 _FEW_ROWS = 120
 _KEY = int(Qt.ItemDataRole.UserRole)
@@ -102,7 +103,7 @@ def row_choice(
     name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: K | None
 ) -> Field[K | None]:
     """Create a field for selecting one row."""
-    tree, items = _filled(name, spoken, titles, rows)
+    tree, items = _list_of_rows(name, spoken, titles, rows)
 
     def read() -> K | None:
         return next((key for key, item in items.items() if item is tree.currentItem()), None)
@@ -121,7 +122,7 @@ def row_checks(
     name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
 ) -> Field[tuple[K, ...]]:
     """Create a field with a check box in each row. A long list has a filter."""
-    tree, items = _filled(name, spoken, titles, rows)
+    tree, items = _list_of_rows(name, spoken, titles, rows)
 
     def read() -> tuple[K, ...]:
         return tuple(key for key, item in items.items() if item.checkState(0) is _CHECKED)
@@ -141,7 +142,7 @@ def row_checks(
     return field
 
 
-def _filled(
+def _list_of_rows(
     name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow]
 ) -> tuple[QTreeWidget, dict[K, QTreeWidgetItem]]:
     tree = listing(name, spoken, titles)
@@ -157,7 +158,8 @@ def _filled(
             item.setToolTip(column, row.reason or row.tip or row.texts[column])
     tree.addTopLevelItems(list(items.values()))
     header = tree.header()
-    width = sum(max(tree.sizeHintForColumn(one), header.sectionSizeHint(one)) for one in range(len(titles)))
+    columns = range(len(titles))
+    width = sum(max(tree.sizeHintForColumn(column), header.sectionSizeHint(column)) for column in columns)
     tree.setMinimumWidth(min(_MAX_WIDTH, width + _FRAME))
     return tree, items
 
@@ -181,14 +183,15 @@ class RowFilter(QLineEdit):
         return [item for item in items if item is not None]
 
     def _filter(self, text: str) -> None:
-        rows, words = self._rows(), text.casefold().split()
+        rows = self._rows()
+        words = text.casefold().split()
         if not self._texts:
             columns = range(self._tree.columnCount())
             self._texts = [" ".join(item.text(column) for column in columns).casefold() for item in rows]
-        for item, has in zip(rows, self._texts, strict=True):
-            is_out = any(word not in has for word in words)
-            if item.isHidden() is not is_out:
-                item.setHidden(is_out)
+        for item, row_text in zip(rows, self._texts, strict=True):
+            is_hidden = any(word not in row_text for word in words)
+            if item.isHidden() is not is_hidden:
+                item.setHidden(is_hidden)
         current = self._tree.currentItem()
         if current is not None and current.isHidden():
             # Otherwise Space would toggle the check box of a hidden row.
@@ -196,12 +199,12 @@ class RowFilter(QLineEdit):
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Go to the first row that was found. Enter would press the dialog's main button otherwise."""
-        if event.key() not in _TO_THE_LIST:
+        if event.key() not in _KEYS_TO_THE_LIST:
             super().keyPressEvent(event)
             return
-        found = next((item for item in self._rows() if not item.isHidden()), None)
-        if found is not None:
-            self._tree.setCurrentItem(found)
+        first_match = next((item for item in self._rows() if not item.isHidden()), None)
+        if first_match is not None:
+            self._tree.setCurrentItem(first_match)
             self._tree.setFocus(Qt.FocusReason.ShortcutFocusReason)
 
 
@@ -218,16 +221,16 @@ def network_check_list(
     name: str, spoken: str, networks: Iterable[Network], ticked: tuple[NetworkId, ...]
 ) -> Field[tuple[NetworkId, ...]]:
     """Create a field for selecting and ordering networks. They are listed in the given order."""
-    rows = [(one.id, icon("network"), one.name) for one in networks]
-    found = CheckList(rows, ticked, f"{name} list", None, ordered=True)
-    found.list.setAccessibleName(spoken)
-    found.list.setToolTip(tr("If no network is selected, all are used in the usual order."))
-    found.list.setFixedHeight(_FEW_ROWS)
+    rows = [(network.id, icon("network"), network.name) for network in networks]
+    check_list = CheckList(rows, ticked, f"{name} list", None, ordered=True)
+    check_list.list.setAccessibleName(spoken)
+    check_list.list.setToolTip(tr("If no network is selected, all are used in the usual order."))
+    check_list.list.setFixedHeight(_FEW_ROWS)
 
     def chosen() -> tuple[NetworkId, ...]:
-        return tuple(map(NetworkId, found.chosen()))
+        return tuple(map(NetworkId, check_list.chosen()))
 
-    return Field(name, "", found, (chosen, found.show_ticks), (found.changed,))
+    return Field(name, "", check_list, (chosen, check_list.show_ticks), (check_list.changed,))
 
 
 class CheckList(QWidget):
@@ -250,7 +253,8 @@ class CheckList(QWidget):
         self.show_rows(rows, ticked)
         row = hbox((self.list, 1), margins=0)
         self.setLayout(row)
-        self.up, self.down = QPushButton(tr("Up"), self), QPushButton(tr("Down"), self)
+        self.up = QPushButton(tr("Up"), self)
+        self.down = QPushButton(tr("Down"), self)
         if ordered:
             add_layout(row, self._buttons(name))
         else:
@@ -261,30 +265,30 @@ class CheckList(QWidget):
     def show_rows(self, rows: Iterable[tuple[int, QIcon, str]], ticked: tuple[int, ...]) -> None:
         """Replace the rows, without a signal."""
         self.list.clear()
-        for key, look, title in rows:
-            item = QListWidgetItem(look, title)
+        for key, row_icon, title in rows:
+            item = QListWidgetItem(row_icon, title)
             item.setData(_KEY, int(key))
             item.setFlags(item.flags() | Qt.ItemFlag.ItemIsUserCheckable)
-            item.setCheckState(Qt.CheckState.Checked if key in ticked else Qt.CheckState.Unchecked)
+            item.setCheckState(_CHECKED if key in ticked else _UNCHECKED)
             self.list.addItem(item)
         self.list.setCurrentRow(0)
 
     def chosen(self) -> tuple[int, ...]:
         """The selected rows in their order."""
         items = (self.list.item(row) for row in range(self.list.count()))
-        return tuple(int(one.data(_KEY)) for one in items if one.checkState() is Qt.CheckState.Checked)
+        return tuple(int(item.data(_KEY)) for item in items if item.checkState() is Qt.CheckState.Checked)
 
     def tick(self, key: int, ticked: bool = True) -> None:
         """Select or clear a row."""
         for row in range(self.list.count()):
             if self.list.item(row).data(_KEY) == int(key):
-                self.list.item(row).setCheckState(Qt.CheckState.Checked if ticked else Qt.CheckState.Unchecked)
+                self.list.item(row).setCheckState(_CHECKED if ticked else _UNCHECKED)
 
     def show_ticks(self, keys: tuple[int, ...]) -> None:
         """Select only these rows."""
         for row in range(self.list.count()):
             item = self.list.item(row)
-            item.setCheckState(Qt.CheckState.Checked if item.data(_KEY) in keys else Qt.CheckState.Unchecked)
+            item.setCheckState(_CHECKED if item.data(_KEY) in keys else _UNCHECKED)
 
     def _buttons(self, name: str) -> QVBoxLayout:
         column = vbox()
@@ -330,9 +334,10 @@ class OwnerList(CheckList):
 
     def show_nodes(self, cluster: Cluster, ticked: tuple[NodeId, ...]) -> None:
         """List the nodes that the cluster has now, without a signal."""
-        rest = [node.id for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))]
-        order = [*(node for node in ticked if node in cluster.nodes), *(node for node in rest if node not in ticked)]
-        nodes = (cluster.nodes[node] for node in (order if self._is_ordered else rest))
+        nodes = sorted(cluster.nodes.values(), key=lambda node: name_key(node.name))
+        if self._is_ordered:
+            first = [cluster.nodes[node] for node in ticked if node in cluster.nodes]
+            nodes = first + [node for node in nodes if node.id not in ticked]
         rows = [(node.id, icon(*node_look(node)), f"{node.name}  ({node_state(node)})") for node in nodes]
         self.show_rows(rows, ticked)
 
