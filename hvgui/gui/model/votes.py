@@ -79,22 +79,23 @@ class VoteCount:
     tone: str
 
 
-def count_votes(cluster: Cluster, now: QuorumStatus) -> VoteCount:
+def count_votes(cluster: Cluster, status: QuorumStatus) -> VoteCount:
     """Count the current votes, whether or not the cluster has noticed a change yet."""
-    nodes = sorted((cluster.nodes[one] for one in members(cluster)), key=lambda one: name_key(one.name))
-    ballots = [_of_node(cluster, now, node) for node in nodes]
-    if now.model.has_witness:
-        ballots.append(_of_witness(cluster, now))
+    nodes = sorted((cluster.nodes[node_id] for node_id in members(cluster)), key=lambda node: name_key(node.name))
+    ballots = [_node_ballot(cluster, status, node) for node in nodes]
+    if status.model.has_witness:
+        ballots.append(_witness_ballot(cluster, status))
         if _is_witness_assumed(cluster):
             ballots[-1] = replace(ballots[-1], state=tr("Assumed"), drawing=("help", "muted"), is_known=False)
     if is_unanswered(cluster):
         ballots = [_as_unread(ballot) for ballot in ballots]
-    stated, sentence = quorum_statement(cluster), quorum_status_text(cluster, now)
+    stated = quorum_statement(cluster)
+    sentence = quorum_status_text(cluster, status)
     # The count alone would look better than it is.
-    if stated.rating is Rating.UNKNOWN or stated.node is not None or (now.active and has_lost_witness(cluster)):
+    if stated.rating is Rating.UNKNOWN or stated.node is not None or (status.active and has_lost_witness(cluster)):
         sentence = stated.sentence
-    is_at_risk = stated.rating is Rating.WARNING and not now.forced and _stops_with_one_node(cluster, now)
-    return VoteCount(now, tuple(ballots), sentence, (Rating.BAD if is_at_risk else stated.rating).value)
+    is_at_risk = stated.rating is Rating.WARNING and not status.forced and _stops_with_one_node(cluster, status)
+    return VoteCount(status, tuple(ballots), sentence, (Rating.BAD if is_at_risk else stated.rating).value)
 
 
 def _as_unread(ballot: Ballot) -> Ballot:
@@ -105,98 +106,107 @@ def _as_unread(ballot: Ballot) -> Ballot:
     )
 
 
-def _stops_with_one_node(cluster: Cluster, now: QuorumStatus) -> bool:
+def _stops_with_one_node(cluster: Cluster, status: QuorumStatus) -> bool:
     spare = SpareCapacity(cluster)
-    return not all(spare.keeps_quorum((node,)) for node in now.active)
+    return not all(spare.keeps_quorum((node,)) for node in status.active)
 
 
-def _of_node(cluster: Cluster, now: QuorumStatus, node: Node) -> Ballot:
-    votes = node.has_vote and now.model is not QuorumModel.DISK_ONLY
+def _node_ballot(cluster: Cluster, status: QuorumStatus, node: Node) -> Ballot:
+    votes = node.has_vote and status.model is not QuorumModel.DISK_ONLY
     waits = node.state is NodeState.ISOLATED or is_alive(cluster, node.id)
-    there = node.id in now.active if now.active else waits
+    is_present = node.id in status.active if status.active else waits
     shown = as_shown(cluster, node)
-    state, in_short, drawing = node_state(shown), short_node_state(shown), node_look(shown)
-    if now.active and not there and is_alive(cluster, node.id):
+    state = node_state(shown)
+    in_short = short_node_state(shown)
+    drawing = node_look(shown)
+    if status.active and not is_present and is_alive(cluster, node.id):
         state = in_short = tr("Lost communication")
         drawing = ("server-off", "bad")
-    words = tr("no vote in this model") if now.model is QuorumModel.DISK_ONLY else _vote_text(node.has_vote, there)
-    return Ballot(node.name, state, votes, votes and there, words, drawing, node_ref(node.id), in_short)
+    vote_text = (
+        tr("no vote in this model") if status.model is QuorumModel.DISK_ONLY else _vote_text(node.has_vote, is_present)
+    )
+    return Ballot(node.name, state, votes, votes and is_present, vote_text, drawing, node_ref(node.id), in_short)
 
 
-def _vote_text(has_vote: bool, there: bool) -> str:
+def _vote_text(has_vote: bool, is_present: bool) -> str:
     if not has_vote:
         return tr("vote removed")
-    return tr("1 vote") if there else tr("1 vote, unavailable")
+    return tr("1 vote") if is_present else tr("1 vote, unavailable")
 
 
-def _of_witness(cluster: Cluster, now: QuorumStatus) -> Ballot:
-    votes = cluster.quorum.witness_votes or now.model is QuorumModel.DISK_ONLY
-    words = _vote_text(votes, now.has_witness)
-    if now.model.needs_disk:
+def _witness_ballot(cluster: Cluster, status: QuorumStatus) -> Ballot:
+    votes = cluster.quorum.witness_votes or status.model is QuorumModel.DISK_ONLY
+    vote_text = _vote_text(votes, status.has_witness)
+    if status.model.needs_disk:
         lun = witness_lun(cluster)
         name = cluster.luns[lun].name if lun is not None else tr("Disk witness")
-        drawing = ("device-sd-card", "good" if now.has_witness else "bad")
-        return Ballot(name, _disk_state(cluster, now), votes, votes and now.has_witness, words, drawing, _lun_ref(lun))
-    is_cloud = now.model is QuorumModel.NODE_AND_CLOUD
+        drawing = ("device-sd-card", "good" if status.has_witness else "bad")
+        return Ballot(
+            name, _disk_state(cluster, status), votes, votes and status.has_witness, vote_text, drawing, _lun_ref(lun)
+        )
+    is_cloud = status.model is QuorumModel.NODE_AND_CLOUD
     name = cluster.quorum.cloud_account if is_cloud else cluster.quorum.witness_share
     name = name or (tr("Cloud witness") if is_cloud else tr("File share witness"))
     if witness_site(cluster):
         name = tr("{witness} in {site}", witness=name, site=witness_site(cluster))
-    drawing = ("share", "good" if now.has_witness else "bad")
-    return Ballot(name, _share_state(cluster, now), votes, votes and now.has_witness, words, drawing)
+    drawing = ("share", "good" if status.has_witness else "bad")
+    return Ballot(name, _share_state(cluster, status), votes, votes and status.has_witness, vote_text, drawing)
 
 
 def _lun_ref(lun: int | None) -> Ref | None:
     return None if lun is None else Ref(Kind.LUN, lun)
 
 
-def _disk_state(cluster: Cluster, now: QuorumStatus) -> str:
+def _disk_state(cluster: Cluster, status: QuorumStatus) -> str:
     lun = witness_lun(cluster)
     if lun is None:
         return tr("Not configured")
     record = cluster.luns[lun]
     if not record.up or not cluster.sans[record.san].up:
         return tr("Failed")
-    return _held(cluster, now)
+    return _ownership_text(cluster, status)
 
 
-def _share_state(cluster: Cluster, now: QuorumStatus) -> str:
-    return _held(cluster, now) if is_share_served(cluster) else tr("Server unavailable")
+def _share_state(cluster: Cluster, status: QuorumStatus) -> str:
+    if is_share_served(cluster):
+        return _ownership_text(cluster, status)
+    return tr("Server unavailable")
 
 
-def _held(cluster: Cluster, now: QuorumStatus) -> str:
+def _ownership_text(cluster: Cluster, status: QuorumStatus) -> str:
     """Describe the witness's state: owned by this side, available, or unreachable."""
-    if now.has_witness:
-        return tr("Owned by this side") if now.active else tr("Available")
+    if status.has_witness:
+        return tr("Owned by this side") if status.active else tr("Available")
     reached = any(reaches_witness(cluster, node) for node in cluster.nodes)
     return tr("Owned by the other side") if reached else tr("Unavailable")
 
 
-def quorum_status_text(cluster: Cluster, now: QuorumStatus) -> str:
+def quorum_status_text(cluster: Cluster, status: QuorumStatus) -> str:
     """`2 of 3 votes, one more loss stops the cluster.`"""
-    if now.forced:
-        return tr("Running without quorum: {tally}.", tally=now.tally)
-    if not now.active and now.tally.has_quorum and not knows_configuration(cluster, _waiting(cluster)):
+    if status.forced:
+        return tr("Running without quorum: {tally}.", tally=status.tally)
+    if not status.active and status.tally.has_quorum and not knows_configuration(cluster, _isolated_members(cluster)):
         last = [cluster.nodes[node].name for node in cluster.quorum.informed if node in cluster.nodes]
         return tr(
             "{cluster} has stopped: its configuration has changed since these nodes were up. Start {last}.",
             cluster=cluster.name,
             last=first_names(last),
         )
-    if not now.active and now.tally.has_quorum:
-        votes, present = now.tally.votes, now.tally.present
+    if not status.active and status.tally.has_quorum:
+        votes = status.tally.votes
+        present = status.tally.present
         return tr(
             "{cluster} is restarting with {present} of {votes} votes.",
             cluster=cluster.name,
             present=present,
             votes=votes,
         )
-    if not now.active:
-        return tr("{cluster} has stopped: {tally}.", cluster=cluster.name, tally=now.tally)
-    return f"{now.tally}."
+    if not status.active:
+        return tr("{cluster} has stopped: {tally}.", cluster=cluster.name, tally=status.tally)
+    return f"{status.tally}."
 
 
-def _waiting(cluster: Cluster) -> list[NodeId]:
+def _isolated_members(cluster: Cluster) -> list[NodeId]:
     return [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
 
 
@@ -210,7 +220,9 @@ def vote_of(cluster: Cluster, node: NodeId) -> str:
     if record.may_vote and record.has_vote:
         return tr("one")
     is_dynamic = record.may_vote and cluster.profile.features.dynamic_quorum
-    return tr("removed by dynamic quorum") if is_dynamic else tr("removed by an administrator")
+    if is_dynamic:
+        return tr("removed by dynamic quorum")
+    return tr("removed by an administrator")
 
 
 @dataclass(frozen=True)
@@ -228,18 +240,19 @@ class Survival:
 def survivals(cluster: Cluster) -> tuple[Survival, ...]:
     """Return one row per model that the release supports, for the cluster's number of nodes."""
     rules = cluster.profile.failures
-    every = members(cluster)
-    nodes, others = len(voters(cluster, every)), len(every) - 1
-    free = witness_lun(cluster) is not None or any(lun.use is LunUse.AVAILABLE for lun in cluster.luns.values())
-    best = recommended_model(nodes, has_disk=free, dynamic_witness=rules.dynamic_witness)
+    member_nodes = members(cluster)
+    nodes = len(voters(cluster, member_nodes))
+    others = len(member_nodes) - 1
+    has_disk = witness_lun(cluster) is not None or any(lun.use is LunUse.AVAILABLE for lun in cluster.luns.values())
+    best = recommended_model(nodes, has_disk=has_disk, dynamic_witness=rules.dynamic_witness)
     models = [model for model in QuorumModel if rules.cloud_witness or model is not QuorumModel.NODE_AND_CLOUD]
     rows = (_survival(model, nodes, others, best) for model in models)
     if cluster.profile.features.dynamic_quorum:
-        rows = (_in_turn(row, nodes, others) for row in rows)
-    return tuple(_as_now(cluster, row) for row in rows)
+        rows = (_with_dynamic_quorum(row, nodes, others) for row in rows)
+    return tuple(_with_witness_state(cluster, row) for row in rows)
 
 
-def _as_now(cluster: Cluster, row: Survival) -> Survival:
+def _with_witness_state(cluster: Cluster, row: Survival) -> Survival:
     """The row of the model in use must not promise what a witness that is down or only assumed would give."""
     if row.model is not model_of(cluster) or not row.model.has_witness:
         return row
@@ -255,7 +268,7 @@ def _is_witness_assumed(cluster: Cluster) -> bool:
     return any(gap.topic in (Topic.QUORUM, Topic.WITNESS_STATE) for gap in doubts(cluster, Question.QUORUM))
 
 
-def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
+def _with_dynamic_quorum(row: Survival, nodes: int, others: int) -> Survival:
     """Account for dynamic quorum, which keeps the number of votes odd and recounts them after each loss.
 
     More nodes can fail one after the other, and losing the witness doesn't cost the majority.
@@ -267,17 +280,17 @@ def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
             alone = survivable_losses(QuorumModel.NODE_MAJORITY, nodes, witness_up=True)
             row = replace(row, without_witness=losses_text(alone, others))
     if row.model is QuorumModel.NODE_MAJORITY and nodes > 1:
-        now = "Only one of the two nodes has a vote. If that one fails, the cluster stops."
-        later = "Once only two nodes are left, one has the only vote. If that one fails, the cluster stops."
-        row = replace(row, remark=tr(now if nodes == 2 else later))
+        two_nodes = "Only one of the two nodes has a vote. If that one fails, the cluster stops."
+        more_nodes = "Once only two nodes are left, one has the only vote. If that one fails, the cluster stops."
+        row = replace(row, remark=tr(two_nodes if nodes == 2 else more_nodes))
     losses = losses_in_turn(nodes, has_witness=row.model.has_witness)
     at_once = survivable_losses(row.model, nodes, witness_up=True) or 0
     if row.model is QuorumModel.DISK_ONLY or losses <= at_once:
         return row
-    words = tr("{at_once} at once, or {more} one after the other", at_once=row.with_witness, more=losses)
+    losses_allowed = tr("{at_once} at once, or {more} one after the other", at_once=row.with_witness, more=losses)
     # The witness also helps with an odd number of nodes.
     is_for_fixed_votes = row.model.has_witness and nodes % 2
-    return replace(row, with_witness=words, remark="" if is_for_fixed_votes else row.remark)
+    return replace(row, with_witness=losses_allowed, remark="" if is_for_fixed_votes else row.remark)
 
 
 def _survival(model: QuorumModel, nodes: int, others: int, best: QuorumModel) -> Survival:

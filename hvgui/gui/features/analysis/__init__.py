@@ -1,1 +1,1 @@
-"""Analysis of a cluster: what-if scenarios, validation, the Health report and runbooks."""
+"""The commands that save reports and runbooks, and the comparison of one failure across releases."""

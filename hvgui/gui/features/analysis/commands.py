@@ -27,13 +27,17 @@ RUNBOOK_COMMANDS = (
 def _report(context: CommandContext) -> Path | None:
     from hvgui.lab.validation.running import last_report  # noqa: PLC0415  not before the first paint
 
-    return last_report(context.bridge.session.path) if context.bridge is not None else None
+    if context.bridge is not None:
+        return last_report(context.bridge.session.path)
+    return None
 
 
 def _no_report(context: CommandContext) -> str:
     if not context.has_lab:
         return no_lab(context)
-    return "" if _report(context) is not None else tr("This cluster hasn't been validated yet.")
+    if _report(context) is not None:
+        return ""
+    return tr("This cluster hasn't been validated yet.")
 
 
 def _view_report(context: CommandContext) -> None:

@@ -26,22 +26,23 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.running.cluster_session import ClusterSession
 
-_LOOK_SECONDS = 0.1
+_POLL_SECONDS = 0.1
 
 
 class HealthReportPage(FilePage):
     """The report describes the moment at which it is saved."""
 
     def __init__(self, bridge: Bridge) -> None:
-        self._session, name = bridge.session, bridge.cluster.name
+        self._session = bridge.session
+        name = bridge.cluster.name
         proposed = _proposed_path(name)
         self._saved = proposed
         kinds = (tr("Web pages (*.html)"),)
         self.file = path_field("report file", tr("&File"), str(proposed), asks=PathKind.NEW_FILE, kinds=kinds)
         self.opens = check_box("open report", tr("&Open it in the browser"), True)
-        words = tr("One page with the findings, their fixes and what has changed. Your browser can print it as a PDF.")
+        about = tr("One page with the findings, their fixes and what has changed. Your browser can print it as a PDF.")
         title = tr("Health report on {cluster}", cluster=name)
-        super().__init__(title, "health report", (self.file, self.opens), verb=tr("Save report"), about=words)
+        super().__init__(title, "health report", (self.file, self.opens), verb=tr("Save report"), about=about)
         self.recheck()
 
     @property
@@ -55,7 +56,8 @@ class HealthReportPage(FilePage):
         return (WrittenFile(self._path, tr("The report, as a web page that needs no other files")),)
 
     def planned_work(self) -> FileJob:
-        path, session = self._path, self._session
+        path = self._path
+        session = self._session
         if path is None or path.is_dir():
             raise IncompleteError(tr("enter the name of a file"))
         if not path.parent.is_dir():
@@ -86,7 +88,7 @@ def _checked_page(session: ClusterSession, watch: Watch) -> str:
         while True:
             watch(round(100 * (session.health_page_fraction or 0.0)), 100)
             try:
-                return page.result(_LOOK_SECONDS)
+                return page.result(_POLL_SECONDS)
             except TimeoutError:
                 continue
     except LabError as error:

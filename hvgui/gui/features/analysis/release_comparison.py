@@ -27,7 +27,7 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 
-_LOOK_MS = 200
+_POLL_MS = 200
 
 _BARS = BarStyle(34, 16, label_width=110, min_width=480, min_height=7 * 34)
 
@@ -38,23 +38,24 @@ class ReleaseComparison(AnswerPage):
     def __init__(self, bridge: Bridge, node: NodeId) -> None:
         picture = QWidget()
         super().__init__("", "release comparison", (), picture)
-        self._bridge, self._node = bridge, node
+        self._bridge = bridge
+        self._node = node
         name = bridge.cluster.nodes[node].name
         self.choice = with_name(ChoiceBox(_choices(name), Mishap.NODE_FAILS), "mishap", tr("What happens"))
-        own = bridge.cluster.profile
-        self._own = "2008 R2" if own.name == TEST_LAB else own.title
+        profile = bridge.cluster.profile
+        self._own_release = "2008 R2" if profile.name == TEST_LAB else profile.title
         self.bars = BarChart("release bars", tr("Interruption by release"), _BARS, self)
         self.reason = WrappedLabel("", picture, name="release reason", role="muted")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.bar.setRange(0, 0)
         self.bar.setTextVisible(False)
-        self._look = QTimer(self)
-        self._look.setObjectName("release progress")
-        self._look.setInterval(_LOOK_MS)
-        self._look.timeout.connect(self._poll_progress)
-        self.asker = LiveQuery("compare releases", bridge, self, self._ask)
-        self.asker.answered.connect(self._answered)
-        self.asker.failed.connect(self._failed)
+        self._poll_timer = QTimer(self)
+        self._poll_timer.setObjectName("release progress")
+        self._poll_timer.setInterval(_POLL_MS)
+        self._poll_timer.timeout.connect(self._poll_progress)
+        self._query = LiveQuery("compare releases", bridge, self, self._ask)
+        self._query.answered.connect(self._on_answer)
+        self._query.failed.connect(self._on_failure)
         self.choice.currentIndexChanged.connect(self.ask)
         about = WrappedLabel(
             tr(
@@ -74,12 +75,12 @@ class ReleaseComparison(AnswerPage):
         """Simulate what is selected."""
         self.bar.setRange(0, 0)
         self.bar.show()
-        self._look.start()
+        self._poll_timer.start()
         # Results for another failure would be mistaken for this one's.
         self.bars.show_bars(())
         self.reason.setText("")
         self.answer.show_sentence(tr("Simulating it on each release..."))
-        self.asker.ask_once()
+        self._query.ask_once()
 
     def _ask(self) -> Future[tuple[ReleaseCourse, ...]]:
         return self._bridge.session.on_each_release(MishapQuestion(self.choice.chosen, self._node))
@@ -90,29 +91,29 @@ class ReleaseComparison(AnswerPage):
             self.bar.setRange(0, 100)
             self.bar.setValue(round(100 * fraction))
 
-    def _ended(self) -> None:
-        self._look.stop()
+    def _hide_progress(self) -> None:
+        self._poll_timer.stop()
         self.bar.hide()
 
-    def _answered(self, results: tuple[ReleaseCourse, ...]) -> None:
-        self._ended()
-        self.bars.show_bars(release_bars(results, self._own))
+    def _on_answer(self, results: tuple[ReleaseCourse, ...]) -> None:
+        self._hide_progress()
+        self.bars.show_bars(release_bars(results, self._own_release))
         self.bars.show()
-        moment = tr("Based on the state at {moment} on the lab's clock.", moment=clock_text(self.asker.asked_ns))
+        moment = tr("Based on the state at {moment} on the lab's clock.", moment=clock_text(self._query.asked_ns))
         others = ""
         if self._bridge.cluster.resiliency != ResiliencySettings():
             others = tr("This cluster has custom compute resiliency settings.")
         self.answer.show_sentence(_reason(self.choice.chosen), Rating.IN_PROGRESS)
         self.reason.setText(f"{others} {moment}".strip())
 
-    def _failed(self, why: str) -> None:
-        self._ended()
+    def _on_failure(self, why: str) -> None:
+        self._hide_progress()
         self.bars.hide()
         self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
     def rest(self) -> None:
-        self._look.stop()
-        self.asker.cancel()
+        self._poll_timer.stop()
+        self._query.cancel()
 
 
 def _choices(node: str) -> tuple[Choice[Mishap], ...]:
@@ -147,33 +148,34 @@ def _reason(mishap: Mishap) -> str:
     return reasons[mishap]
 
 
-def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[ChartBar]:
+def release_bars(results: tuple[ReleaseCourse, ...], own_release: str) -> list[ChartBar]:
     """Return one row per release. The cluster's own release is bold."""
-    longest = max((one.interruptions.longest_seconds for one in results), default=0.0)
+    longest = max((course.interruptions.longest_seconds for course in results), default=0.0)
     return [
         ChartBar(
-            one.release,
-            one.interruptions.longest_seconds,
-            interruptions_text(one.interruptions),
+            course.release,
+            course.interruptions.longest_seconds,
+            interruptions_text(course.interruptions),
             longest,
-            is_bold=one.release == own,
+            is_bold=course.release == own_release,
         )
-        for one in results
+        for course in results
     ]
 
 
-def interruptions_text(found: Interruptions) -> str:
+def interruptions_text(interruptions: Interruptions) -> str:
     """Return the text of a release's bar."""
-    if not found.count:
+    count = interruptions.count
+    if not count:
         return tr("no interruption")
-    longest, down = format_seconds(found.longest_seconds), len(found.still_down)
-    if found.count == 1:
-        return (
-            tr("{longest}, one VM, which stays offline", longest=longest)
-            if down
-            else tr("{longest}, one VM", longest=longest)
-        )
+    longest = format_seconds(interruptions.longest_seconds)
+    down = len(interruptions.still_down)
+    if count == 1:
+        if down:
+            return tr("{longest}, one VM, which stays offline", longest=longest)
+        return tr("{longest}, one VM", longest=longest)
     if not down:
-        return tr("{longest}, {count} VMs", longest=longest, count=found.count)
-    one, many = "{longest}, {count} VMs, 1 stays offline", "{longest}, {count} VMs, {down} stay offline"
-    return tr(one if down == 1 else many, longest=longest, count=found.count, down=down)
+        return tr("{longest}, {count} VMs", longest=longest, count=count)
+    if down == 1:
+        return tr("{longest}, {count} VMs, 1 stays offline", longest=longest, count=count)
+    return tr("{longest}, {count} VMs, {down} stay offline", longest=longest, count=count, down=down)

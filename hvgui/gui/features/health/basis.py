@@ -42,9 +42,9 @@ def import_lines(reading: Reading | None) -> Iterator[BasisLine]:
         yield BasisLine(tr("Import"), tr("Damaged"), "bad", "", "import notes")
         return
     if levels:
-        one, many, tone = _IMPORT_NOTES[max(levels)]
+        singular, plural, tone = _IMPORT_NOTES[max(levels)]
         explanation = tr("Lists what the import couldn't read, had to assume or has noticed.")
-        yield BasisLine(tr("Import"), counted(levels[max(levels)], one, many), tone, explanation, "import notes")
+        yield BasisLine(tr("Import"), counted(levels[max(levels)], singular, plural), tone, explanation, "import notes")
 
 
 def input_lines(
@@ -56,24 +56,26 @@ def input_lines(
     """
     for title, inputs in _TOPICS.items():
         is_configuration = inputs is _CONFIGURATION
-        found = [mark for mark in marks if mark.what in inputs]
-        if not found:
+        topic_marks = [mark for mark in marks if mark.what in inputs]
+        if not topic_marks:
             continue
-        worst = max(found, key=lambda mark: _BY_DOUBT.index(mark.source))
-        is_mixed = worst.source.is_guess and not all(mark.source.is_guess for mark in found)
+        worst = max(topic_marks, key=lambda mark: _BY_DOUBT.index(mark.source))
+        is_mixed = worst.source.is_guess and not all(mark.source.is_guess for mark in topic_marks)
         source = tr(f"Partly {worst.source.value}" if is_mixed else worst.source.value.capitalize())
         counts: Mapping[Input, str] = {
-            what: ", ".join(mark.text for mark in found if mark.what is what) for what in inputs
+            input_kind: ", ".join(mark.text for mark in topic_marks if mark.what is input_kind) for input_kind in inputs
         }
         explanation = "\n".join(f"{tr(what.title)}: {text}" for what, text in counts.items() if text)
-        opens = worst.opens and (len(found) == 1 or worst.source.is_guess) and not is_configuration
+        opens = worst.opens and (len(topic_marks) == 1 or worst.source.is_guess) and not is_configuration
         tone = "warning" if worst.source.is_guess else "good"
         if is_configuration and last_known:
             explanation = "\n".join((*last_known, explanation))
             if tone == "good":
-                source, tone = tr("Partly old"), "warning"
+                source = tr("Partly old")
+                tone = "warning"
         if is_configuration and gaps:
-            source, tone = tr("Partly assumed") if tone == "good" else source, "warning"
+            source = tr("Partly assumed") if tone == "good" else source
+            tone = "warning"
             explanation = "\n".join((*(f"{capitalized(clause)}." for clause in gaps), explanation))
         yield BasisLine(tr(title), source, tone, explanation, "correct" if opens else "inputs", worst)
 

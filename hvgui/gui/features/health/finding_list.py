@@ -54,7 +54,8 @@ class FindingGroup(QWidget):
         self.unfolded: set[_Likeness] = set()
         """The findings of these likenesses all have rows."""
         self._alike: dict[_Likeness, list[HealthFinding]] = {}
-        self.limit, self._titles = _PAGE * is_open, titles
+        self.limit = _PAGE * is_open
+        self._titles = titles
         self._head, self.fold = self._line(f"{name} findings", self._fold)
         self._foot, self.more = self._line(f"more {name} findings", self._show_more)
         self._can_fold = not is_open
@@ -70,9 +71,10 @@ class FindingGroup(QWidget):
         line.setLayout(hbox(button, margins=(0, 1, 0, 0)))
         return line, button
 
-    def take(self, findings: Sequence[HealthFinding]) -> None:
-        """Take its findings. In a long list, the same fault on further VMs is folded, or it would bury the others."""
-        self.findings, self._alike = findings, {}
+    def set_findings(self, findings: Sequence[HealthFinding]) -> None:
+        """Replace its findings. A long list folds the same fault on further VMs, or it would bury the others."""
+        self.findings = findings
+        self._alike = {}
         for finding in findings:
             likeness = _likeness(finding) if len(findings) > _PAGE else (finding.key, finding.severity)
             self._alike.setdefault(likeness, []).append(finding)
@@ -106,7 +108,7 @@ class FindingGroup(QWidget):
             self.unfolded.add(_likeness(finding))
         self.limit = max(_PAGE, self.limit, self.listed.index(finding) + 1)
 
-    def hold(self, rows: Sequence[HealthRow]) -> None:
+    def arrange(self, rows: Sequence[HealthRow]) -> None:
         """Arrange the rows of the findings that are shown."""
         for place, row in enumerate(rows):
             if self._column.indexOf(row) != place:
@@ -139,9 +141,11 @@ class FixFirstPanel(Panel):
 
     def __init__(self, monitor: HealthMonitor, fixes: LabFixes, parent: QWidget) -> None:
         super().__init__(parent)
-        self._monitor, self._fixes = monitor, fixes
+        self._monitor = monitor
+        self._fixes = fixes
         self.rows: dict[str, HealthRow] = {}
-        self.selected, self.why_not = "", ""
+        self.selected = ""
+        self.why_not = ""
         self._is_chosen = False
         """Whether the user has selected the row. Otherwise the worst one is selected."""
         self._scroll = QScrollArea(self)
@@ -227,7 +231,8 @@ class FixFirstPanel(Panel):
 
     def select(self, key: str) -> None:
         """Select a finding, unfold its group if that is needed, and give it the focus."""
-        self.selected, self._is_chosen = key, True
+        self.selected = key
+        self._is_chosen = True
         self.refresh()
         if key in self.rows or self._unfold(key):
             self.rows[key].setFocus()
@@ -245,10 +250,11 @@ class FixFirstPanel(Panel):
 
     def refresh(self) -> None:
         """Show the monitor's report."""
-        report, made = self._monitor.report, self._fixes.in_effect
+        report = self._monitor.report
+        made_fixes = self._fixes.in_effect
         findings = () if report is None else report.findings
         for number, group in enumerate(self.groups):
-            group.take([finding for finding in findings if _group_of(finding) == number])
+            group.set_findings([finding for finding in findings if _group_of(finding) == number])
         shown = {finding.key: finding for group in self.groups for finding in group.shown}
         had_focus = any(row.isAncestorOf(self.window().focusWidget()) for row in self.rows.values())
         was_selected = self.selected
@@ -257,9 +263,10 @@ class FixFirstPanel(Panel):
         gone = [self.rows.pop(key) for key in self.rows.keys() - shown.keys()]
         for key, finding in shown.items():
             row = self.rows.get(key) or self._add_row(finding)
-            row.show_state(self._state_of(finding, next((fix for fix in made if fix.finding.key == key), None)))
+            made_fix = next((fix for fix in made_fixes if fix.finding.key == key), None)
+            row.show_state(self._state_of(finding, made_fix))
         for group in self.groups:
-            group.hold([self.rows[finding.key] for finding in group.shown])
+            group.arrange([self.rows[finding.key] for finding in group.shown])
         if had_focus and was_selected and was_selected not in shown:
             self.rows.get(self.selected, self.runbook).setFocus()
         for row in gone:
@@ -269,7 +276,7 @@ class FixFirstPanel(Panel):
         self.only_in_lab.show_report(report, has_runbook=self._fixes.runbook_steps > 0)
         self.verdict.show_report(report, self._monitor.error, has_serious=bool(self.groups[0].findings))
         self._show_head(report)
-        self._show_fixed(made, {finding.key for finding in findings})
+        self._show_fixed(made_fixes, {finding.key for finding in findings})
 
     def _add_row(self, finding: HealthFinding) -> HealthRow:
         row = self.rows[finding.key] = HealthRow(finding, self.groups[_group_of(finding)])
@@ -281,12 +288,12 @@ class FixFirstPanel(Panel):
     def _toggle_alike(self, finding: HealthFinding) -> None:
         self.groups[_group_of(finding)].toggle_alike(finding)
 
-    def _state_of(self, finding: HealthFinding, made: MadeFix | None) -> RowState:
+    def _state_of(self, finding: HealthFinding, fix: MadeFix | None) -> RowState:
         state = RowState(finding, finding.key == self.selected, why_not=self.why_not)
-        if made is not None and (made.first is None or self._monitor.is_checking or self._fixes.is_running(made)):
-            waiting = tr("The fix is in progress.") if made.needs_time else ""
-            is_running = self._fixes.is_running(made)
-            return state._replace(is_made=True, can_skip=is_running, trial=trial_of(made.trial), waiting=waiting)
+        if fix is not None and self._is_pending(fix):
+            waiting = tr("The fix is in progress.") if fix.needs_time else ""
+            is_running = self._fixes.is_running(fix)
+            return state._replace(is_made=True, can_skip=is_running, trial=trial_of(fix.trial), waiting=waiting)
         if not state.is_selected or not finding.fix.requests:
             return state
         answer = None if self._monitor.is_outdated else self._fixes.trial(finding)
@@ -297,8 +304,13 @@ class FixFirstPanel(Panel):
             trial = replace(trial, seconds=0.0)  # The copy has also waited for the other fixes.
         return state._replace(trial=trial, waiting="" if trial else tr("It couldn't be tried on a copy of the lab."))
 
+    def _is_pending(self, fix: MadeFix) -> bool:
+        """Return whether it's too early to tell if a fix has worked."""
+        return fix.first is None or self._monitor.is_checking or self._fixes.is_running(fix)
+
     def _show_head(self, report: HealthReport | None) -> None:
-        count, steps = 0 if report is None else len(report.open_findings), self._fixes.runbook_steps
+        count = 0 if report is None else len(report.open_findings)
+        steps = self._fixes.runbook_steps
         self.heading.setText(tr("Fix first") if count else tr("Findings"))
         status = counted(count, "{count} finding", "{count} findings, worst first") if count else ""
         self.status.show_message(tr("Checking...") if self._monitor.is_checking else status)
@@ -315,29 +327,39 @@ class FixFirstPanel(Panel):
         if self._monitor.is_checking and self.isVisible():
             self._progress_timer.start()
 
-    def _show_fixed(self, made: Sequence[MadeFix], keys: set[str]) -> None:
+    def _show_fixed(self, made_fixes: Sequence[MadeFix], keys: set[str]) -> None:
         """Show the newest fix. It only counts as fixed once its finding has gone and its tasks have ended."""
-        self._foot.setVisible(bool(made))
-        if not made:
+        self._foot.setVisible(bool(made_fixes))
+        if not made_fixes:
             return
-        fix, fixed = made[0], sum(one.finding.key not in keys for one in made[1:])
+        fix = made_fixes[0]
+        fixed = sum(earlier_fix.finding.key not in keys for earlier_fix in made_fixes[1:])
         self.skip.setVisible(bool(self._fixes.running) and not self.why_not)
         if fix.finding.key not in keys and not self._fixes.is_running(fix):
-            tone, drawing, words = "good", "", "Fixed in this lab: {title}."
-        elif fix.first is None or self._monitor.is_checking or self._fixes.is_running(fix):
-            tone, drawing, words = "accent", "hourglass", "Being fixed in this lab: {title}."
+            tone = "good"
+            drawing = ""
+            template = "Fixed in this lab: {title}."
+        elif self._is_pending(fix):
+            tone = "accent"
+            drawing = "hourglass"
+            template = "Being fixed in this lab: {title}."
         else:
-            tone, drawing, words = "warning", "", "The fix wasn't enough: {title}."
+            tone = "warning"
+            drawing = ""
+            template = "The fix wasn't enough: {title}."
         earlier = counted(fixed, "{count} more was fixed before.", "{count} more were fixed before.") if fixed else ""
         self._fixed_icon.show_tone(tone, drawing)
-        self.fixed.show_message(f"{tr(words, title=fix.finding.title)} {earlier}".strip())
-        why_not = self.why_not or ("" if self._fixes.can_undo(fix) else tr("Undo the later commands first (Ctrl+Z)."))
+        self.fixed.show_message(f"{tr(template, title=fix.finding.title)} {earlier}".strip())
+        why_not = self.why_not
+        if not why_not and not self._fixes.can_undo(fix):
+            why_not = tr("Undo the later commands first (Ctrl+Z).")
         self.undo.setEnabled(not why_not)
         self.undo.setToolTip(why_not or tr("Takes this fix back, and sets the clock back to before it."))
 
     def _step(self, step: int) -> None:
         keys = [finding.key for group in self.groups for finding in group.shown]
-        self.asked.emit("select", self.rows[keys[max(0, min(len(keys) - 1, keys.index(self.selected) + step))]].finding)
+        position = max(0, min(len(keys) - 1, keys.index(self.selected) + step))
+        self.asked.emit("select", self.rows[keys[position]].finding)
 
     def _scroll_to_selected(self) -> None:
         if self.selected in self.rows:
@@ -355,7 +377,9 @@ def _likeness(finding: HealthFinding) -> _Likeness:
 
 
 def _group_of(finding: HealthFinding) -> int:
-    return 2 if finding.is_accepted else int(finding.severity is HealthSeverity.INFO)
+    if finding.is_accepted:
+        return 2
+    return int(finding.severity is HealthSeverity.INFO)
 
 
 class VerdictRow(PanelRow):
@@ -375,11 +399,18 @@ class VerdictRow(PanelRow):
         """Show the verdict, unless the list has serious findings to show."""
         self.setVisible(bool(error) or not has_serious)
         self.again.setVisible(bool(error))
-        rating = Rating.WARNING if error else Rating.IN_PROGRESS if report is None else report.rating_in_lab
+        rating = Rating.IN_PROGRESS
+        sentence = tr("The cluster is being checked.")
+        checked: Sequence[str] = ()
+        if error:
+            rating = Rating.WARNING
+            sentence = error
+        elif report is not None:
+            rating = report.rating_in_lab
+            sentence = report.verdict_in_lab
+            if rating is Rating.GOOD and not report.only_in_lab:
+                checked = report.checked
         self._icon.show_tone(rating.value, "hourglass" if rating is Rating.IN_PROGRESS else "")
-        self.sentence.setText(
-            error or (tr("The cluster is being checked.") if report is None else report.verdict_in_lab)
-        )
-        checked = report.checked if report is not None and rating is Rating.GOOD and not report.only_in_lab else ()
+        self.sentence.setText(sentence)
         self.checked.setText("\n".join(f"✓  {phrase[:1].upper()}{phrase[1:]}" for phrase in checked))
         self.checked.setVisible(bool(checked))

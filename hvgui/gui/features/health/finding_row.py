@@ -19,7 +19,9 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, p
 from hvgui.requests.findings.parts import about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
 
-_BUTTON_LETTERS, _BAR_WIDTH, _APART = 14, 220, 8
+_BUTTON_LETTERS = 14
+_BAR_WIDTH = 220
+_APART = 8
 _MAX_NAME = 32
 _STEPS = {Qt.Key.Key_Up: -1, Qt.Key.Key_Down: 1, Qt.Key.Key_Home: -(10**6), Qt.Key.Key_End: 10**6}
 _SEVERITIES = {HealthSeverity.CRITICAL: "Critical", HealthSeverity.WARNING: "Warning", HealthSeverity.INFO: "Note"}
@@ -91,18 +93,10 @@ class HealthRow(QWidget):
         """Update the row, if anything differs."""
         if state == self.state:
             return
-        self.state, finding = state, state.finding
+        finding = state.finding
+        self.state = state
         self.finding = finding
-        is_small = finding.severity is HealthSeverity.INFO
-        tone = "muted" if finding.is_accepted else finding.severity.rating.value
-        self._icon.show_tone(tone, "hand-stop" if finding.is_accepted else "info-circle" if is_small else "")
-        self._title.setText(finding.title)
-        note = tr("Accepted: {note}", note=finding.accepted) if finding.accepted else tr("Accepted without a note.")
-        self._consequence.setText(f"{finding.consequence}\n{note}" if finding.is_accepted else finding.consequence)
-        self.new_mark.setVisible(finding.is_new)
-        weight = tr(_SEVERITIES[finding.severity])
-        self.setAccessibleName(f"{tr('{weight}, new', weight=weight) if finding.is_new else weight}: {finding.title}")
-        self.setAccessibleDescription(self._consequence.text())
+        self._show_finding(finding)
         # The list is one stop of the Tab key, followed by the buttons of its selected row.
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if state.is_selected else Qt.FocusPolicy.ClickFocus)
         self.followers.setFocusPolicy(Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus)
@@ -117,12 +111,34 @@ class HealthRow(QWidget):
             self.details.setVisible(state.is_selected)
         self.update()
 
+    def _show_finding(self, finding: HealthFinding) -> None:
+        consequence = finding.consequence
+        if finding.is_accepted:
+            self._icon.show_tone("muted", "hand-stop")
+            note = tr("Accepted: {note}", note=finding.accepted) if finding.accepted else tr("Accepted without a note.")
+            consequence = f"{consequence}\n{note}"
+        else:
+            drawing = "info-circle" if finding.severity is HealthSeverity.INFO else ""
+            self._icon.show_tone(finding.severity.rating.value, drawing)
+        self._title.setText(finding.title)
+        self._consequence.setText(consequence)
+        self.new_mark.setVisible(finding.is_new)
+        weight = tr(_SEVERITIES[finding.severity])
+        if finding.is_new:
+            weight = tr("{weight}, new", weight=weight)
+        self.setAccessibleName(f"{weight}: {finding.title}")
+        self.setAccessibleDescription(self._consequence.text())
+
     def _dress_button(self, state: RowState) -> None:
-        fix, button = state.finding.fix, self.button
-        label, tip, why_not = fix.label.removesuffix("...") + "..." * bool(fix.question), fix.advice, state.why_not
+        fix = state.finding.fix
+        button = self.button
+        label = fix.label.removesuffix("...") + "..." * bool(fix.question)
+        tip = fix.advice
+        why_not = state.why_not
         label = tr("{fix}", fix=label)
         if state.is_made and state.can_skip:
-            label, tip = tr("Skip ahead"), tr("The fix is in progress. Runs the clock to its end.")
+            label = tr("Skip ahead")
+            tip = tr("The fix is in progress. Runs the clock to its end.")
         elif state.is_made:
             why_not = why_not or tr("The fix was made, and the cluster is being checked again.")
         if why_not and button.hasFocus():
@@ -136,8 +152,8 @@ class HealthRow(QWidget):
         button.setFocusPolicy(Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus)
         set_role(button, "main" if state.is_selected else "")
 
-    def _ask(self, what: str) -> None:
-        self.asked.emit(what, self.finding)
+    def _ask(self, action: str) -> None:
+        self.asked.emit(action, self.finding)
 
     def _press(self) -> None:
         self._ask("skip" if self.state is not None and self.state.is_made else "fix")
@@ -165,7 +181,8 @@ class HealthRow(QWidget):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter = colors(), QPainter(self)
+        scheme = colors()
+        painter = QPainter(self)
         is_selected = self.state is not None and self.state.is_selected
         if is_selected:
             painter.fillRect(self.rect(), QColor(scheme.blue_band))
@@ -191,19 +208,20 @@ class FindingDetails(QWidget):
         self._unfold = link_button("", "details", self._toggle)
         keep_space(self._unfold)
         self._is_unfolded = False
-        self.links = (*(self._link(what) for what in ("show", "accept", "reopen")), self._unfold)
+        self.links = (self._link("show"), self._link("accept"), self._link("reopen"), self._unfold)
         links = hbox(*self.links, spring(), spacing=22)
         self.setLayout(vbox(self._comparison, self.notes, self.warning, links, self.more, margins=0, spacing=4))
 
-    def _link(self, what: str) -> QPushButton:
-        link = link_button("", what, lambda: self.asked.emit(what))
+    def _link(self, action: str) -> QPushButton:
+        link = link_button("", action, lambda: self.asked.emit(action))
         link.setParent(self)
         keep_space(link)
         return link
 
     def show_state(self, state: RowState) -> None:
         """Show the details of the selected finding."""
-        finding, trial = state.finding, state.trial
+        finding = state.finding
+        trial = state.trial
         compares = trial is not None and not trial.refused
         if trial is not None and compares:
             self.figures[0].show_figure(trial.before, finding.consequence)
@@ -212,10 +230,12 @@ class FindingDetails(QWidget):
             for line in self.figures:
                 line.label.setFixedWidth(width)
         self._comparison.setVisible(compares)
-        notes, more, warnings = ["" if state.can_skip else finding.fix.advice, state.waiting], [*finding.details], []
-        more.append(finding.bearing)
+        notes = ["" if state.can_skip else finding.fix.advice, state.waiting]
+        more = [*finding.details, finding.bearing]
+        warnings = []
         if trial is not None:
-            notes += [tr("It takes {time}.", time=about(trial.seconds))] * (trial.seconds >= 1)
+            if trial.seconds >= 1:
+                notes.append(tr("It takes {time}.", time=about(trial.seconds)))
             more += [tr("It also fixes: {title}.", title=title) for title in trial.also_fixed]
             warnings = [trial.refused, *(tr("New after the fix: {title}.", title=title) for title in trial.caused)]
         for label, sentences in ((self.notes, notes), (self.warning, warnings)):
@@ -235,14 +255,16 @@ class FindingDetails(QWidget):
         self.more.setVisible(self._is_unfolded and bool(self.more.text()))
 
     def _dress_links(self, state: RowState) -> None:
-        finding, (show, accept, reopen, _) = state.finding, self.links
-        shown = next((one for one in finding.objects[:1] if one.kind != "cluster"), None)
-        if shown is not None:
+        finding = state.finding
+        show, accept, reopen, _ = self.links
+        has_object = bool(finding.objects) and finding.objects[0].kind != "cluster"
+        if has_object:
+            shown = finding.objects[0]
             is_named = shown.kind not in ("checkpoint", "drive", "pool") and len(shown.name) <= _MAX_NAME
             kind = {"vm": "VM", "lun": "LUN", "san": "storage system"}.get(shown.kind, shown.kind)
-            words = tr("Show {name}", name=shown.name) if is_named else tr("Show the {kind}", kind=tr(kind))
-            show.setText(escape_mnemonic(words))
-        show.setVisible(shown is not None)
+            text = tr("Show {name}", name=shown.name) if is_named else tr("Show the {kind}", kind=tr(kind))
+            show.setText(escape_mnemonic(text))
+        show.setVisible(has_object)
         accept.setText(tr("Change the note...") if finding.is_accepted else tr("Accept this risk..."))
         reopen.setText(tr("Don't accept it"))
         accept.setVisible(is_simulated())
@@ -257,7 +279,8 @@ class FigureLine(QWidget):
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self.label, self.bar = Label("", self, role="small"), ShareBar(self)
+        self.label = Label("", self, role="small")
+        self.bar = ShareBar(self)
         self.bar.setMaximumWidth(_BAR_WIDTH)
         self.text = WrappedLabel("", self, role="small")
         self.setLayout(hbox((self.label, 0, TOP), (self.bar, 2), (self.text, 3), margins=0, spacing=12))

@@ -30,23 +30,30 @@ class MadeFix:
     @property
     def needs_time(self) -> bool:
         """Whether its effect only comes as the clock runs."""
-        return self.answer.done() and not why_refused(self.answer) and (self.answer.result().needs_time or self._ns > 0)
+        return (
+            self.answer.done()
+            and not why_refused(self.answer)
+            and (self.answer.result().needs_time or self._trial_ns > 0)
+        )
 
     @property
     def ends_ns(self) -> int | None:
         """When it ended on the copy of the lab. None: that isn't known."""
-        return self.first.time_ns + self._ns if self.first is not None and self._ns else None
+        if self.first is not None and self._trial_ns:
+            return self.first.time_ns + self._trial_ns
+        return None
 
     @property
-    def _ns(self) -> int:
+    def _trial_ns(self) -> int:
         trial = trial_of(self.trial)
         return 0 if trial is None else nanoseconds(trial.seconds)
 
 
 def trial_of(answer: Future[FixTrial] | None) -> FixTrial | None:
     """Return the result of a trial, if it has one by now."""
-    is_there = answer is not None and answer.done() and not answer.cancelled() and answer.exception() is None
-    return answer.result() if answer is not None and is_there else None
+    if answer is None or not answer.done() or answer.cancelled() or answer.exception() is not None:
+        return None
+    return answer.result()
 
 
 class LabFixes(QObject):
@@ -106,8 +113,9 @@ class LabFixes(QObject):
         """Make all requests of a fix or none of them, as one step of undo."""
         trial = self.trial(finding) or self._begin_trial(finding, None)
         answer = self._bridge.session.rehearse(None, finding.fix.requests)
-        self._made.append(MadeFix(finding, max((mark.number for mark in self._marks()), default=-1), answer, trial))
-        self._bridge.follow(answer, self._take_answer)
+        last_command = max((mark.number for mark in self._marks()), default=-1)
+        self._made.append(MadeFix(finding, last_command, answer, trial))
+        self._bridge.follow(answer, self._on_fix_answered)
         self.changed.emit()
 
     def skip_ahead(self) -> None:
@@ -123,19 +131,21 @@ class LabFixes(QObject):
 
     def _marks(self) -> list[CommandMark]:
         timeline = self._bridge.timeline
-        return [] if timeline is None else [mark for mark in timeline.commands if mark.on_line and not mark.undone]
+        if timeline is None:
+            return []
+        return [mark for mark in timeline.commands if mark.on_line and not mark.undone]
 
     def _begin_trial(self, finding: HealthFinding, about: object) -> Future[FixTrial]:
         trial = self._bridge.session.try_fix(finding)
         self._trials[finding.key] = (about, trial)
-        self._bridge.follow(trial, self._take_trial)
+        self._bridge.follow(trial, self._on_trial_done)
         return trial
 
-    def _take_trial(self, trial: Future[FixTrial]) -> None:
+    def _on_trial_done(self, trial: Future[FixTrial]) -> None:
         if not trial.cancelled():
             self._follow_timeline()
 
-    def _take_answer(self, answer: Future[Receipt]) -> None:
+    def _on_fix_answered(self, answer: Future[Receipt]) -> None:
         fix = next(fix for fix in self._made if fix.answer is answer)
         if why := why_refused(answer):
             self._made.remove(fix)

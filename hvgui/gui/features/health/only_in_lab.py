@@ -55,7 +55,8 @@ class OnlyInLabRow(PanelRow):
         self.fold.setText(tr("Hide") if self._is_open else tr("Show"))
         self.fold.setAccessibleName(tr("Findings that are gone only in the lab"))
         self.fold.setAccessibleDescription(tr("Expanded") if self._is_open else tr("Collapsed"))
-        old, self.listed = self.listed, QWidget(self)
+        old = self.listed
+        self.listed = QWidget(self)
         self._column.replaceWidget(old, self.listed)
         old.hide()
         old.deleteLater()

@@ -64,7 +64,9 @@ class HealthPage(QWidget):
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         """`tab_bar` comes before it in the order of the Tab key."""
         super().__init__(parent)
-        self._context, self._bridge, self._monitor = context, cluster_view.bridge, cluster_view.health
+        self._context = context
+        self._bridge = cluster_view.bridge
+        self._monitor = cluster_view.health
         self._cluster_view = cluster_view
         self.fixes = LabFixes(self._bridge, self)
         self.part = HealthPart.FINDINGS
@@ -77,7 +79,8 @@ class HealthPage(QWidget):
         self._side.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._side.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         side = QWidget(self._side)
-        self.since, self.basis = SincePanel(side), BasisPanel(side)
+        self.since = SincePanel(side)
+        self.basis = BasisPanel(side)
         self.outage = LatestOutagePanel(side)
         side.setLayout(vbox(self.outage, self.since, (self.basis, 1), margins=0, spacing=_GAP))
         self._side.setWidget(side)
@@ -108,7 +111,8 @@ class HealthPage(QWidget):
 
     def refresh(self) -> None:
         """Update all parts."""
-        report, cluster = self._monitor.report, self._bridge.cluster
+        report = self._monitor.report
+        cluster = self._bridge.cluster
         is_imported = bool(cluster.readings.by_date)
         self.cards.show_cards(() if report is None else report.cards)
         self._mark_parts()
@@ -122,7 +126,8 @@ class HealthPage(QWidget):
             self._are_marks_old = False
             self._finding_marks.begin(self._find_marks(cluster.fork()))
         if self._inputs is not None:
-            self.basis.show_lines((*self._inputs, *(() if report is None else check_lines(report))))
+            coverage = () if report is None else check_lines(report)
+            self.basis.show_lines((*self._inputs, *coverage))
         self._order_tab_stops()
 
     def select(self, key: str) -> None:
@@ -238,8 +243,8 @@ class HealthPage(QWidget):
 
     def _find_marks(self, cluster: Cluster) -> Iterator[None]:
         marks: list[SourceMark] = []
-        for found in source_marks(cluster):
-            marks += found
+        for batch in source_marks(cluster):
+            marks += batch
             yield
         gaps = [gap_clause(cluster, gap) for gap in doubts(cluster, *Question)]
         last_known = [last_known_sentence(cluster, part) for part in cluster.gaps.last_known]
@@ -285,42 +290,42 @@ class HealthPage(QWidget):
         else:
             self.open_what_if(of_places=card.key == "site")
 
-    def _carry_out(self, what: str, about: object) -> None:
+    def _carry_out(self, action: str, subject: object) -> None:
         report = self._monitor.report
-        if isinstance(about, HealthFinding):
-            self._carry_out_on(what, about)
-        elif what in _COMMANDS:
-            self.command_wanted.emit(_COMMANDS[what])
-        elif what == "correct" and isinstance(about, SourceMark):
-            self._context.window.correct_input(about)
-        elif what == "what happened":
+        if isinstance(subject, HealthFinding):
+            self._carry_out_on(action, subject)
+        elif action in _COMMANDS:
+            self.command_wanted.emit(_COMMANDS[action])
+        elif action == "correct" and isinstance(subject, SourceMark):
+            self._context.window.correct_input(subject)
+        elif action == "what happened":
             self._cluster_view.incident_wanted.emit(self.outage.key)
-        elif what == "inputs":
+        elif action == "inputs":
             self._context.window.show_tab(Ref(Kind.CLUSTER), "summary")
-        elif what == "import notes":
+        elif action == "import notes":
             self._show_import_notes()
-        elif what == "basis" and report is not None:
+        elif action == "basis" and report is not None:
             basis_dialog(report, self._context.parent).open()
-        elif what == "report":
+        elif action == "report":
             self.command_wanted.emit("cluster.status-report")
 
-    def _carry_out_on(self, what: str, finding: HealthFinding) -> None:
-        if what == "select":
+    def _carry_out_on(self, action: str, finding: HealthFinding) -> None:
+        if action == "select":
             self.select(finding.key)
-        elif what == "fix" and finding.fix.question:
+        elif action == "fix" and finding.fix.question:
             dialog = fix_question(finding.fix, self._context.parent)
             dialog.accepted.connect(partial(self._fix, finding))
             self.destroyed.connect(dialog.reject)
             dialog.open()
-        elif what == "fix" and finding.fix.requests:
+        elif action == "fix" and finding.fix.requests:
             self._fix(finding)
-        elif what == "skip":
+        elif action == "skip":
             self.fixes.skip_ahead()
-        elif what == "show":
+        elif action == "show":
             self._show_object(finding.objects[0])
-        elif what == "accept":
+        elif action == "accept":
             accept_risk(finding, self._context).open()
-        elif what == "reopen":
+        elif action == "reopen":
             self._context.submit((reopen(finding),))
 
     def _fix(self, finding: HealthFinding) -> None:
@@ -329,7 +334,8 @@ class HealthPage(QWidget):
             self.refresh()
 
     def _show_object(self, shown: HealthObject) -> None:
-        cluster, window = self._bridge.cluster, self._context.window
+        cluster = self._bridge.cluster
+        window = self._context.window
         if shown.kind in ("vm", "checkpoint"):
             window.show_tab(vm_ref(shown.id), "snapshots" if shown.kind == "checkpoint" else "summary")
         elif shown.kind in ("pool", "drive"):
@@ -342,9 +348,10 @@ class HealthPage(QWidget):
             window.reveal(Ref(_KINDS[shown.kind], shown.id))
 
     def _show_import_notes(self) -> None:
-        own, window = self._bridge.cluster.readings.own, self._context.window
+        reading = self._bridge.cluster.readings.own
+        window = self._context.window
         try:
-            notes = () if own is None else findings_of(own)
+            notes = () if reading is None else findings_of(reading)
         except ValueError as error:
             window.show_message(error_sentence(error), "bad")
             return

@@ -46,7 +46,9 @@ class SidePanel(Panel):
         self.setLayout(self._column)
 
     def _new_body(self) -> QVBoxLayout:
-        old, self._body, self.links = self._body, QWidget(self), []
+        old = self._body
+        self._body = QWidget(self)
+        self.links = []
         self._column.replaceWidget(old, self._body)
         old.hide()
         old.deleteLater()
@@ -55,8 +57,8 @@ class SidePanel(Panel):
         self._body.show()
         return lines
 
-    def _link(self, words: str, name: str, about: object = None) -> QPushButton:
-        link = link_button(words, name, lambda: self.asked.emit(name, about))
+    def _link(self, text: str, name: str, subject: object = None) -> QPushButton:
+        link = link_button(text, name, lambda: self.asked.emit(name, subject))
         keep_space(link)
         self.links.append(link)
         return link
@@ -73,7 +75,8 @@ class SincePanel(SidePanel):
         """Show the summary of the changes, or how to get one."""
         if since == self._since and self._body.layout() is not None:
             return
-        self._since, lines = since, self._new_body()
+        self._since = since
+        lines = self._new_body()
         lines.setSpacing(8)
         self.heading.setText(tr("Changes") if since is None else since.title)
         if since is None:
@@ -82,12 +85,13 @@ class SincePanel(SidePanel):
             add_layout(lines, hbox(self._link(tr("Add earlier readings..."), "readings"), spring()))
             return
         for line in since.lines:
-            mark, words = ToneIcon(self._body, pixels=16), WrappedLabel(line.text)
+            mark = ToneIcon(self._body, pixels=16)
+            label = WrappedLabel(line.text)
             mark.show_tone(line.rating.value, _DRAWINGS.get(line.topic, ""))
             if line.topic == "findings":
                 titles = [tr("New: {title}", title=title) for title in since.new]
-                words.setToolTip("\n".join((*titles, *(tr("Gone: {title}", title=title) for title in since.gone))))
-            add_layout(lines, hbox((mark, 0, TOP), (words, 1), spacing=8))
+                label.setToolTip("\n".join((*titles, *(tr("Gone: {title}", title=title) for title in since.gone))))
+            add_layout(lines, hbox((mark, 0, TOP), (label, 1), spacing=8))
         if not since.lines:
             lines.addWidget(WrappedLabel(tr("Nothing has changed."), role="muted"))
         if is_simulated():
@@ -149,7 +153,8 @@ class BasisPanel(SidePanel):
         """Show the inputs."""
         if basis == self.lines:
             return
-        self.lines, lines = basis, self._new_body()
+        self.lines = basis
+        lines = self._new_body()
         lines.setSpacing(0)
         # A cluster that wasn't read has no lines on its inputs.
         has_room = all(line.link == "basis" for line in basis)

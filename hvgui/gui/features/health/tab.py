@@ -39,7 +39,9 @@ class HealthTab(QWidget):
         super().__init__(parent)
         self.setObjectName("health")
         self.setAccessibleName(tr("Health"))
-        self._context, self.cluster_view, self._tab_bar = context, cluster_view, tab_bar
+        self._context = context
+        self.cluster_view = cluster_view
+        self._tab_bar = tab_bar
         self._page: HealthPage | None = None
         # Qt wouldn't activate a layout that is only set while the tab is being shown.
         self._column = vbox(margins=0)
@@ -118,7 +120,9 @@ class HealthBadge(FontSizedWidget):
         super().__init__(parent)
         self.setObjectName("health badge")
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
-        self.look, self.count, self.tone = look, look.number, look.tone
+        self.look = look
+        self.count = look.number
+        self.tone = look.tone
         self._text = str(self.count) if self.count <= _MAX_COUNT else f"{_MAX_COUNT}+"
         self.fit_to_font()
 
@@ -127,12 +131,15 @@ class HealthBadge(FontSizedWidget):
         self.setFixedSize(max(height, self.fontMetrics().horizontalAdvance(self._text) + 9) + 4, height)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter, font = colors(), QPainter(self), QFont(self.font())
+        scheme = colors()
+        painter = QPainter(self)
+        font = QFont(self.font())
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         font.setWeight(QFont.Weight.DemiBold)
         font.setPointSizeF(self.fontInfo().pointSizeF() * 0.88)
         pill = QRectF(0, 0, self.width() - 4, self.height())
-        color, is_hollow = QColor(getattr(scheme, self.tone)), self.look.is_only_in_lab
+        color = QColor(getattr(scheme, self.tone))
+        is_hollow = self.look.is_only_in_lab
         box(painter, pill, self.height() / 2, None if is_hollow else color, color if is_hollow else None)
         painter.setFont(font)
         painter.setPen(color if is_hollow else QColor(scheme.on_accent))

@@ -39,8 +39,12 @@ from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, write_report
 
-_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
-_SELECTION_WIDTH, _FRAME, _CHECK_ROW_HEIGHT, _FINDING_LINES = 230, 8, 26, 3
+_CHECKED = Qt.CheckState.Checked
+_UNCHECKED = Qt.CheckState.Unchecked
+_SELECTION_WIDTH = 230
+_FRAME = 8
+_CHECK_ROW_HEIGHT = 26
+_FINDING_LINES = 3
 _GROUP_ORDER = (Verdict.CANCELLED, Verdict.NOT_CHECKED, Verdict.SUCCESS, Verdict.NOT_APPLICABLE)
 _TEXT_MARGINS = 24
 """At least what the style keeps free at both sides of a row's text."""
@@ -76,8 +80,8 @@ class ValidationPanel(Panel):
         self.full_text.setAlignment(Qt.AlignmentFlag.AlignTop)
         self.tab_stops = (self.stop, self.again, self.selection.tree, self.results.tree, self.view, self.save)
         keep_space(*self.tab_stops)
-        words = vbox(self.conclusion, self.counts, spacing=2)
-        top = hbox((words, 3), (self.bar, 1), self.stop, self.again, spacing=12)
+        summary = vbox(self.conclusion, self.counts, spacing=2)
+        top = hbox((summary, 3), (self.bar, 1), self.stop, self.again, spacing=12)
         lists = hbox(self.selection.tree, (self.results.tree, 1), spacing=12)
         bottom = hbox((self.full_text, 1), self.view, self.save, spacing=8)
         self.setLayout(vbox(top, (lists, 1), self.message, bottom, margins=12, spacing=8))
@@ -89,10 +93,10 @@ class ValidationPanel(Panel):
         self.selection.tree.itemChanged.connect(self._update_buttons)
         for tree in (self.selection.tree, self.results.tree):
             tree.currentItemChanged.connect(self._show_full_text)
-        self.work.begun.connect(self._begun)
-        self.work.resulted.connect(self._resulted)
-        self.work.ended.connect(self._ended)
-        self.work.broke.connect(self._broke)
+        self.work.begun.connect(self._on_test_begun)
+        self.work.resulted.connect(self._on_test_result)
+        self.work.ended.connect(self._on_run_ended)
+        self.work.broke.connect(self._on_run_failed)
 
     def run_tests(self) -> None:
         """Run the selected tests on a copy of the cluster as it is now."""
@@ -111,15 +115,16 @@ class ValidationPanel(Panel):
         self.work.begin(lambda: cluster, plan, lab)
         self._show_answer(tr("Validating..."), "", "")
 
-    def _begun(self, test: ValidationTest) -> None:
+    def _on_test_begun(self, test: ValidationTest) -> None:
         self.counts.setText(tr("{category}: {test}", category=label(test.category), test=test.title))
 
-    def _resulted(self, result: ValidationResult) -> None:
+    def _on_test_result(self, result: ValidationResult) -> None:
         self.bar.setValue(self.bar.value() + 1)
         self.results.add(result)
 
-    def _ended(self, finished: FinishedValidation) -> None:
-        self.finished_run, report = finished, finished.report
+    def _on_run_ended(self, finished: FinishedValidation) -> None:
+        self.finished_run = finished
+        report = finished.report
         for result in report.results:
             if result.verdict is Verdict.CANCELLED:  # These never ran, so they weren't announced.
                 self.results.add(result)
@@ -134,7 +139,7 @@ class ValidationPanel(Panel):
         if finished.path is None:
             self._show_message(self.view.toolTip(), "bad")
 
-    def _broke(self, sentence: str) -> None:
+    def _on_run_failed(self, sentence: str) -> None:
         self._show_answer(sentence, "bad", "")
 
     def _show_answer(self, sentence: str, tone: str, below: str) -> None:
@@ -149,15 +154,15 @@ class ValidationPanel(Panel):
 
     def _update_buttons(self) -> None:
         running = tr("The tests are running.") if self.work.is_busy else ""
-        none = "" if self.selection.tests else tr("No tests are selected. Select at least one.")
+        no_tests = "" if self.selection.tests else tr("No tests are selected. Select at least one.")
         finished = self.finished_run
         no_report = "" if finished is not None else running or tr("There is no report.")
         not_kept = ""
         if finished is not None and finished.path is None:
-            words = "The report couldn't be saved in the data folder ({why}). Save it in another folder."
-            not_kept = tr(words, why=finished.not_kept)
+            template = "The report couldn't be saved in the data folder ({why}). Save it in another folder."
+            not_kept = tr(template, why=finished.not_kept)
         for button, reason in (
-            (self.again, running or none),
+            (self.again, running or no_tests),
             (self.view, no_report or not_kept),
             (self.save, no_report),
         ):
@@ -165,9 +170,9 @@ class ValidationPanel(Panel):
             button.setToolTip(reason)
 
     def _show_full_text(self, item: QTreeWidgetItem | None) -> None:
-        words = item.toolTip(0) if item is not None else ""
-        self.full_text.setText(words)
-        self.full_text.setToolTip(words)
+        text = item.toolTip(0) if item is not None else ""
+        self.full_text.setText(text)
+        self.full_text.setToolTip(text)
 
     def _view(self) -> None:
         if self.finished_run is not None and self.finished_run.path is not None:
@@ -227,8 +232,9 @@ class ValidationSelection:
         self._disks: dict[LunId, QTreeWidgetItem] = {}
         for category in Category:
             branch = _check_row(self.tree, label(category), "", _CHECKED)
-            for test in (one for one in ALL_TESTS if one.category is category):
-                self._tests[test.id] = _check_row(branch, test.title, f"{test.title}: {test.about}", _CHECKED)
+            for test in ALL_TESTS:
+                if test.category is category:
+                    self._tests[test.id] = _check_row(branch, test.title, f"{test.title}: {test.about}", _CHECKED)
         about = tr(
             "On a real cluster, testing a disk takes it and its virtual machines offline, so disks in use are skipped "
             "unless you select them. Here the tests use a copy of the cluster and don't interrupt anything."
@@ -247,9 +253,11 @@ class ValidationSelection:
 
     def list_disks(self, cluster: Cluster) -> None:
         """List the disks that are in use now. Those that were selected stay selected."""
-        selected, self._disks = self.disks, {}
+        selected = self.disks
+        self._disks = {}
         self.disks_row.takeChildren()
-        for lun in (cluster.luns[one] for one in sorted(ValidatedCluster(cluster).in_use)):
+        for lun_id in sorted(ValidatedCluster(cluster).in_use):
+            lun = cluster.luns[lun_id]
             about = f"{lun.name}: {format_bytes(lun.size_bytes)}, {use_text(lun)}"
             state = _CHECKED if lun.id in selected else _UNCHECKED
             self._disks[lun.id] = _check_row(self.disks_row, lun.name, about, state)
@@ -262,7 +270,10 @@ def _check_row(parent: QTreeWidget | QTreeWidgetItem, text: str, about: str, sta
     row.setCheckState(0, state)
     row.setToolTip(0, about)
     row.setSizeHint(0, QSize(0, _CHECK_ROW_HEIGHT))
-    (parent.addTopLevelItem if isinstance(parent, QTreeWidget) else parent.addChild)(row)
+    if isinstance(parent, QTreeWidget):
+        parent.addTopLevelItem(row)
+    else:
+        parent.addChild(row)
     return row
 
 
@@ -316,7 +327,7 @@ class ValidationResults:
             self._insert(branch, GRAVEST_FIRST.index(result.verdict))
         else:
             self._add_to_group(branch, result.verdict)
-        for finding in sorted(result.findings, key=lambda one: GRAVEST_FIRST.index(one.verdict)):
+        for finding in sorted(result.findings, key=lambda finding: GRAVEST_FIRST.index(finding.verdict)):
             leaf = QTreeWidgetItem(branch, [str(finding)])
             leaf.setToolTip(0, str(finding))
             leaf.setFirstColumnSpanned(True)
@@ -339,5 +350,7 @@ class ValidationResults:
     def select_worst(self) -> None:
         """Select the first finding, unless the user has already selected a row."""
         first = self.tree.topLevelItem(0)
-        if first is not None and not self.tree.selectedItems():
-            self.tree.setCurrentItem((first.child(0) if first.isExpanded() else None) or first)
+        if first is None or self.tree.selectedItems():
+            return
+        finding = first.child(0) if first.isExpanded() else None
+        self.tree.setCurrentItem(finding or first)

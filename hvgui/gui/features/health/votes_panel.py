@@ -38,7 +38,9 @@ from hvgui.gui.widgets.forms.section import Section
 _MARGIN, _GAP = 12.0, 10.0
 _BAR_TOP, _BAR_HEIGHT = 26.0, 18.0
 _BOX_TOP = _BAR_TOP + _BAR_HEIGHT + 18.0
-_BOX_HEIGHT, _MIN_BOX, _MAX_BOX = 64.0, 176.0, 260.0
+_BOX_HEIGHT = 64.0
+_MIN_BOX = 176.0
+_MAX_BOX = 260.0
 
 _MIN_REMARK = 100
 _NODES_COLUMN = 2
@@ -99,11 +101,13 @@ class VotesPanel(QScrollArea):
 def _model_text(cluster: Cluster, count: VoteCount) -> str:
     chosen = cluster.quorum.model is not None
     model = tr(label(count.standing.model))
-    words = model if chosen else tr("{model} (recommended default)", model=model)
+    model_text = model if chosen else tr("{model} (recommended default)", model=model)
     if cluster.profile.features.dynamic_quorum:
-        return tr("{model} with dynamic quorum. Nodes that leave the cluster lose their votes.", model=words)
+        return tr("{model} with dynamic quorum. Nodes that leave the cluster lose their votes.", model=model_text)
     return tr(
-        "{model}. Windows Server {profile} doesn't support dynamic quorum.", model=words, profile=cluster.profile.title
+        "{model}. Windows Server {profile} doesn't support dynamic quorum.",
+        model=model_text,
+        profile=cluster.profile.title,
     )
 
 
@@ -123,22 +127,19 @@ class Boxes:
     height: float
 
 
-def lay_out(number: int, width: float) -> Boxes:
-    """Lay out this number of voters in a picture of this width."""
+def lay_out(voter_count: int, width: float) -> Boxes:
+    """Lay out the voters in a picture of this width."""
     room = max(_MIN_BOX, width - 2 * _MARGIN)
-    columns = max(1, min(number, int((room + _GAP) // (_MIN_BOX + _GAP))))
-    each = min(_MAX_BOX, (room + _GAP) / columns - _GAP)
-    places = tuple(
-        QRectF(
-            _MARGIN + (one % columns) * (each + _GAP),
-            _BOX_TOP + (one // columns) * (_BOX_HEIGHT + _GAP),
-            each,
-            _BOX_HEIGHT,
-        )
-        for one in range(number)
-    )
-    rows = -(-number // columns)
-    return Boxes(places, columns, _BOX_TOP + rows * (_BOX_HEIGHT + _GAP) + _MARGIN)
+    columns = max(1, min(voter_count, int((room + _GAP) // (_MIN_BOX + _GAP))))
+    box_width = min(_MAX_BOX, (room + _GAP) / columns - _GAP)
+    places = []
+    for number in range(voter_count):
+        row, column = divmod(number, columns)
+        left = _MARGIN + column * (box_width + _GAP)
+        top = _BOX_TOP + row * (_BOX_HEIGHT + _GAP)
+        places.append(QRectF(left, top, box_width, _BOX_HEIGHT))
+    rows = -(-voter_count // columns)
+    return Boxes(tuple(places), columns, _BOX_TOP + rows * (_BOX_HEIGHT + _GAP) + _MARGIN)
 
 
 class VoteDiagram(PaintedChart):
@@ -212,24 +213,27 @@ class _DiagramPainting:
     """Paints in a scheme's colors. A missing vote is also dashed, so that color is never the only cue."""
 
     def __init__(self, painter: QPainter, scheme: Colors) -> None:
-        self._painter, self._scheme = painter, scheme
+        self._painter = painter
+        self._scheme = scheme
         self._metrics = QFontMetrics(painter.font())
 
     def bar(self, count: VoteCount, width: float) -> None:
         """Paint one segment per vote, those that count first, and a line that marks the majority."""
-        tally, painter, scheme = count.standing.tally, self._painter, self._scheme
+        tally = count.standing.tally
+        painter = self._painter
+        scheme = self._scheme
         votes = max(1, tally.votes)
         room = min(width - 2 * _MARGIN, 56.0 * votes)
-        each = room / votes
+        vote_width = room / votes
         for number in range(tally.votes):
-            piece = QRectF(_MARGIN + number * each + 1, _BAR_TOP, each - 2, _BAR_HEIGHT)
+            piece = QRectF(_MARGIN + number * vote_width + 1, _BAR_TOP, vote_width - 2, _BAR_HEIGHT)
             is_there = number < tally.present
             pen = QPen(QColor(getattr(scheme, count.tone) if is_there else scheme.muted), 1)
             pen.setStyle(Qt.PenStyle.SolidLine if is_there else Qt.PenStyle.DashLine)
             painter.setPen(pen)
             painter.setBrush(QColor(getattr(scheme, count.tone)) if is_there else Qt.BrushStyle.NoBrush)
             painter.drawRoundedRect(piece, 3, 3)
-        across = _MARGIN + tally.needed * each
+        across = _MARGIN + tally.needed * vote_width
         painter.setPen(QPen(QColor(scheme.text), 2))
         painter.drawLine(QPointF(across, _BAR_TOP - 5), QPointF(across, _BAR_TOP + _BAR_HEIGHT + 5))
         words = tr("{needed} required", needed=tally.needed)
@@ -238,17 +242,20 @@ class _DiagramPainting:
 
     def box(self, ballot: Ballot, box: QRectF, *, is_chosen: bool) -> None:
         """Paint one voter: icon, name, state and vote."""
-        scheme, painter = self._scheme, self._painter
-        edge = scheme.accent if is_chosen else scheme.good if ballot.counts and ballot.is_known else scheme.border
-        pen = QPen(QColor(edge), 2 if is_chosen else 1)
-        if not (ballot.counts and ballot.is_known) and not is_chosen:
-            pen.setColor(QColor(scheme.muted))
-            pen.setStyle(Qt.PenStyle.DashLine)
+        scheme = self._scheme
+        painter = self._painter
+        if is_chosen:
+            pen = QPen(QColor(scheme.accent), 2)
+        elif ballot.counts and ballot.is_known:
+            pen = QPen(QColor(scheme.good), 1)
+        else:
+            pen = QPen(QColor(scheme.muted), 1, Qt.PenStyle.DashLine)
         painter.setPen(pen)
         painter.setBrush(QColor(scheme.selected if is_chosen else scheme.base))
         painter.drawRoundedRect(box, 6, 6)
         painter.drawPixmap(QPointF(box.left() + 10, box.top() + 10), pixmap(*ballot.drawing, 20))
-        height, left = self._metrics.height(), box.left() + 40
+        height = self._metrics.height()
+        left = box.left() + 40
         room = box.width() - 48
         ink = scheme.on_selected if is_chosen else scheme.text
         tint = ballot.drawing[1]
@@ -300,7 +307,9 @@ class SurvivalTable(QTreeWidget):
             self._fit_remarks()
 
     def _fit_remarks(self) -> None:
-        last, metrics, height = self.columnCount() - 1, self.fontMetrics(), self.header().sizeHint().height()
+        last = self.columnCount() - 1
+        metrics = self.fontMetrics()
+        height = self.header().sizeHint().height()
         items = list(filter(None, map(self.topLevelItem, range(self.topLevelItemCount()))))
         # In a narrow window, the nodes that can fail are wrapped too, so that a remark gets more than a word per line.
         shared = self.viewport().width() - self.columnViewportPosition(last) + self.columnWidth(_NODES_COLUMN)

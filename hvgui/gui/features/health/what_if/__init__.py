@@ -1,1 +1,4 @@
-"""What if: the detail of the first card of Health, which shows what one failure would do."""
+"""What if: the part of Health that simulates all failures of one kind, and shows the worst.
+
+Begin with `panel.py`. `scenarios.py` lists the failures, `run.py` simulates them, and `answer.py` words the result.
+"""

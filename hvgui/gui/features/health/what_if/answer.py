@@ -47,7 +47,9 @@ def value_of(outcome: WhatIfOutcome) -> VerdictValue:
     # Clients always notice a failure, but a drain is meant to pass unnoticed.
     is_noticed = outcome.case.kind is WhatIfKind.DRAIN and outcome.clients > 0
     has_price = outcome.stays_down or outcome.left_behind or outcome.troubles or not outcome.has_room_for_repair
-    return VerdictValue.AT_A_PRICE if has_price or is_noticed else VerdictValue.YES
+    if has_price or is_noticed:
+        return VerdictValue.AT_A_PRICE
+    return VerdictValue.YES
 
 
 def rating_of(outcome: WhatIfOutcome, cluster: Cluster) -> Rating:
@@ -59,7 +61,8 @@ def rating_of(outcome: WhatIfOutcome, cluster: Cluster) -> Rating:
 
 def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
     """Return the key by which the worst scenario is the greatest. Verdicts keep the order that they have elsewhere."""
-    verdict, rank = outcome.verdict, value_of(outcome).rank
+    verdict = outcome.verdict
+    rank = value_of(outcome).rank
     # The failure of one node comes before that of two which ends no worse, because it's more likely.
     is_single = len(outcome.case.nodes) == 1 and not outcome.case.kind.is_place
     if verdict is not None and verdict.reasons:
@@ -79,11 +82,14 @@ def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
 
 def scenario_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
     """Return the answer. Its remarks have their own colors, and never change that of the verdict."""
-    rating, sentence = rating_of(outcome, cluster), scenario_sentence(outcome, cluster)
+    rating = rating_of(outcome, cluster)
+    sentence = scenario_sentence(outcome, cluster)
     is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
-    if report and report.is_complete and is_single and (stated := report.node_failure) and not stated.reasons:
-        # This is what the overview says, with its condition if the peak load wasn't measured.
-        sentence = stated.sentence
+    if is_single and report and report.is_complete:
+        statement = report.node_failure
+        if statement and not statement.reasons:
+            # This is what the overview says, with its condition if the peak load wasn't measured.
+            sentence = statement.sentence
     remarks = [*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *_notes(outcome)]
     if report is not None and not report.is_complete:
         remarks.insert(0, Remark(Rating.WARNING, tr("You canceled the simulation. Other scenarios may end worse.")))
@@ -126,8 +132,9 @@ def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
 def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     kind = outcome.case.kind
     if outcome.left_behind and kind is WhatIfKind.LOAD:
-        one, many = "{names} doesn't get enough processor time", "{names} don't get enough processor time"
-        return _of_vms(cluster, outcome.left_behind, one, many)
+        singular = "{names} doesn't get enough processor time"
+        plural = "{names} don't get enough processor time"
+        return _of_vms(cluster, outcome.left_behind, singular, plural)
     if outcome.left_behind:
         return _of_vms(cluster, outcome.left_behind, "{names} can't move", "{names} can't move")
     if not outcome.has_room_for_repair:
@@ -145,8 +152,12 @@ def _good_end(outcome: WhatIfOutcome) -> str:
     if outcome.case.kind is WhatIfKind.LOAD:
         return tr("every VM still gets the processor time that it needs")
     if outcome.case.kind is WhatIfKind.DRAIN:
-        return tr("its VMs move to other nodes unnoticed") if outcome.fates else tr("no VM has to move")
-    return tr("all volumes stay online, and all VMs restart") if outcome.fates else tr("all volumes stay online")
+        if outcome.fates:
+            return tr("its VMs move to other nodes unnoticed")
+        return tr("no VM has to move")
+    if outcome.fates:
+        return tr("all volumes stay online, and all VMs restart")
+    return tr("all volumes stay online")
 
 
 def _are_overloaded(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
@@ -154,8 +165,10 @@ def _are_overloaded(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
     return counted(len(nodes), "{names} is overloaded", "{names} are overloaded", names=names)
 
 
-def _of_vms(cluster: Cluster, fates: Sequence[VmFate], one: str, many: str) -> str:
-    return counted(len(fates), one, many, names=vm_names(cluster, [fate.vm for fate in fates])) if fates else ""
+def _of_vms(cluster: Cluster, fates: Sequence[VmFate], singular: str, plural: str) -> str:
+    if fates:
+        return counted(len(fates), singular, plural, names=vm_names(cluster, [fate.vm for fate in fates]))
+    return ""
 
 
 def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> Iterator[Remark]:
@@ -165,8 +178,8 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
         if (gap := verdict.reasons[0].gap) is not None:
             yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap))
         for reason in verdict.reasons[1:]:
-            own = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
-            yield Remark(own, f"{capitalized(reason_clause(cluster, reason))}.")
+            reason_rating = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
+            yield Remark(reason_rating, f"{capitalized(reason_clause(cluster, reason))}.")
     elif outcome.doubt and (harm := _harm(outcome, cluster) or _price(outcome, cluster)) and outcome.is_survived:
         yield Remark(Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm))
     if outcome.has_quorum and not outcome.is_survived:
@@ -179,8 +192,9 @@ def _beside_the_harm(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
         sentences, _ = fate_sentences(replace(outcome, fates=outcome.clustered_down), cluster, _MAX_OF_A_KIND)
         yield from (Remark(rating, sentence) for sentence in sentences)
     if unclustered := [fate for fate in outcome.stays_down if not fate.is_clustered]:
-        one, many = "{names} isn't clustered, so it stays offline.", "{names} aren't clustered, so they stay offline."
-        yield Remark(Rating.WARNING, _of_vms(cluster, unclustered, one, many))
+        singular = "{names} isn't clustered, so it stays offline."
+        plural = "{names} aren't clustered, so they stay offline."
+        yield Remark(Rating.WARNING, _of_vms(cluster, unclustered, singular, plural))
     low_on_memory = only_low_on_memory(outcome)
     if overloaded := [node for node in outcome.overloaded if node not in low_on_memory]:
         yield Remark(Rating.WARNING, f"{_are_overloaded(cluster, overloaded)}.")
@@ -192,7 +206,8 @@ def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
         troubles = [trouble for trouble in outcome.troubles if trouble.aspect is aspect]
         if not troubles or not outcome.is_survived or (outcome.verdict is not None and aspect in _TOLD_BY_VERDICT):
             continue
-        worst, others = max(troubles, key=lambda trouble: trouble.amount), len(troubles) - 1
+        worst = max(troubles, key=lambda trouble: trouble.amount)
+        others = len(troubles) - 1
         more = counted(others, "There is {count} more case like this.", "There are {count} more cases like this.")
         yield Remark(worst.rating, f"{worst.forecast} {more}" if others else worst.forecast)
 
@@ -201,11 +216,14 @@ def _notes(outcome: WhatIfOutcome) -> Iterator[Remark]:
     """Yield how long the VMs are interrupted, and how long the pool needs."""
     back = sum(fate.down_seconds is not None and not fate.why for fate in outcome.fates)
     if back and outcome.case.kind is WhatIfKind.DRAIN:
-        one = "{count} VM moves, with an interruption of {span}."
-        many = "{count} VMs move, with interruptions of up to {span}."
+        singular = "{count} VM moves, with an interruption of {span}."
+        plural = "{count} VMs move, with interruptions of up to {span}."
     else:
-        one, many = "{count} VM runs again after {span}.", "{count} VMs run again within {span}."
+        singular = "{count} VM runs again after {span}."
+        plural = "{count} VMs run again within {span}."
     if back:
-        yield Remark(Rating.IN_PROGRESS, counted(back, one, many, span=format_seconds(outcome.longest_down_seconds)))
+        yield Remark(
+            Rating.IN_PROGRESS, counted(back, singular, plural, span=format_seconds(outcome.longest_down_seconds))
+        )
     if outcome.case.drive is not None and outcome.is_survived:
         yield Remark(Rating.IN_PROGRESS, repair_text(outcome))

@@ -46,7 +46,9 @@ class StudyExport(QObject):
 
     def __init__(self, context: CommandContext, run: StudyRun, answer: QWidget, parent: QWidget) -> None:
         super().__init__(parent)
-        self._context, self._run, self._answer = context, run, answer
+        self._context = context
+        self._run = run
+        self._answer = answer
         self._work = FileWork(self)
         self._work.ended.connect(self._report_written)
         self._to_view: Path | None = None
@@ -72,7 +74,8 @@ class StudyExport(QObject):
             ask_new_file(self._answer, tr("Save table as"), (tr("Tables (*.csv)"),), save, name="save table")
 
     def _ask_picture(self) -> None:
-        write, kinds = partial(save_picture, self._answer), (tr("Pictures (*.png)"), tr("Drawings (*.svg)"))
+        write = partial(save_picture, self._answer)
+        kinds = (tr("Pictures (*.png)"), tr("Drawings (*.svg)"))
         save = partial(save_at, write=write, show_message=self._context.window.show_message)
         ask_new_file(self._answer, tr("Save picture as"), kinds, save, name="save picture")
 

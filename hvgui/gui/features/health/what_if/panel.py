@@ -45,7 +45,8 @@ from hvgui.requests.verdicts.failures import place_failure
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
-_LOAD_PERCENTS, _USUAL_LOAD_PERCENT = (1, 900), 10
+_LOAD_PERCENTS = (1, 900)
+_USUAL_LOAD_PERCENT = 10
 _NARROWEST_BOX = 110
 _MARKED_AT_ONCE = 200
 _MIN_SECONDS_TOLD = 10.0
@@ -61,7 +62,9 @@ class WhatIfPanel(QScrollArea):
         super().__init__(parent)
         self.setObjectName("what-if")
         bridge = cluster_view.bridge
-        self._context, self._bridge, self._health = context, bridge, cluster_view.health
+        self._context = context
+        self._bridge = bridge
+        self._health = cluster_view.health
         self.shown: WhatIfOutcome | None = None
         self._node: NodeId | None = None
         """The node that the user asked about. Its scenarios are shown rather than worse ones of other nodes."""
@@ -81,7 +84,7 @@ class WhatIfPanel(QScrollArea):
         self.scenario.activated.connect(self._select)
         self.picture.vm_opened.connect(context.window.reveal)
         self.run.began.connect(self._begin)
-        self.run.came.connect(self._add_outcomes)
+        self.run.outcomes_arrived.connect(self._add_outcomes)
         self.run.ended.connect(self._end)
         self.run.outdated.connect(self._show_waiting)
         self._health.changed.connect(self._follow_health)
@@ -136,7 +139,8 @@ class WhatIfPanel(QScrollArea):
     @property
     def tab_stops(self) -> list[QWidget]:
         """Its controls in the order of the Tab key."""
-        nodes, details = self.picture.nodes, self.answer.details
+        nodes = self.picture.nodes
+        details = self.answer.details
         pictures = (nodes.before, nodes.after, nodes.cards, self.picture.list)
         links = (self.again, self.picture.switch, self.answer.findings.more, *details.links)
         return [self.kind, self.scenario, self.percent, *self._buttons, *pictures, *links]
@@ -145,7 +149,8 @@ class WhatIfPanel(QScrollArea):
 
     def open(self, kind: ScenarioKind, node: NodeId | None = None, *, likely_worst: NodeId | None = None) -> None:
         """Show the worst scenario of a kind, or the worst with one node."""
-        self._node, self._first_node = node, likely_worst if node is None else node
+        self._node = node
+        self._first_node = likely_worst if node is None else node
         self.kind.choose(kind)
         self._choose_kind()
         self.kind.setFocus()
@@ -189,7 +194,10 @@ class WhatIfPanel(QScrollArea):
     def _show_waiting(self) -> None:
         """Take back the answer, because it's about another question or an earlier state of the lab."""
         self._drawing.stop()
-        self.shown, self._details, self._keys, self._values = None, (), {}, Counter()
+        self.shown = None
+        self._details = ()
+        self._keys = {}
+        self._values = Counter()
         self.scenario.show_cases((), self._bridge.cluster)
         self.picture.clear()
         self.cancel.setEnabled(False)
@@ -235,7 +243,8 @@ class WhatIfPanel(QScrollArea):
     # What is shown
 
     def _show_scenario(self) -> None:
-        run, before = self.run, self.shown
+        run = self.run
+        before = self.shown
         worst = max(self._keys, key=self._keys.__getitem__, default=None)
         case = self._selected if self._selected in run.cases else worst
         self.scenario.choose(case)
@@ -272,7 +281,8 @@ class WhatIfPanel(QScrollArea):
         return tr("You canceled the simulation before it reached this scenario.")
 
     def _show_controls(self) -> None:
-        run, kind = self.run, self.kind.chosen
+        run = self.run
+        kind = self.kind.chosen
         is_busy = run.is_busy
         is_complete = run.report is not None and run.report.is_complete
         self.scenario.setVisible(kind is not ScenarioKind.LOAD)
@@ -283,7 +293,9 @@ class WhatIfPanel(QScrollArea):
             part.setVisible(is_busy)
         self.again.setVisible(not is_busy and not is_complete)
         self.export.button.setVisible(not is_busy and run.report is not None and bool(run.outcomes))
-        why = self._context.past_reason or ("" if self.shown else tr("No scenario has been simulated yet."))
+        why = self._context.past_reason
+        if not why and not self.shown:
+            why = tr("No scenario has been simulated yet.")
         self.try_it.setVisible(not is_busy)
         self.try_it.setEnabled(not why)
         self.try_it.setToolTip(why or tr("Lets this happen in the lab. You can undo it."))
@@ -295,7 +307,8 @@ class WhatIfPanel(QScrollArea):
         if len(run.cases) < 2 or run.error:
             return ""
         if run.report is not None and run.report.is_complete:
-            harmless, unknown = self._values[VerdictValue.YES], self._values[VerdictValue.UNKNOWN]
+            harmless = self._values[VerdictValue.YES]
+            unknown = self._values[VerdictValue.UNKNOWN]
             if unknown and not harmless:
                 return tr("{unknown} of {whole} unknown", unknown=f"{unknown:,}", **counts)
             return tr("{harmless} of {whole} end well", harmless=f"{harmless:,}", **counts)

@@ -58,7 +58,8 @@ class ScenarioPicture(QStackedWidget):
 
     def show_outcome(self, outcome: WhatIfOutcome, cluster: Cluster) -> None:
         """Show a scenario that was simulated on this cluster."""
-        self._fates, self.table.world = outcome.fates, (cluster, outcome.case.kind)
+        self._fates = outcome.fates
+        self.table.world = (cluster, outcome.case.kind)
         self.table.show_rows(())
         self.nodes.show_change(change_of(cluster, outcome))
         if outcome.case.nodes and (card := self.nodes.cards.placed.rect_of(node_ref(outcome.case.nodes[0]))):
@@ -99,9 +100,11 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     troubles |= dict.fromkeys((fate.vm for fate in outcome.cut_off), (tr("No network"), "bad"))
     troubles |= dict.fromkeys((fate.vm for fate in outcome.stays_down), (tr("Offline"), "bad"))
     scenario = cluster, outcome.case.kind
-    words = {vm_ref(fate.vm): f"{_result(scenario, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]}
+    tooltips = {
+        vm_ref(fate.vm): f"{_result(scenario, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
+    }
     dress = partial(_dress, outcome, targets, len(cluster.nodes) <= _MAX_NODES_WITH_WORDS)
-    return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, words)
+    return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, tooltips)
 
 
 def _dress(
@@ -109,7 +112,8 @@ def _dress(
 ) -> NodeCard:
     """An outcome has no node metrics, so a card shows what happens to its VMs instead of its CPU usage."""
     tiles = [tile for tile in card.tiles if not tile.is_outline]
-    moving, offline = sum(tile.vm in targets for tile in tiles), sum(tile.tone == "bad" for tile in tiles)
+    moving = sum(tile.vm in targets for tile in tiles)
+    offline = sum(tile.tone == "bad" for tile in tiles)
     if not is_after:
         return replace(card, remark=counted(moving, "{count} VM leaves", "{count} VMs leave") if moving else "")
     parts = (
@@ -126,8 +130,12 @@ def _dress(
     has_lost_drive = outcome.case.drive is not None and card.node == outcome.case.drive[0]
     if not has_lost_drive and card.node not in outcome.overloaded:
         return card
-    state = tr("Low on memory") if card.node in only_low_on_memory(outcome) else tr("Overloaded")
-    state = tr("Drive failed") if has_lost_drive else state
+    if has_lost_drive:
+        state = tr("Drive failed")
+    elif card.node in only_low_on_memory(outcome):
+        state = tr("Low on memory")
+    else:
+        state = tr("Overloaded")
     return replace(card, icon=("alert-triangle", "warning"), state=state if has_room else "", tone="warning")
 
 
@@ -135,7 +143,8 @@ def _dress(
 
 
 def _worst_first(fate: VmFate) -> tuple[float, bool, bool, int]:
-    return -_downtime(fate) if not fate.why else -inf, not fate.is_cut_off, not fate.clients_notice, fate.vm
+    downtime = inf if fate.why else _downtime(fate)
+    return -downtime, not fate.is_cut_off, not fate.clients_notice, fate.vm
 
 
 def _downtime(fate: VmFate) -> float:
@@ -151,7 +160,9 @@ def _downtime_text(seconds: float) -> str:
 def _icon(_scenario: _Scenario, fate: VmFate) -> tuple[str, str]:
     if fate.down_seconds is None or fate.is_cut_off:
         return "circle-x", "bad"
-    return ("alert-triangle", "warning") if fate.why or fate.clients_notice else ("circle-check", "good")
+    if fate.why or fate.clients_notice:
+        return ("alert-triangle", "warning")
+    return ("circle-check", "good")
 
 
 def _result(scenario: _Scenario, fate: VmFate) -> str:
@@ -161,7 +172,9 @@ def _result(scenario: _Scenario, fate: VmFate) -> str:
     node = node_name(cluster, fate.node)
     if fate.is_cut_off:
         return tr("Runs on {node} without its network", node=node)
-    return tr("Restarts on {node}", node=node) if kind.is_loss else tr("Moves to {node}", node=node)
+    if kind.is_loss:
+        return tr("Restarts on {node}", node=node)
+    return tr("Moves to {node}", node=node)
 
 
 def _clients(fate: VmFate) -> str:

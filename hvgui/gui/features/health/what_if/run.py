@@ -16,7 +16,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.what_if.background import Study
 
-_POLL_MS, _REST_MS = 100, 300
+_POLL_MS = 100
+_DEBOUNCE_MS = 300
 
 
 class StudyRun(QObject):
@@ -25,14 +26,15 @@ class StudyRun(QObject):
     outdated = Signal()
     """Emitted when the results are gone, because the lab has changed or other scenarios are wanted."""
     began = Signal()
-    came = Signal(object)
+    outcomes_arrived = Signal(object)
     """Emitted with the outcomes that are new."""
     ended = Signal()
     """Emitted when there is a `report`, or an `error`."""
 
     def __init__(self, bridge: Bridge, cases: Callable[[], Sequence[WhatIfCase]], parent: QObject) -> None:
         super().__init__(parent)
-        self._bridge, self._cases = bridge, cases
+        self._bridge = bridge
+        self._cases = cases
         self._study: Study | None = None
         self.cases: Sequence[WhatIfCase] = ()
         self.outcomes: dict[WhatIfCase, WhatIfOutcome] = {}
@@ -41,18 +43,20 @@ class StudyRun(QObject):
         self._timer = QTimer(self, interval=_POLL_MS)
         self._timer.setObjectName("what-if progress")
         self._timer.timeout.connect(self._collect)
-        self._question = LiveQuery(
-            "what if", bridge, self, self._begin, debounce_ms=_REST_MS, depends_on=self._placement
+        self._query = LiveQuery(
+            "what if", bridge, self, self._begin, debounce_ms=_DEBOUNCE_MS, depends_on=self._placement
         )
-        self._question.outdated.connect(self._forget)
-        self._question.began.connect(self.began)
-        self._question.answered.connect(self._end)
-        self._question.failed.connect(self._fail)
+        self._query.outdated.connect(self._forget)
+        self._query.began.connect(self.began)
+        self._query.answered.connect(self._end)
+        self._query.failed.connect(self._fail)
 
     @property
     def cluster(self) -> Cluster:
         """The cluster that the outcomes are about."""
-        return self._study.cluster if self._study and self._study.cluster else self._bridge.cluster
+        if self._study and self._study.cluster:
+            return self._study.cluster
+        return self._bridge.cluster
 
     @property
     def is_busy(self) -> bool:
@@ -70,16 +74,16 @@ class StudyRun(QObject):
     def start(self) -> None:
         """Start over at once, because other scenarios are wanted."""
         self.start_soon()
-        self._question.hurry()
+        self._query.hurry()
 
     def start_soon(self) -> None:
         """Start over once the user has stopped typing."""
-        self._question.ask()
+        self._query.ask()
         self._forget()
 
     def watch(self, *, is_wanted: bool) -> None:
         """Say whether the results are on screen. A study that is interrupted starts over when they are again."""
-        self._question.watch(is_wanted=is_wanted)
+        self._query.watch(is_wanted=is_wanted)
         if not is_wanted:
             self._timer.stop()
 
@@ -91,7 +95,7 @@ class StudyRun(QObject):
     def follow_time(self) -> None:
         """Start over if nodes have failed or VMs have moved by themselves. A long study may finish first."""
         if self.report is not None and self.report.is_complete:
-            self._question.look_for_change()
+            self._query.look_for_change()
 
     def _placement(self) -> object:
         cluster = self._bridge.cluster
@@ -100,7 +104,11 @@ class StudyRun(QObject):
 
     def _forget(self) -> None:
         self._timer.stop()
-        self._study, self.cases, self.outcomes, self.report, self.error = None, (), {}, None, ""
+        self._study = None
+        self.cases = ()
+        self.outcomes = {}
+        self.report = None
+        self.error = ""
         self.outdated.emit()
 
     def _begin(self) -> Future[WhatIfReport]:
@@ -113,7 +121,7 @@ class StudyRun(QObject):
     def _collect(self) -> None:
         if self._study is not None and (news := self._study.news()):
             self.outcomes.update((outcome.case, outcome) for outcome in news)
-            self.came.emit(news)
+            self.outcomes_arrived.emit(news)
 
     def _end(self, report: WhatIfReport) -> None:
         self._collect()

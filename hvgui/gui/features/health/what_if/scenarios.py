@@ -66,8 +66,12 @@ def scenarios_of(kind: ScenarioKind, cluster: Cluster, load_percent: int) -> lis
         return [WhatIfCase(WhatIfKind.DRAIN, (node,)) for node in up_nodes(cluster)]
     if kind is ScenarioKind.LOAD:
         return [WhatIfCase(WhatIfKind.LOAD, load_factor=1.0 + load_percent / 100.0)]
-    is_of_nodes, count = kind is not ScenarioKind.PLACE, 2 if kind is ScenarioKind.TWO_NODES else 1
-    return list(crashes_of(up_nodes(cluster), count) if is_of_nodes else fault_domain_cases(cluster))
+    if kind is ScenarioKind.PLACE:
+        failures = fault_domain_cases(cluster)
+    else:
+        count = 2 if kind is ScenarioKind.TWO_NODES else 1
+        failures = crashes_of(up_nodes(cluster), count)
+    return list(failures)
 
 
 def failing_objects(case: WhatIfCase, cluster: Cluster) -> tuple[Ref, ...]:
