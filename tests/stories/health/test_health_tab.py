@@ -59,7 +59,7 @@ class Story:
         self.until(lambda: row.button.isEnabled() and row.button.isVisible())
         press(self.qtbot, row, "fix")
         if row.finding.fix.question:
-            press(self.qtbot, visible_page(self.app, "confirm fix").window())
+            press(self.qtbot, visible_question(self.app, "confirm fix"))
         made = self.page.fixes.in_effect[0]
         self.until(lambda: made.first is not None and made.trial.done() and not self.monitor.is_outdated)
         if self.page.fixes.is_running(made):
@@ -182,8 +182,8 @@ def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, sto
     assert findings.runbook.text() == f"Runbook ({steps})..."
     press(qtbot, findings, "health runbook")
     runbook = visible_page(story.app, "runbook")
-    story.until(lambda: len(runbook.fields) > 1)
-    assert len(runbook.fields[1].value) == steps >= len(fixed) - 1
+    story.until(lambda: runbook.steps is not None)
+    assert len(runbook.steps.value) == steps >= len(fixed) - 1
     runbook.window().close()
     panes = story.app.window.panes
     panes.reveal(vm_ref(next(vm.id for vm in story.app.bridge.cluster.vms.values() if vm.is_running)))
