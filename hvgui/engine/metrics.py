@@ -241,6 +241,16 @@ def migration_progress(world: World, task: TaskId | None = None) -> tuple[Migrat
     return tuple(found)
 
 
+def bytes_left(world: World, task: TaskId) -> int:
+    """Return what a task on files still has to write. It's much cheaper than its whole progress."""
+    procedure = world.procedures.get(task)
+    if isinstance(procedure, FileWriting) and world.cluster.tasks[task].phase is not Phase.FORMATTING:
+        return round(procedure.left_bytes(world) / procedure.times_sent)
+    if isinstance(procedure, TakeSnapshotProcedure | MergeProcedure):
+        return _of_snapshot(world, procedure).rest_bytes
+    return 0
+
+
 def _live(world: World, migration: LiveMigration) -> MigrationProgress:
     if migration.copy is None:
         return _before_copying(world, migration)
@@ -295,6 +305,7 @@ def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, flo
         link_bytes_per_second=rate,
         seconds_left_low=seconds,
         seconds_left_high=seconds,
+        times_sent=writing.times_sent,
     )
 
 

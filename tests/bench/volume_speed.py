@@ -24,7 +24,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.opens import built
-from hvgui.gui.features.storage.volume.move_off import move_vms_off
+from hvgui.gui.features.storage.move_storage.dialog import move_vms_off
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.lab.running.session import Session
 from hvgui.requests.checks.volume_choice import volume_options
@@ -84,7 +84,7 @@ def _measure(app: Opened) -> float:
         "moving the dots": tab.reach_picture.move_dots,
         f"rating {len(cluster.volumes)} volumes": lambda: volume_options(cluster, GIB, next(iter(cluster.nodes))),
         "opening Files": lambda: panes.details.open_tab("table files"),
-        "building Move VMs off, all steps": lambda: built(move_vms_off(volume, app.window.context)).rest(),
+        "building Move VMs off, all steps": lambda: built(move_vms_off(volume, app.window.context)).close_at_once(),
     }
     for words, act in others.items():
         say(f"{words}: {_milliseconds(act):.1f} ms")

@@ -173,6 +173,15 @@ def grown_bytes(tree: Tree, snapshot: int, current: int, now: tuple[VirtualDisk,
     return sum(disk.file_bytes for disk in above if disk.kind is DiskKind.DIFFERENCING)
 
 
+def checkpoint_bytes(tree: Tree, now: tuple[VirtualDisk, ...]) -> int:
+    """Return the space that all snapshots of a VM take: their memory, and the differencing disks that build on them."""
+    if not tree:
+        return 0
+    disks = [*(disk for snapshot in tree for disk in snapshot.disks), *now]
+    changes_bytes = sum(disk.file_bytes for disk in disks if disk.kind is DiskKind.DIFFERENCING)
+    return changes_bytes + sum(snapshot.memory_bytes for snapshot in tree)
+
+
 def taken_text(snapshot: Snapshot) -> str:
     """Return when a snapshot was taken: its real date, or else the time on the lab's clock."""
     return snapshot.created[:16].replace("T", " ") or format_clock(snapshot.taken_ns)

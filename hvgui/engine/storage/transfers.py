@@ -56,6 +56,11 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
     def new_files(self) -> tuple[VirtualDisk, ...]:
         return self.files
 
+    @property
+    def times_sent(self) -> float:
+        """How often each byte of its files travels. That is twice if it's read from storage too."""
+        return 1.0
+
     def bytes_of(self, disk: VirtualDisk) -> float:
         """Return how much data has to be sent for a file."""
         return float(disk.file_bytes)

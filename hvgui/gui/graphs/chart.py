@@ -125,6 +125,8 @@ class Chart(QWidget):
 
     def restyle(self, style: ChartStyle) -> None:
         """Change the title and the lines. The chart is empty until the next `draw`."""
+        if style.quantity is not self.style_of_chart.quantity:
+            self._scale = scale_for(style.quantity, style.min_top)
         self.style_of_chart, self._drawing = style, None
         self.setAccessibleName(style.title)
         self._legend.restyle(style.title, style.lines)
@@ -303,6 +305,8 @@ class Legend(QWidget):
     def restyle(self, title: str, lines: tuple[LineStyle, ...]) -> None:
         """Show another title and other lines, without values."""
         self._title = title
+        if sum(line.stacked for line in lines) > 1:
+            self._title = tr("{title}, stacked", title=title)
         self._entries = [_Entry(line, place) for place, line in enumerate(lines)]
         self._fit()
         self.update()
@@ -425,7 +429,7 @@ class Legend(QWidget):
 
 def _paint_sample(painter: QPainter, entry: _Entry, left: float, middle: float) -> None:
     style, box = entry.style, QRectF(left + _SAMPLE - _BOX, middle - _BOX / 2, _BOX, _BOX)
-    if style.stacked and not style.outlined:
+    if style.stacked:
         painter.fillRect(box, stack_color(style.role, entry.place))
     elif style.hatched:
         painter.fillRect(box, QBrush(line_color(style.role), Qt.BrushStyle.BDiagPattern))

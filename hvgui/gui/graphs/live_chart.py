@@ -1,4 +1,4 @@
-"""The graph of the four main dialogs: the last minutes as solid lines up to "now", and the forecast as dashed ones."""
+"""The graph of a job: the last minutes as solid lines up to "now", and the forecast as dashed ones."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QBrush, QColor, QPen, QTransform
 from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGraphicsSimpleTextItem, QWidget
 
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now, ticks_since
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color, tint_color
+from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color
 from hvgui.gui.graphs.plot import (
     EMPTY_LINE,
     ChartStyle,
@@ -41,6 +42,15 @@ _LABEL_GROUND = 0.8
 _BAND_ALPHA = 48
 _SAMPLE_SECONDS = 1.0
 _JUMP_SHARE, _JUMP_SECONDS = 0.5, 0.001
+_EDGE_LABELS = {
+    Guess.STORAGE_SPEED: ("fast storage", "slow storage"),
+    Guess.EARLIER_COPIES: ("fast copy", "slow copy"),
+    Guess.ODX: ("with ODX", "without ODX"),
+    Guess.FILE_SYSTEM: ("ReFS", "NTFS"),
+    Guess.MIGRATION_SPEED: ("fast migration", "slow migration"),
+    Guess.LINK_SPEED: ("fast link", "slow link"),
+}
+_LABEL_GAP = 6
 
 
 @dataclass(frozen=True, eq=False)
@@ -60,12 +70,11 @@ class Curve:
     pale."""
     hatched: bool = False
     """A hatched area of this height on top of the first curve, such as a memory balloon."""
-    outlined: bool = False
-    """A stacked area in a tint of its own color, below a line in that color."""
     keeps_forecast: bool = False
     """Whether the forecast stays where it has become the past, to be compared with the measurement."""
     edges: tuple[Line, ...] = ()
     """The forecast at the fast and at the slow end of a range. The area between them is drawn as a band."""
+    edge_labels: tuple[str, ...] = ()
 
     def with_range(self, start_seconds: float, time_range: TimeRange) -> Curve:
         """Return the curve with a band: its forecast, which begins at that moment, run faster and slower."""
@@ -75,7 +84,7 @@ class Curve:
         during = times <= start_seconds + time_range.seconds + _SAMPLE_SECONDS
         ahead = (times[during] - start_seconds) / time_range.seconds
         edges = tuple((start_seconds + ahead * end, values[during]) for end in time_range.ends_seconds)
-        return replace(self, edges=edges)
+        return replace(self, edges=edges, edge_labels=tuple(map(tr, _EDGE_LABELS[time_range.guess])))
 
 
 @dataclass(frozen=True)
@@ -217,7 +226,6 @@ def _styles(curves: tuple[Curve, ...]) -> tuple[LineStyle, ...]:
             stepped=one.stepped,
             stacked=one.stacked,
             hatched=one.hatched,
-            outlined=one.outlined,
         )
         for one in curves
     )
@@ -293,6 +301,7 @@ class _LivePlot(Plot):
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
         self._now, self._hatch = QGraphicsLineItem(), QGraphicsPathItem()
         self._band = QGraphicsPathItem()
+        self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
         super().__init__(lines, parent, shows_time=shows_time)
         for item, height in ((self._now, 30), (self._hatch, -5), (self._band, -20)):
@@ -304,14 +313,14 @@ class _LivePlot(Plot):
         self._now.setPen(_pen(QColor(colors().text), 1.0))
         self._hatch.setPen(QPen(Qt.PenStyle.NoPen))
         for place, (style, curve) in enumerate(zip(self._styles, self._curves, strict=True)):
-            # pyqtgraph fills an area in strips, whose seams would show with antialiasing. In a tint they are faint.
-            curve.opts["antialias"] = style.outlined or not style.stacked
+            # pyqtgraph fills an area in strips, whose seams would show with antialiasing.
+            curve.opts["antialias"] = not style.stacked
             curve.setZValue(-10 - place / len(self._styles) if style.stacked else 0)
             pen = _pen(line_color(style.role), _LINE_WIDTH, dashed=style.dashed)
-            curve.setPen(None if (style.stacked and not style.outlined) or style.hatched else pen)
+            curve.setPen(None if style.stacked or style.hatched else pen)
             if style.stacked:
                 curve.setFillLevel(0.0)
-                curve.setBrush(QBrush(tint_color(style.role) if style.outlined else stack_color(style.role, place)))
+                curve.setBrush(QBrush(stack_color(style.role, place)))
             if style.hatched:
                 self._hatch.setBrush(QBrush(line_color(style.role), Qt.BrushStyle.BDiagPattern))
 
@@ -335,6 +344,26 @@ class _LivePlot(Plot):
         self._band.setPath(pyqtgraph().arrayToQPath(*outline))
         self._band.setPen(QPen(Qt.PenStyle.NoPen))
         self._band.setBrush(QBrush(QColor(color.red(), color.green(), color.blue(), _BAND_ALPHA)))
+        self._label_edges(curve)
+
+    def _label_edges(self, curve: Curve) -> None:
+        """Write at the foot of each edge what it stands for: inside the band, or outside if that is too narrow."""
+        for label, text, (times, _) in zip(self._edge_labels, curve.edge_labels, curve.edges, strict=True):
+            label.setFlag(QGraphicsSimpleTextItem.GraphicsItemFlag.ItemIgnoresTransformations)
+            label.setBrush(QColor(colors().muted))
+            label.setFont(self._left.label_font())
+            label.setText(text)
+            label.setPos(float(times[-1]), 0.0)
+        fast, slow = self._edge_labels
+        start, end, _ = self._range
+        band_pixels = (slow.x() - fast.x()) / (end - start) * self.columns
+        fast_size, slow_size = fast.boundingRect().size(), slow.boundingRect().size()
+        fast_left = float(_LABEL_GAP)
+        if band_pixels < fast_size.width() + slow_size.width() + 6 * _LABEL_GAP:
+            fast_left = min(-_LABEL_GAP, band_pixels - slow_size.width() - 5 * _LABEL_GAP) - fast_size.width()
+        top = -fast_size.height() - 2
+        fast.setTransform(QTransform.fromTranslate(fast_left, top))
+        slow.setTransform(QTransform.fromTranslate(-slow_size.width() - 4 * _LABEL_GAP, top))
 
     def show_marks(self, now_seconds: float, limits: Sequence[LimitLine]) -> None:
         """Position the "now" line and the limits."""

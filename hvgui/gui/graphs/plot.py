@@ -286,7 +286,6 @@ class LineStyle:
     stacked: bool = False
     hatched: bool = False
     """This and `stacked` are areas without a line. Only a `LiveChart` draws them."""
-    outlined: bool = False
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.gui.style.translate import tr
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
@@ -57,6 +57,11 @@ class Draft:
     """Everything that was checked, including what is refused and therefore isn't among the requests."""
     obstacle: str = ""
     """Why the main button is disabled."""
+    input_error: str = ""
+    """Why the fields give no request."""
+    remarks: tuple[Remark, ...] = ()
+    """What the form knows about the requests, beyond their checks."""
+    details: tuple[Detail, ...] = ()
     is_checking: bool = False
     """Whether the form has changed, and its checks are yet to come."""
     why_only_in_lab: str = ""
@@ -68,6 +73,11 @@ class Draft:
     def problems(self) -> tuple[Problem, ...]:
         """The problems of all checks."""
         return tuple(problem for check in self.checks for problem in check.problems)
+
+    @property
+    def wanted(self) -> list[Request]:
+        """What the form asks for, even if it's refused."""
+        return [check.request for check in self.checks]
 
     def commands(self, cluster: Cluster) -> Collection[str]:
         """Return the PowerShell that does the same."""

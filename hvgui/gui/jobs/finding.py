@@ -25,6 +25,11 @@ JOB_TASK_KINDS = frozenset(
         TaskKind.IMPORT,
         TaskKind.CLONE,
         TaskKind.MEMORY_RESTART,
+        TaskKind.STORAGE_MIGRATION,
+        TaskKind.SNAPSHOT,
+        TaskKind.APPLY_SNAPSHOT,
+        TaskKind.MERGE,
+        TaskKind.CREATE,
     }
 )
 """The tasks that a job can be made from."""
@@ -64,7 +69,7 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
     if task is not None and not task.state.has_ended:
         return task
     # A change of memory without a restart has no task.
-    kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and vm in job.vms]
+    kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and _is_about(job, vm)]
     job: Job[Any] | None = max(kept_jobs, key=_began_ns, default=None)
     change = _memory_change_after(bridge, vm, task)
     if change is not None and (job is None or _is_superseded(job, change)):
@@ -74,6 +79,11 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
     if task is not None and task.asked_ns >= _began_ns(job):
         return task
     return job
+
+
+def _is_about(job: Job[Any], vm: VmId) -> bool:
+    """A job that creates a VM only has it in its parts."""
+    return vm in job.vms or (not job.vms and any(part.vm == vm for part in job.parts))
 
 
 def _memory_change_after(bridge: Bridge, vm: VmId, task: Task | None) -> Event | None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar
+from typing import TYPE_CHECKING, ClassVar, Generic, Self, TypeVar
 
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Phase, Task, TaskKind
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
@@ -18,6 +18,7 @@ from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.finding import JOB_OBJECT_NAME, jobs_in
 from hvgui.gui.jobs.lab_venue import LabVenue
+from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.venue import Venue
@@ -54,6 +55,8 @@ class Job(QObject, Generic[D]):
     """The button that leads from the result back to the form."""
     starts_clock: ClassVar[bool] = True
     """Whether sending it starts a paused clock."""
+    has_real_step: ClassVar[bool] = True
+    """Whether hvgui can carry out some jobs of this kind on a real cluster."""
     keeps_sent_forecast: ClassVar[bool] = True
     """Whether the forecast stays as it was when the job was sent, so that the result can be compared with it."""
 
@@ -74,11 +77,14 @@ class Job(QObject, Generic[D]):
         self.parts: tuple[JobPart, ...] = ()
         """One for each of the draft's requests, once they are sent."""
         self.began_ns: int | None = None
+        self.ended_ns: int | None = None
+        self.bytes_left = NotedLine()
+        """What its tasks still had to write, since it was sent."""
         self.is_watched = False
         """Whether a dialog shows it. Only then is anything forecast."""
         self._crash_message = ""
         self.forecast = LivePreview(bridge, self)
-        self.venue = _venue_for(self)
+        self.venue = self.new_venue()
         self.forecast.changed.connect(self.changed)
         job_clock_of(bridge).changed.connect(self.changed)
         bridge.frame_arrived.connect(self._take_frame)
@@ -104,6 +110,14 @@ class Job(QObject, Generic[D]):
     def question(self) -> PreviewQuestion | None:
         """Return what to forecast in the current phase. It isn't asked while the forecast that was sent is kept."""
         raise NotImplementedError
+
+    def new_venue(self) -> Venue:
+        """Return where it runs."""
+        if self.bridge.following is None:
+            return LabVenue(self)
+        from hvgui.gui.jobs.real_venue import RealVenue  # noqa: PLC0415  a lab doesn't need it
+
+        return RealVenue(self)
 
     def follow(self, frame: Frame) -> None:
         """Note what the graphs need of a frame, from sending to the end. It's also called without a dialog."""
@@ -251,6 +265,7 @@ class Job(QObject, Generic[D]):
         self.draft = self.empty_draft
         self.parts = ()
         self.began_ns = None
+        self.bytes_left = NotedLine()
         self.forecast.release()
         self.forecast.ask(None)
         self._enter(JobPhase.DRAFTING)
@@ -275,6 +290,12 @@ class Job(QObject, Generic[D]):
         is_forecast_kept = self.keeps_sent_forecast and self.forecast.preview is not None
         if self.phase is JobPhase.SENT and not is_forecast_kept:
             self.forecast.release()
+        self.ended_ns = None
+        if phase.is_over:
+            ends_ns = [part.work.ended_ns or 0 for part in self.parts if part.work is not None]
+            self.ended_ns = max(ends_ns, default=0) or self.bridge.time_ns
+        if phase is JobPhase.DONE and self.bytes_left.last_value:
+            self.bytes_left.add(in_seconds(self.ended_ns or 0), 0.0)
         self.phase = phase
         self.phase_changed.emit()
 
@@ -315,6 +336,14 @@ class Job(QObject, Generic[D]):
         for part in self.parts:
             if part.task is not None and part.task.id in progress_by_task:
                 part.progress = progress_by_task[part.task.id]
+        own = [progress_by_task[task.id] for task in self.running_tasks() if task.id in progress_by_task]
+        writing = [progress for progress in own if progress.phase is not Phase.FORMATTING]
+        if writing:
+            self.bytes_left.add(
+                self.now_seconds, sum(progress.rest_bytes / progress.times_sent for progress in writing)
+            )
+        elif self.bytes_left.last_value and self.running_tasks():
+            self.bytes_left.add(self.now_seconds, 0.0)
 
     def _make_way_for_running_task(self) -> None:
         """While the VM has a task of this kind, such as after a redo, the form could only say that it's busy."""
@@ -420,11 +449,3 @@ class Job(QObject, Generic[D]):
         else:
             # Its own forecast was made a moment before the request, so the end may come a little later.
             self.bridge.skip_to(end_ns + NANOSECONDS)
-
-
-def _venue_for(job: Job[Any]) -> Venue:
-    if job.bridge.following is None:
-        return LabVenue(job)
-    from hvgui.gui.jobs.real_venue import RealVenue  # noqa: PLC0415  a lab doesn't need it
-
-    return RealVenue(job)

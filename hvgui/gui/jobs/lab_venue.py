@@ -26,6 +26,7 @@ class LabVenue(Venue):
     """All requests of a job are one step for undo."""
 
     is_simulated = True
+    uses_lab_clock = True
 
     def __init__(self, job: Job[Any]) -> None:
         super().__init__(job)
@@ -105,6 +106,7 @@ class LabVenue(Venue):
     def update_parts(self) -> None:
         if self._bridge.is_in_past:
             return  # Looking at the past changes nothing.
+        self._find_instant_operations()
         for part in self._job.parts:
             if part.work is None and part not in self._receipts:
                 continue
@@ -115,6 +117,21 @@ class LabVenue(Venue):
             task = self._current_task(part)
             if task is not None and task is not part.task:
                 part.take_task(task, self._bridge.task_log.vm_name_of(task))
+
+    def _find_instant_operations(self) -> None:
+        """Work that took no time, such as a production checkpoint, has a row in Tasks that no receipt names."""
+        without_work = [part for part in self._job.parts if part.work is None and part.phase is JobPhase.DONE]
+        if not without_work:
+            return
+        recent = {}
+        for operation in self._bridge.cluster.operations.ended:
+            if operation.vm is not None and operation.asked_ns >= (self._job.began_ns or 0):
+                recent[operation.request, operation.vm] = operation
+        for part in without_work:
+            if part.request is not None and part.vm is not None:
+                operation_or_none = recent.get((str(part.request.__struct_config__.tag), part.vm))
+                if operation_or_none is not None:
+                    part.take_operation(operation_or_none)
 
     def _current_operation(self, part: JobPart) -> Operation | None:
         receipt = self._receipts.get(part)

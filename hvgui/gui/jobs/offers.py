@@ -89,7 +89,7 @@ def _while_active(job: Job[Any]) -> Offers:
 
 
 def _skip_offer(job: Job[Any]) -> Offer | None:
-    if not job.venue.is_simulated or job.why_frozen() or job.began_ns is None:
+    if not job.venue.uses_lab_clock or job.why_frozen() or job.began_ns is None:
         return None
     return Offer(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
 

@@ -30,6 +30,8 @@ class JobPart:
     """What a request on a node, a volume or the cluster has in place of a task."""
     progress: MigrationProgress | None = None
     """The last that was seen of the task."""
+    own_share: float | None = None
+    """The progress of work that has no task."""
     refusal: str = ""
     """Why it has ended without being carried out."""
 
@@ -44,7 +46,7 @@ class JobPart:
         if self.phase is JobPhase.DONE:
             return 1.0
         if self.progress is None:
-            return 0.0
+            return self.own_share or 0.0
         whole_bytes = self.progress.sent_bytes + self.progress.rest_bytes
         return min(_ALMOST_DONE, self.progress.sent_bytes / max(1, whole_bytes))
 

@@ -158,7 +158,7 @@ class RealVenue(Venue):
         return Offer(tr("Rehearse in a lab"), self._job.why_not_send(), tip)
 
     def real_offer(self) -> Offer | None:
-        if not self._bridge.takes_changes:
+        if not self._bridge.takes_changes or not self._job.has_real_step:
             return None
         text = tr("{verb} on {cluster}...", verb=self._job.verb, cluster=escape_mnemonic(self._bridge.name))
         tip = tr("Shows a fresh forecast and the command before anything is sent.")
@@ -190,7 +190,7 @@ class RealVenue(Venue):
             return tr("Closing this dialog cancels nothing.")
         if self._job.phase is not JobPhase.DRAFTING:
             return ""
-        if self._bridge.takes_changes:
+        if self._bridge.takes_changes and self._job.has_real_step:
             return self._why_not_real()
         return tr("Nothing is sent to {cluster}.", cluster=self._bridge.name)
 

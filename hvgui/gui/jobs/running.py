@@ -97,7 +97,8 @@ def _of_titled_job(view: ClusterView, job: Job[Any]) -> RunningJob:
     began_ns = job.began_ns or 0
     end_ns = job.expected_end_ns()
     if end_ns is None or end_ns <= view.time_ns:
-        return RunningJob(job.chip_title, None, began_ns, 0.0, None, None, job)
+        share = sum(part.done_share for part in job.parts) / max(1, len(job.parts))
+        return RunningJob(job.chip_title, None, began_ns, share, None, None, job)
     left = in_seconds(end_ns - view.time_ns)
     return RunningJob(job.chip_title, None, began_ns, share_of_time(view, began_ns, left), left, end_ns, job)
 

@@ -31,6 +31,8 @@ class Venue(QObject):
 
     is_simulated: ClassVar[bool]
     """If not, the graphs show measurements, and nothing is known of guests and their clients."""
+    uses_lab_clock: ClassVar[bool] = False
+    """Whether the job can be skipped by running the clock."""
 
     def __init__(self, job: Job[Any]) -> None:
         super().__init__(job)

@@ -16,6 +16,8 @@ from hvgui.gui.features.failures import dialog as failures
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.nodes import add_node_dialog
+from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
 from hvgui.gui.features.nodes.drain import dialog as drain
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
 from hvgui.gui.features.nodes.maintenance import dialog as maintenance
@@ -24,6 +26,13 @@ from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
+from hvgui.gui.features.storage.move_storage import dialog as move_storage
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.features.vms.checkpoints import dialogs as checkpoints
+from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob, DeleteCheckpointJob, TakeCheckpointJob
+from hvgui.gui.features.vms.import_export import export_dialog, new_vm_dialog
+from hvgui.gui.features.vms.import_export.export_job import ExportJob
+from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob
 from hvgui.gui.features.vms.import_vm import dialog as import_vm
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.memory import dialog as memory
@@ -44,6 +53,13 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     FailbackJob: drain.dialog_of_job,
     FailureJob: failures.dialog_of_job,
     MemoryJob: memory.dialog_of_job,
+    MoveStorageJob: move_storage.dialog_of_job,
+    TakeCheckpointJob: checkpoints.dialog_of_job,
+    ApplyCheckpointJob: checkpoints.dialog_of_job,
+    DeleteCheckpointJob: checkpoints.dialog_of_job,
+    NewVmJob: new_vm_dialog.dialog_of_job,
+    ExportJob: export_dialog.dialog_of_job,
+    AddNodeJob: add_node_dialog.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""
 

@@ -27,7 +27,7 @@ def growth_forecast_text(world: World, request: Request, should_stop: Callable[[
         now, then = format_bytes(node.memory_for_vms_bytes), format_bytes(request.changed(node).memory_for_vms_bytes)
         return f"{node.name} will have {then} for virtual machines instead of {now}."
     if isinstance(request, ExtendVolume | ExtendLun):
-        return _extension_text(request.extension(cluster))
+        return extension_text(request.extension(cluster))
     if isinstance(request, AddDrives):
         fork = world.fork()
         run.apply(fork, request, Silent())
@@ -43,7 +43,8 @@ def outgrows_pool(cluster: Cluster, request: Request) -> bool:
     return extension.in_pool is not None and extension.new_bytes > extension.largest_bytes()
 
 
-def _extension_text(extension: LunExtension) -> str:
+def extension_text(extension: LunExtension) -> str:
+    """Return the space that an extension gives, and then what it takes of a pool."""
     after = extension.cluster.fork()
     for record in extension.records():
         after.put(record)

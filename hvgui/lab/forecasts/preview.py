@@ -8,7 +8,9 @@ from collections.abc import Callable, Mapping
 import msgspec
 import numpy as np
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.snapshots import checkpoint_bytes
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
@@ -19,13 +21,14 @@ from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
-from hvgui.engine.metrics import metrics_sample, migration_progress
+from hvgui.engine.metrics import bytes_left, metrics_sample, migration_progress
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.nodes import drains_in
-from hvgui.lab.messages.frames import Forecast
+from hvgui.lab.forecasts.vms import forecast_snapshot_request
+from hvgui.lab.messages.frames import Forecast, SnapshotForecast
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
@@ -43,8 +46,23 @@ class DiskMetric(msgspec.Struct, frozen=True):
         return sum(rates.get(slot, 0.0) for slot in self.slots)
 
 
-Metric = tuple[str, int] | DiskMetric
-"""The name of a column of `MetricsSample` and a row of it, such as `("vm_memory_bytes", vm.id)`, or disks."""
+class BytesLeft(msgspec.Struct, frozen=True):
+    """What the tasks of the requests, and those of the question's VMs, still have to write."""
+
+
+class CheckpointBytes(msgspec.Struct, frozen=True):
+    """The space that the checkpoints of some VMs take."""
+
+    vms: tuple[VmId, ...]
+
+    def value_in(self, cluster: Cluster) -> float:
+        """Return the sum for those that exist."""
+        vms = [cluster.vms[vm] for vm in self.vms if vm in cluster.vms]
+        return sum(checkpoint_bytes(vm.snapshots, vm.disks) for vm in vms)
+
+
+Metric = tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes
+"""A tuple is the name of a column of `MetricsSample` and a row of it, such as `("vm_memory_bytes", vm.id)`."""
 
 MAX_WORK_SECONDS = 6.0
 """Processor time after which a preview returns its partial result."""
@@ -102,12 +120,17 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """All that have ended, also those that the cluster began by itself."""
     forecast: Forecast | None = None
     """The answer to requests that empty nodes, as it's given everywhere else."""
+    snapshots: SnapshotForecast | None = None
+    """What happens to the files, if the question `assesses` one request on snapshots."""
 
 
 class _Recording(Recorder):
-    def __init__(self, metrics: tuple[Metric, ...]) -> None:
+    def __init__(self, question: PreviewQuestion, begun: set[TaskId]) -> None:
+        """`begun`: the tasks of the requests, which the trial keeps up to date."""
         super().__init__()
-        self._metrics = metrics
+        self._metrics = question.metrics
+        self._vms = frozenset(question.vms)
+        self._begun = begun
         self._ticks, self._stride = 0, 1
         self.times_ns: list[int] = []
         self.rows: list[list[float]] = []
@@ -137,15 +160,30 @@ class _Recording(Recorder):
         values = []
         if self._metrics:
             sample = metrics_sample(world)
-            values = [_value(sample, metric) for metric in self._metrics]
+            values = [self._value(world, sample, metric) for metric in self._metrics]
         self.rows.append(values)
 
+    def take_bytes_left(self, world: World) -> None:
+        """Note the start or the end of the writing, both of which may fall between two points."""
+        if BytesLeft() not in self._metrics:
+            return
+        if self.times_ns[-1] != world.now_ns:
+            self.take(world)
+        self.rows[-1][self._metrics.index(BytesLeft())] = self._bytes_left(world)
 
-def _value(sample: MetricsSample, metric: Metric) -> float:
-    if isinstance(metric, DiskMetric):
-        return 0.0 if sample.disks is None else metric.value_in(sample.disks.of(metric.vm))
-    column, row = getattr(sample, metric[0]), metric[1]
-    return float(column[row]) if row < len(column) else 0.0
+    def _bytes_left(self, world: World) -> float:
+        tasks = [task for task in world.cluster.tasks.values() if task.id in self._begun or task.vm in self._vms]
+        return sum(bytes_left(world, task.id) for task in tasks)
+
+    def _value(self, world: World, sample: MetricsSample, metric: Metric) -> float:
+        if isinstance(metric, BytesLeft):
+            return self._bytes_left(world)
+        if isinstance(metric, CheckpointBytes):
+            return metric.value_in(world.cluster)
+        if isinstance(metric, DiskMetric):
+            return 0.0 if sample.disks is None else metric.value_in(sample.disks.of(metric.vm))
+        column, row = getattr(sample, metric[0]), metric[1]
+        return float(column[row]) if row < len(column) else 0.0
 
 
 def preview_from(data: bytes, on_progress: Callable[[float], None], *, question: PreviewQuestion) -> Preview:
@@ -164,6 +202,9 @@ def preview(
         return _preview_of_emptying(fork, question.requests, pause, clock)
     trial = _Trial(fork, question, pause, clock)
     at_first = fork.cluster.fork() if question.assesses else None
+    snapshots = None
+    if question.assesses and len(question.requests) == 1:
+        snapshots = forecast_snapshot_request(fork, question.requests[0], clock)
     refusals = trial.carry_out()
     if refusals is not None:
         return Preview(trial.asked_ns, refusals, np.zeros(0), {one: np.zeros(0) for one in question.metrics})
@@ -171,7 +212,7 @@ def preview(
     worse = Assessment() if at_first is None else consequences(at_first, fork)
     if duration_seconds is not None:
         trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
-    return trial.result(duration_seconds, worse)
+    return msgspec.structs.replace(trial.result(duration_seconds, worse), snapshots=snapshots)
 
 
 def _empties_nodes(requests: tuple[Request, ...]) -> bool:
@@ -212,7 +253,7 @@ class _Trial:
         self._deadline = clock() + MAX_WORK_SECONDS
         self._old_vms, self._new_vms = set(fork.cluster.vms), set[VmId]()
         self._begun: set[TaskId] = set(question.awaited)
-        self._recording = _Recording(question.metrics)
+        self._recording = _Recording(question, self._begun)
         self._recording.take(fork)
 
     def carry_out(self) -> tuple[Problem, ...] | None:
@@ -220,6 +261,7 @@ class _Trial:
         refusals = self._make(self._question.requests)
         if refusals is not None:
             return refusals
+        self._recording.take_bytes_left(self._fork)
         self._follow_migration()
         self._new_vms = self._fork.cluster.vms.keys() - self._old_vms
         self._complete()
@@ -227,6 +269,7 @@ class _Trial:
             refusals = self._make(self._question.then)
             if refusals is None:
                 self._complete()
+        self._recording.take_bytes_left(self._fork)
         return refusals
 
     def is_complete(self) -> bool:

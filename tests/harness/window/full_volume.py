@@ -6,8 +6,8 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.storage.volume.tab import VolumeTab
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.space.move_page import MoveFilesPage
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
@@ -55,10 +55,12 @@ def moves_vms_off(user: Newcomer, volume: VolumeId) -> None:
     """Click the verdict's remedy, accept the proposal, and wait until the verdict has no complaint."""
     looks_at_volume(user, volume)
     user.clicks("status volume.move-off")
-    page = user.sees(MoveFilesPage)
-    user.reads(lambda: page.answer.text, "take about")
-    user.clicks("apply", page.window())
+    dialog = user.sees(RequestDialog)
+    user.reads(lambda: dialog.answer.text, "take about")
+    user.clicks("apply", dialog)
     _waits_for_tasks(user)
+    user.reads(lambda: dialog.answer.text, "were moved.")
+    dialog.close()
     reads_status(user, "has room for")
 
 

@@ -1,4 +1,4 @@
-"""Helpers for the stories of the four main dialogs: the right-click, and assertions about their graphs."""
+"""Helpers for the stories of jobs: the right-click, and assertions about their graphs."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from PySide6.QtWidgets import QApplication, QMenu
 
 from cut_text import cut_texts
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
+from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.graph_dialog import SIZE
@@ -31,6 +32,15 @@ def right_click(qtbot, app, ref, entry):
     qtbot.mouseClick(menu, Qt.MouseButton.LeftButton, pos=menu.actionGeometry(actions[0]).center())
 
 
+def chart_of(dialog, view=""):
+    """Return the large graph of a job, after a click on one of its views."""
+    graph = dialog.findChild(JobGraph)
+    dialog.redraw()
+    if view:
+        graph.buttons[view].click()
+    return graph.chart
+
+
 def assert_in_view(qtbot, dialog, chart, min_height=MAIN_PLOT_HEIGHT):
     """In a dialog of 960x648, the plot is wholly visible and high enough, and no text is cut off."""
     dialog.resize(SIZE)  # The screen of the tests is narrower than that.
@@ -41,7 +51,7 @@ def assert_in_view(qtbot, dialog, chart, min_height=MAIN_PLOT_HEIGHT):
     assert dialog.size() == SIZE
     assert dialog.rect().contains(QRect(canvas.mapTo(dialog, QPoint()), canvas.size()))
     assert canvas.visibleRegion().boundingRect() == canvas.rect()
-    assert cut_texts(dialog) == []
+    assert cut_texts(dialog) == [], cut_texts(dialog)
 
 
 def assert_moves(qtbot, chart):

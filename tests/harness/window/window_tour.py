@@ -34,7 +34,7 @@ from hvgui.gui.features.new_lab.import_cluster import ReadBy
 from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.dialog import JobDialog
@@ -364,18 +364,18 @@ class Tour:
         return "done" if added else self._failed(dialog)
 
     def _import(self) -> str:
-        if (opened := self._dialog("vm.export", ExportPage)) is None:
+        if (opened := self._dialog("vm.export", ExportDialog)) is None:
             return "unavailable"
         export, vm = opened
         folder = self.folder / "exports"
         folder.mkdir()
-        export.folder.value, export.configuration_only.value = folder, True
+        export.form.folder.value, export.form.configuration_only.value = folder, True
         if not main_button(export).isEnabled():
-            assert export.why_not().strip()
+            assert export.brief().sentence
             return "refused"
         main_button(export).click()
-        self._until(lambda: not export.work.is_busy)
-        assert export.import_button.isVisible(), export.told.text()
+        self._until(lambda: export.job.phase.is_over)
+        assert export.import_button.isVisible(), export.brief().text
         self._close_windows()
         dialog, _ = self._dialog("file.import-vm", ImportDialog)
         dialog.form.source.open(folder)

@@ -22,7 +22,6 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.features.health.votes_panel import VotesPanel
-from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
@@ -212,7 +211,7 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     qtbot.waitUntil(lambda: not cluster.nodes[node].is_member)
     select_object(app, Ref(Kind.CLUSTER))
     trigger(app.window.registry.actions["cluster.add-node"])
-    press(qtbot, visible_widget(app, AddNodeDialog))
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: cluster.nodes[node].state is NodeState.UP)
     _pause(qtbot, app)
     set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.

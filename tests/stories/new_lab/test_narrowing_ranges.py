@@ -13,7 +13,7 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
-from live_dialogs import assert_in_view, right_click
+from live_dialogs import assert_in_view, chart_of, right_click
 from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
 
@@ -40,10 +40,12 @@ def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
     wide = dialog.job.time_range
     assert dialog.guess.doubt.text() == "The speed of SAN isn't known."
-    chart = dialog.graphs.range_chart
-    assert_in_view(qtbot, dialog, chart, 80)
+    chart = chart_of(dialog)
+    assert_in_view(qtbot, dialog, chart)
+    assert chart.curves[0].edge_labels == ("fast storage", "slow storage")
     fast, slow = chart.curves[0].edges
-    assert (fast[0][-1] - fast[0][0], slow[0][-1] - slow[0][0]) == pytest.approx(wide.ends_seconds)
+    # The VM's start follows the copy, and takes the same time at both ends.
+    assert slow[0][-1] - fast[0][-1] == pytest.approx(wide.high_seconds - wide.low_seconds, rel=0.02)
     press(qtbot, dialog, "narrow range")
     enter(qtbot, real, "san speed", "100 GB", "8 min")
     qtbot.waitUntil(lambda: "earlier copies" in dialog.guess.doubt.text())
@@ -72,7 +74,7 @@ def test_fixed_disk_shows_its_band_first(qtbot, real):
     dialog = visible_widget(real, AddDiskDialog)
     dialog.page["disk kind"].value = DiskKind.FIXED
     qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
-    assert_in_view(qtbot, dialog, dialog.graphs.range_chart, 80)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
 
 
 @pytest.mark.thorough

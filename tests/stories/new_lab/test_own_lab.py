@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from full_volume import fills_volume, moves_vms_off
-from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmPage
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
 from newcomer import Newcomer
 from user_actions import run_command, select_object
@@ -17,11 +17,12 @@ OWN_VM = "VM01"
 
 def _creates_vm(user: Newcomer) -> None:
     run_command(user.app, "new-vm.create")
-    page = user.sees(NewVmPage)
-    user.reads(lambda: page.forecast.brief.sentence, f"{OWN_VM} will run on")
+    dialog = user.sees(RequestDialog)
+    user.reads(lambda: dialog.answer.brief.sentence, f"{OWN_VM} will run on")
     count = len(user.cluster.vms)
-    user.clicks("apply", page.window())
+    user.clicks("apply", dialog)
     user.until(lambda: len(user.cluster.vms) > count)
+    dialog.close()
     user.skips_to_next(5)
 
 

@@ -20,11 +20,12 @@ from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.commands.command import verdict
-from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.question import Question
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -50,13 +51,13 @@ def _open_lab(furnished: Furnish, record: ClusterRecord | None = None) -> tuple[
     return app, lambda: bridge.cluster
 
 
-def _open(app: Application) -> AddNodeDialog:
+def _open(app: Application) -> RequestDialog:
     trigger(app.window.registry.actions["cluster.add-node"])
-    return visible_widget(app, AddNodeDialog)
+    return visible_widget(app, RequestDialog)
 
 
-def _details(dialog: AddNodeDialog, link: str) -> tuple[str, ...]:
-    return next(detail.lines for detail in dialog.form.answer.brief.details if detail.link == link)
+def _details(dialog: RequestDialog, link: str) -> tuple[str, ...]:
+    return next(detail.lines for detail in dialog.brief().details if detail.link == link)
 
 
 def _type(qtbot: QtBot, field: QWidget, text: str) -> None:
@@ -64,9 +65,9 @@ def _type(qtbot: QtBot, field: QWidget, text: str) -> None:
     qtbot.keyClicks(field, text)
 
 
-def _blocked(dialog: AddNodeDialog, says: str) -> bool:
+def _blocked(dialog: RequestDialog, says: str) -> bool:
     assert not dialog.buttons.main.isEnabled()
-    return says in dialog.buttons.reason.text()
+    return says in dialog.brief().text
 
 
 def _play(app: Application) -> None:
@@ -110,23 +111,25 @@ def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnis
     server.networks[MIGRATION][1].value = 1.25e9
     qtbot.waitUntil(lambda: form.report is not None)
     assert form.report.nodes == ("NODE1", "NODE2", "BIGBOX")
+    qtbot.waitUntil(lambda: "will join" in dialog.answer.text)
+    dialog.redraw()
     said = _details(dialog, "The server")
     assert said[0] == "New server BIGBOX: 1 × Intel Xeon E5-2650 (16 logical processors), 96 GB."
     assert "Migration (10 Gbit/s)" in said[1]
-    assert form.answer.brief.outcome == "BIGBOX will join TEST, which then has 3 nodes."
-    assert "Windows Server 2012 R2 supports up to 64 nodes." in form.answer.text
-    assert "features that NODE1, NODE2 lack" in form.answer.brief.sentence
-    assert form.commands.commands.endswith("Add-ClusterNode -Name 'BIGBOX' -NoStorage")
+    assert dialog.answer.brief.outcome.startswith("BIGBOX will join TEST, which then has 3 nodes.")
+    assert "Windows Server 2012 R2 supports up to 64 nodes." in dialog.answer.text
+    assert "features that NODE1, NODE2 lack" in dialog.answer.brief.sentence
+    assert dialog.buttons.powershell.commands.endswith("Add-ClusterNode -Name 'BIGBOX' -NoStorage")
     assert NEW not in cluster().nodes, "nothing has been asked for yet"
-    with qtbot.waitSignal(dialog.accepted):
-        press(qtbot, dialog)
+    press(qtbot, dialog)
     qtbot.waitUntil(lambda: bridge.pace.playing)
     _play(app)
     qtbot.waitUntil(lambda: cluster().nodes[NEW].state is NodeState.UP)
     _pause(qtbot, app)
     node = cluster().nodes[NEW]
     assert (node.state, node.is_member, node.memory_bytes, node.domain) == (NodeState.UP, True, 96 * GIB, "lab.example")
-    assert panes.details.ref == node_ref(NEW)
+    qtbot.waitUntil(lambda: panes.details.ref == node_ref(NEW))
+    dialog.close()
     assert [panes.model.index_of_ref(node_ref(one)).data() for one in (0, 1, 2)] == ["NODE1", "NODE2", "BIGBOX"]
     assert cluster().links[(NEW, MIGRATION)].bytes_per_second == 1.25e9
     assert quorum_status(cluster()).active == (0, 1, 2)
@@ -178,10 +181,10 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     adding = _open(app)
     assert adding.form.servers.control.currentText() == "NODE3 (not in the cluster)"
     assert not adding.form.new_server.isVisible()
-    assert adding.form.commands.commands == "FailoverClusters\\Add-ClusterNode -Name 'NODE3' -NoStorage"
+    assert adding.buttons.powershell.commands == "FailoverClusters\\Add-ClusterNode -Name 'NODE3' -NoStorage"
     adding.form.servers.value = None
     assert adding.form.new_server.isVisible()
-    assert "NODE4 will join" in adding.form.answer.brief.summary
+    qtbot.waitUntil(lambda: "NODE4 will join" in adding.answer.text)
     adding.reject()
     reveal(panes, node_ref(NEW))
     app.window.context.refs = (node_ref(NEW),)
@@ -215,9 +218,8 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
     server["switched on"].value = False
     server.networks[CLIENTS][0].value = False
     assert not server.networks[CLIENTS][1].isEnabled()
-    assert dialog.form.answer.brief.sentence.endswith("after you power it on.")
-    with qtbot.waitSignal(dialog.accepted):
-        qtbot.keyClick(server["server name"].control, Qt.Key.Key_Return)
+    qtbot.waitUntil(lambda: dialog.answer.brief.sentence.endswith("after you power it on."))
+    qtbot.keyClick(server["server name"].control, Qt.Key.Key_Return)
     qtbot.waitUntil(lambda: NEW in cluster().nodes)
     assert not cluster().nodes[NEW].has_power
     assert [key for key in cluster().links if key[0] == NEW] == [(NEW, MIGRATION)]
@@ -228,10 +230,14 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
 def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _open_lab(furnished)
     dialog = _open(app)
+    dialog.resize(SIZE)
     size = dialog.size()
     dialog.form.new_server["processor"].value = "epyc-7401"
     qtbot.waitUntil(lambda: dialog.form.report is not None)
-    assert dialog.form.answer.brief.sentence.startswith("Validation failed. ")
+    qtbot.waitUntil(lambda: dialog.answer.brief.sentence.startswith("Validation failed. "))
+    assert dialog.buttons.main.text() == "&Add node anyway"
+    qtbot.keyClick(dialog.form.new_server["server name"].control, Qt.Key.Key_Return)
+    assert not dialog.job.parts, "Enter does no harm"
     assert cut_texts(dialog) == []
     assert dialog.size() == size
     assert dialog.buttons.main.isEnabled()
@@ -243,13 +249,12 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     app = furnished(pool_record(4, vms=4))
     dialog = _open(app)
     assert dialog.form.new_server.sans == {}
-    assert "gets its share of the data by a rebalance." in dialog.form.answer.text
-    assert "Storage Spaces Direct supports up to 16 nodes." in dialog.form.answer.text
-    assert "64" not in dialog.form.answer.brief.remarks[-1].text
+    qtbot.waitUntil(lambda: "gets its share of the data by a rebalance." in dialog.answer.text)
+    assert "Storage Spaces Direct supports up to 16 nodes." in dialog.answer.text
+    assert "64" not in dialog.answer.brief.outcome
     bridge, band = app.bridge, app.window.panes.page.status_line
     bridge.session.set_speed(0.01)  # The dialog starts the clock.
-    with qtbot.waitSignal(dialog.accepted):
-        press(qtbot, dialog)
+    press(qtbot, dialog)
     qtbot.waitUntil(lambda: bridge.pace.playing)
     _pause(qtbot, app)
     reveal(app.window.panes, Ref(Kind.CLUSTER))

@@ -8,7 +8,6 @@ from PySide6.QtWidgets import QPushButton
 
 from disk_cases import CASES, Grove, fill_volume1
 from every_place import drawn_inventory, lab_of
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -20,8 +19,7 @@ from hvgui.gui.commands.opens import built
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSource
 from hvgui.gui.features.storage.disks.add_disk.job import draft_of
-from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
-from hvgui.gui.features.storage.disks.disk_overview import DiskOverview
+from hvgui.gui.features.storage.disks.disk_traffic import disk_names, drive_letters
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.objects import disk_ref, vm_ref
 from hvgui.gui.space.space_parts import SpacePartKind
@@ -29,7 +27,7 @@ from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, last_value, pause, right_click
 from round_trip import assert_runbook_matches_lab
 from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
 
@@ -53,7 +51,8 @@ def cards_of(dialog):
 
 
 def new_space(dialog):
-    return [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is SpacePartKind.NEW]
+    chart_of(dialog, "volume_free_bytes")
+    return [part.size_bytes for part in dialog.graphs.graph.space.picture.parts if part.kind is SpacePartKind.NEW]
 
 
 def step_states(dialog):
@@ -75,41 +74,40 @@ def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
     dialog = visible_widget(app, AddDiskDialog)
     qtbot.keyClicks(dialog.form["disk size"].control, "0.25 TB")
     until_verdict(qtbot, dialog, "The disk will be ready in about 8 s.")
-    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     assert cards_of(dialog)[-1] == ("SCSI 0", "1  New disk")
-    assert dialog.graphs.guest_disks.rows[-1].text == "New Volume (F:), 256 GB"
+    assert not any(curve.stacked for curve in chart_of(dialog).curves)
     assert "Format-Volume" in dialog.buttons.powershell.commands
-    assert not len(dialog.graphs.activity.curve("Disk 2").measured[0])
-    forecast = dict(zip(*dialog.graphs.activity.curve("Disk 2").forecast, strict=True))
+    assert not len(chart_of(dialog).curve("Disk 2").measured[0])
+    forecast = dict(zip(*chart_of(dialog).curve("Disk 2").forecast, strict=True))
     assert max(forecast.values()) == FORMAT_BYTES_PER_SECOND
     assert vm_named(app, name).disks == vm.disks
     # The clock is paused, and the main button starts it.
     bridge.session.set_speed(8)
     press(qtbot, dialog)
-    assert_moves(qtbot, dialog.graphs.activity)
+    assert_moves(qtbot, chart_of(dialog))
     until_verdict(qtbot, dialog, f"The disk was added to {name}. The guest can use F: now. It took 8 s.")
     qtbot.waitUntil(lambda: bridge.latest.time_ns > 10e9)
     pause(qtbot, dialog)
-    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     disks, rates = guest_disks(vm_named(app, name)), bridge.latest.disks.of(vm.id)
     assert (disks[2].disk.size_bytes, disks[2].contents.partitions[0].letter) == (256 * GIB, "F")
-    drawn = [last_value(dialog.graphs.activity, f"Disk {one.number}") for one in disks]
-    assert drawn == [rates[one.disk.slot] for one in disks]
+    drawn = [last_value(chart_of(dialog), curve) for curve in ("Disks 0 to 1", "Disk 2")]
+    first, second, new = (rates[one.disk.slot] for one in disks)
+    assert drawn == [first + second, new]
     assert min(drawn) > 0
     assert sum(drawn) == pytest.approx(bridge.latest.vm_iops[vm.id] * vm.load.disk_bytes_per_io)
     measured = {
-        at: value for at, value in zip(*dialog.graphs.activity.curve("Disk 2").measured, strict=True) if at in forecast
+        at: value for at, value in zip(*chart_of(dialog).curve("Disk 2").measured, strict=True) if at in forecast
     }
     assert len(measured) > 1
     assert measured == {at: pytest.approx(forecast[at]) for at in measured}
     qtbot.waitUntil(lambda: app.window.panes.task_model.rowCount() == 1)
-    roles = {curve.name: curve.role for curve in dialog.graphs.activity.curves}
+    roles = {curve.name: curve.role for curve in chart_of(dialog).curves}
     press(qtbot, dialog)
     dialog.redraw()
-    assert {name: dialog.graphs.activity.curve(name).role for name in roles} == roles, (
-        "the next disk takes no other's color"
-    )
-    assert len({curve.role for curve in dialog.graphs.activity.curves}) == len(dialog.graphs.activity.curves)
+    assert {name: chart_of(dialog).curve(name).role for name in roles} == roles, "the next disk takes no other's color"
+    assert len({curve.role for curve in chart_of(dialog).curves}) == len(chart_of(dialog).curves)
 
 
 def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qtbot, app):
@@ -117,7 +115,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     dialog.form["disk source"].value = DiskSource.WHOLE_LUN
     dialog.form["format disk"].value = False
     until_verdict(qtbot, dialog, "FS01 will detect the disk immediately. It won't be initialized.")
-    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     assert not dialog.form_area.verticalScrollBar().maximum()
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "The disk was added to FS01. Initialize it in Disk Management.")
@@ -140,7 +138,7 @@ def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_i
     until_verdict(qtbot, dialog, "FS01 will detect the 63 disks when it starts. 3 SCSI controllers will be added.")
     assert (vm_named(app).state, vm_named(app).scsi_controller_count) == (VmState.OFF, 1)
     assert len(dialog.graphs.slots.spots()) == 6, "similar drives are gathered"
-    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "63 disks were added to FS01.")
     vm = vm_named(app)
@@ -169,7 +167,7 @@ def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, ap
     form["disk kind"].value, form["disk size"].value = DiskKind.FIXED, 20 * GIB
     form.more.set_open(True)
     form.add_entry()
-    press(qtbot, dialog, "disks of vm")
+    chart_of(dialog, "activity")
     listed = ["FS01-disk3, 20 GB", "FS01-disk4, 100 GB"]
     assert [form.entry_list.item(row).text() for row in range(form.entry_list.count())] == listed
     until_verdict(qtbot, dialog, "The 2 disks will be ready in about 3 min")
@@ -177,17 +175,17 @@ def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, ap
     until_verdict(qtbot, dialog, "FS01-disk3.vhd is being written. About")
     assert_working(qtbot, dialog)
     dialog.bridge.session.skip_to(dialog.bridge.time_ns + 10 * 10**9)
-    qtbot.waitUntil(lambda: bool(dialog.graphs.activity.curves[-1].measured[1].any()))
+    qtbot.waitUntil(lambda: bool(chart_of(dialog).curves[-1].measured[1].any()))
     press(qtbot, dialog, "cancel job")
     until_verdict(qtbot, dialog, "was canceled. No files were created.")
-    written = dialog.graphs.activity.curve("Not added")
+    written = chart_of(dialog).curve("Not added")
     assert written.measured[1].any()
-    assert len(vm_named(app).disks) == len(dialog.graphs.guest_disks.rows) == 2
+    assert len(vm_named(app).disks) == 2
     press(qtbot, dialog)
     assert [form.entry_list.item(row).text() for row in range(form.entry_list.count())] == listed
     assert main_button(dialog).text() == "&Add 2 disks"
-    qtbot.waitUntil(lambda: dialog.graphs.activity.curves[-1].name == "Disks 2 to 3")
-    *_, canceled, planned = dialog.graphs.activity.curves
+    qtbot.waitUntil(lambda: chart_of(dialog).curves[-1].name == "Disks 2 to 3")
+    *_, canceled, planned = chart_of(dialog).curves
     assert (canceled.role, canceled.measured[1].max()) == (written.role, written.measured[1].max())
     assert not len(planned.measured[0])
 
@@ -264,20 +262,13 @@ def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnish
     assert dialog.verdict.property("tone") == "warning"
 
 
-def test_linux_has_no_drive_letters_and_missing_controllers_take_one_row(qtbot):
-    cluster = Cluster(sample("todays-business"))
-    vm = next(vm for vm in cluster.vms.values() if is_linux(vm.guest))
-    disks, grid = DiskOverview(), SlotGrid()
-    for widget in (disks, grid):
-        qtbot.addWidget(widget)
-    disks.show_vm(vm)
-    grid.show_vm(cluster, vm)
-    assert (disks.rows[0].caption, disks.rows[0].text) == ("sda", "System, 60 GB")
+def test_linux_has_no_drive_letters_and_names_its_disks_itself():
+    vm = next(vm for vm in sample("todays-business").vms if is_linux(vm.guest))
     more = tuple(replace(vm.disks[0], controller=SCSI, controller_location=place) for place in range(1, 28))
-    disks.show_vm(replace(vm, disks=(vm.disks[0], *more)), [disk.slot for disk in more[1:]])
-    assert (disks.rows[1].caption, disks.rows[1].text) == ("sdb", "Data, 60 GB")
-    assert disks.rows[2].text.startswith("sdc to sdab, ")
-    assert max(number for kind, number, _ in grid.cells if kind is SCSI) == vm.scsi_controller_count
+    vm = replace(vm, disks=(vm.disks[0], *more))
+    disks = guest_disks(vm)
+    assert (disk_names(vm, disks[:1]), disk_names(vm, disks[2:])) == ("sda", "sdc to sdab")
+    assert drive_letters(vm, disks) == ""
 
 
 @pytest.mark.thorough
@@ -295,11 +286,11 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     assert label_text(dialog, "verdict").startswith("Volume1 would be 99")
     assert dialog.verdict.property("tone") == "bad"
     assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "2  New disk")]
+    assert chart_of(dialog).accessibleName() == "Left to write"
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     assert new_space(dialog) == [pytest.approx(1000 * GIB)]
-    assert_in_view(qtbot, dialog, dialog.graphs.range_chart, 48)
-    press(qtbot, dialog, "effect on volume")
-    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, 48)
-    assert dialog.graphs.effect.free_space.curves[0].forecast[1][-1] == pytest.approx(24 * GIB, rel=0.01)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
+    assert chart_of(dialog).curves[0].forecast[1][-1] == pytest.approx(24 * GIB, rel=0.01)
 
     for remedy in ("Use Volume2", "Replicate it too"):
         qtbot.waitUntil(lambda remedy=remedy: dialog.verdict.remedy_button.text() == remedy)
@@ -309,7 +300,7 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     until_verdict(qtbot, dialog, "is being written")
     assert step_states(dialog) == [StepState.CURRENT, StepState.PENDING]
     assert not form.volumes.isVisible()
-    assert_moves(qtbot, dialog.graphs.effect.latency)
+    assert_moves(qtbot, chart_of(dialog, "latency"))
     press(qtbot, dialog, "skip ahead")
     until_verdict(qtbot, dialog, "The disk was added to MAIL.")
     assert step_states(dialog) == [StepState.DONE, StepState.DONE]

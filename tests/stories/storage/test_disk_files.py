@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.vhd.image import describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
-from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.main_window import MainWindow
@@ -172,13 +172,13 @@ def test_a_vm_is_exported_to_a_real_folder(qtbot: QtBot, furnished: Furnish, tmp
     assert "Shut it down or save it first" in registry.actions["vm.export"].toolTip()
     reveal(panes, vm_ref(0))
     trigger(registry.actions["vm.export"])
-    page = next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
+    dialog = next(one for one in app.window.findChildren(ExportDialog) if one.isVisible())
+    page = dialog.form
     page["export folder"].value = tmp_path / "none"
     assert not main_button(page).isEnabled()
     page["export folder"].value = tmp_path
     assert "appears as 10 GB" in label_text(page, "export about")
     press(qtbot, page)
-    qtbot.waitUntil(lambda: not page.work.is_busy)
-    assert page.told.text() == f"Exported to {tmp_path / 'VM00'}."
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
+    assert dialog.brief().sentence == f"Exported to {tmp_path / 'VM00'}."
     assert describe_disk(tmp_path / "VM00" / "Virtual Hard Disks" / "system0.vhd").size_bytes == 40 * GIB
-    assert label_text(page, "problems") == "The export is complete."

@@ -9,14 +9,15 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.disks.expand_disk.dialog import ExpandDiskDialog
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.space_parts import SpacePartKind
-from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from live_dialogs import assert_in_view
+from live_dialogs import assert_in_view, chart_of
 from user_actions import (
     answer_text,
     cluster_of,
@@ -40,14 +41,7 @@ def until_verdict(qtbot, dialog, text):
     qtbot.waitUntil(says)
 
 
-def until_forecast(qtbot, dialog, text):
-    def says():
-        assert text in dialog.page.forecast.text
-
-    qtbot.waitUntil(says)
-
-
-def opened(app, ref, command, kind=PageDialog):
+def opened(app, ref, command, kind):
     BY_ID[command].run(app.window.context.about((ref,)))
     return visible_widget(app, kind)
 
@@ -61,9 +55,10 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     dialog = opened(app, disk_ref(vm.id, vm_named(app, "SQL01").disks[-1].slot), "vm.expand-disk", ExpandDiskDialog)
     dialog.form["disk size"].value = 3 * GIB
     until_verdict(qtbot, dialog, "Writing the new 2 GB will take about")
-    assert_in_view(qtbot, dialog, dialog.graphs.activity)
-    assert dialog.graphs.guest_disks.rows[-1].more_bytes == 2 * GIB
-    assert [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is SpacePartKind.NEW] == [
+    assert_in_view(qtbot, dialog, chart_of(dialog))
+    assert "+ 2 GB" in dialog.graphs.guest_disk.accessibleDescription()
+    chart_of(dialog, "volume_free_bytes")
+    assert [part.size_bytes for part in dialog.graphs.graph.space.picture.parts if part.kind is SpacePartKind.NEW] == [
         2 * GIB
     ]
     assert "Resize-VHD" in dialog.buttons.powershell.commands
@@ -103,9 +98,9 @@ def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtb
     largest_bytes = ExtendVolume(volume.id, 0).extension(cluster_of(app)).largest_bytes()
     app.window.context.bridge.ask(ExtendVolume(volume.id, largest_bytes))
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == largest_bytes)
-    dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend")
-    until_forecast(qtbot, dialog, "of its reserve")
-    assert (dialog.page.why_not(), dialog.page.forecast.brief.rating) == ("", Rating.WARNING)
+    dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
+    until_verdict(qtbot, dialog, "of its reserve")
+    assert (dialog.job.why_not_send(), dialog.answer.brief.rating) == ("", Rating.WARNING)
     dialog.reject()
 
 
@@ -115,16 +110,19 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     cluster = cluster_of(app)
     drives, volume = len(cluster.pool.drives), next(iter(cluster.volumes.values()))
     node = next(iter(cluster.nodes.values()))
-    dialog = opened(app, node_ref(node.id), "pool.add-drives")
-    until_forecast(qtbot, dialog, "The pool will have room for")
+    dialog = opened(app, node_ref(node.id), "pool.add-drives", RequestForm)
+    until_verdict(qtbot, dialog, "The pool will have room for")
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: len(cluster_of(app).pool.drives) == drives + len(cluster.nodes))
-    dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend")
+    dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
     dialog.page["new size"].value = 200 * TIB
-    assert "the pool has" in dialog.page.why_not()
+    until_verdict(qtbot, dialog, "the pool has")
+    assert not main_button(dialog).isEnabled()
     dialog.page["new size"].value = volume.size_bytes + TIB
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == volume.size_bytes + TIB)
+    until_verdict(qtbot, dialog, "was extended to")
+    dialog.close()
     page = open_settings(app, "memory", node_ref(node.id))
     page["node memory"].value = node.memory_bytes // 2
     assert "Shut it down first" in answer_text(page)

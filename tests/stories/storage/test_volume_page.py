@@ -20,9 +20,9 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.volume.traffic import steady_order
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state
-from hvgui.gui.space.move_page import MoveFilesPage
 from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
 from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -68,9 +68,9 @@ def test_full_volume_is_cured_with_defaults_only(user_of):
     user = user_of(cluster.record())
     fills_volume(user, VOLUME1)
     user.clicks("header volume.move-off")
-    page = user.sees(MoveFilesPage)
-    assert "Add storage, or extend Volume1" in page.why_not()
-    page.window().close()
+    dialog = user.sees(RequestDialog)
+    assert "Add storage, or extend Volume1" in dialog.answer.text
+    dialog.close()
 
     added = adds_storage(user)
     moves_vms_off(user, VOLUME1)
@@ -98,13 +98,13 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of)
     user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
     reads_status(user, "100 % full", "is paused")
     user.clicks("header volume.move-off")
-    page = user.sees(MoveFilesPage)
-    page["vms to move"].value = (0, 2)
-    assert page["vms to move"].value == (2,)
-    user.reads(lambda: page.answer.brief.sentence, "That isn't enough", "99 % full")
-    assert page.answer.brief.rating is Rating.BAD
-    page["vms to move"].value = (1,)
-    user.clicks("apply", page.window())
+    dialog = user.sees(RequestDialog)
+    dialog.form["vms to move"].value = (0, 2)
+    assert dialog.form["vms to move"].value == (2,)
+    user.reads(lambda: dialog.answer.brief.sentence, "That isn't enough", "99 % full")
+    assert dialog.answer.brief.rating is Rating.BAD
+    dialog.form["vms to move"].value = (1,)
+    user.clicks("apply", dialog)
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
     reads_status(user, "still paused")
     user.until(lambda: "Resume" in _status(user).ways[0].title)
@@ -159,14 +159,14 @@ def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     row = tree.index_of_ref(Ref(Kind.VOLUME, smallest.id))
     assert tree.flags(row) & Qt.ItemFlag.ItemIsDropEnabled
     tree.dropMimeData(*drop, row)
-    page = user.sees(MoveFilesPage)
-    assert page.picture.headings[1].text().startswith(f"{smallest.name}: ")
+    dialog = user.sees(RequestDialog)
+    assert dialog.picture.headings[1].text().startswith(f"{smallest.name}: ")
     leaving, arriving = (
-        next(part for part in bar.picture.parts if part.label == "WEB01") for bar in page.picture.bars[:2]
+        next(part for part in bar.picture.parts if part.label == "WEB01") for bar in dialog.picture.bars[:2]
     )
     assert leaving.size_bytes == arriving.size_bytes > GIB
     assert not user.cluster.tasks
-    page.window().close()
+    dialog.close()
 
 
 @pytest.mark.thorough
@@ -224,11 +224,12 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     assert all(row.iops > 0 and math.isnan(row.latency_seconds) for row in tab.busy_list.rows)
     assert _graphs(tab) == ["Free space", "Operations", "Traffic"]
     run_command(user.app, "volume.move-off")
-    page = user.sees(MoveFilesPage)
-    assert page.next_text == "&Rehearse..."
-    page["vms to move"].value = page["vms to move"].value[-1:]
-    user.reads(lambda: page.answer.text, "Will take ", " to ", " min.")
-    page.window().close()
+    dialog = user.sees(RequestDialog)
+    assert dialog.buttons.main.text() == "Rehearse in a lab"
+    dialog.form["vms to move"].value = dialog.form["vms to move"].value[-1:]
+    user.reads(lambda: dialog.answer.text, "will take ", " to ", " min.")
+    assert "Move-VMStorage" in dialog.buttons.powershell.commands
+    dialog.close()
 
 
 def test_busy_vms_only_change_places_for_a_clear_lead():

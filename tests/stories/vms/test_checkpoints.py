@@ -19,12 +19,11 @@ from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.history.task_list import TaskModel
-from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage
+from hvgui.gui.features.vms.checkpoints.forms import ApplyForm
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.forms.form_page import ReadingPage
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from lockstep import PATIENCE_SECONDS
@@ -36,8 +35,10 @@ from user_actions import (
     reveal,
     run_command,
     select_object,
+    send_job,
     trigger,
     visible_page,
+    visible_question,
     visible_widget,
 )
 
@@ -76,7 +77,7 @@ def _take(qtbot: QtBot, app: Application, tab: SnapshotsTab, name: str) -> None:
     qtbot.mouseClick(tab.buttons["take"], Qt.MouseButton.LeftButton)
     page = visible_page(app, "name snapshot")
     page["snapshot name"].value = name
-    press(qtbot, page)
+    send_job(qtbot, app)
     vms = _bridge(app).cluster.vms
     qtbot.waitUntil(lambda: len(vms[VM].snapshots) == count + 1 and vms[VM].task is None)
     qtbot.waitUntil(lambda: any(name in row for row in _rows(tab)))
@@ -108,33 +109,32 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     # Revert, and continue in another branch.
     _choose(tab, "clean")
     qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
-    dialog = visible_widget(app, ApplyPage)
-    assert "will return to its state in 'clean'" in _text(dialog)
+    dialog = visible_widget(app, ApplyForm)
+    qtbot.waitUntil(lambda: "will return to its state in 'clean'" in _text(dialog))
     assert "will lose all changes since its last" in _text(dialog)
-    qtbot.waitUntil(lambda: "Will take effect immediately" in dialog.answer.text)
-    assert len(dialog.answer.findings.rows) == 3
-    assert [step.note for step in dialog.answer.picture.steps] == ["Continues from here", "Will be lost"]
+    picture = dialog.window().picture
+    assert [step.note for step in picture.steps] == ["Continues from here", "Will be lost"]
     dialog.takes_first.value = True
-    assert dialog.answer.picture.steps[-1].note == "Kept in a new snapshot"
+    qtbot.waitUntil(lambda: picture.steps[-1].note == "Kept in a new snapshot")
     dialog.takes_first.value = False
-    press(qtbot, dialog)
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: vms[VM].state is VmState.SAVED)
     qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  patched", "  Now"])
     _choose(tab, "patched")
     qtbot.keyClick(tab, Qt.Key.Key_F2)
-    rename = visible_page(app, "rename snapshot")
-    rename["snapshot name"].value = "July patches"
-    press(qtbot, rename)
+    rename = visible_question(app, "rename snapshot")
+    rename.field.value = "July patches"
+    rename.buttons.main.click()
     qtbot.waitUntil(lambda: "  July patches" in _rows(tab))
     qtbot.mouseClick(tab.buttons["settings"], Qt.MouseButton.LeftButton)
-    settings = visible_widget(app, ReadingPage)
+    settings = visible_page(app, "snapshot settings")
     said = [label.text() for label in settings.findChildren(QLabel)]
     assert said[said.index("Startup memory") + 1] == "2 GB"
     press(qtbot, settings, "cancel")
     # It is deleted immediately if nothing depends on it.
     _choose(tab, "July patches")
     qtbot.keyClick(tab, Qt.Key.Key_Delete)
-    press(qtbot, visible_page(app, "delete snapshot"))
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  Now"])
     assert len(vms[VM].snapshots) == 1
 
@@ -150,12 +150,12 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     _take(qtbot, app, tab, "before")
     _choose(tab, "before")
     qtbot.mouseClick(tab.buttons["delete"], Qt.MouseButton.LeftButton)
-    page = visible_page(app, "delete snapshot")
+    page = visible_page(app, "delete snapshot").window()
     qtbot.waitUntil(lambda: "Its files will be merged later" in page.answer.text)
     assert "Merging will copy" in page.answer.text
-    assert page.answer.brief.outcome.endswith("keeps its current state, but can't return to 'before' anymore.")
-    assert [(step.title, step.tone) for step in page.answer.picture.steps] == [("before", "bad"), ("Current state", "")]
-    press(qtbot, page)
+    assert "keeps its current state, but can't return to 'before' anymore." in page.answer.text
+    assert [(step.title, step.tone) for step in page.picture.steps] == [("before", "bad"), ("Current state", "")]
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: "Merge pending for 1 deleted snapshot" in tab.chain.total.text())
     assert _rows(tab) == ["before (deleted, merge pending)", "  Now"]
     _choose(tab, "before (deleted, merge pending)")
@@ -183,15 +183,15 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     _take(qtbot, app, tab, "one")
     qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled)
     trigger(app.window.registry.actions["vm.revert"])
-    dialog = visible_widget(app, ApplyPage)
+    dialog = visible_widget(app, ApplyForm)
     dialog.takes_first.value = True
-    press(qtbot, dialog)
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: len(vms[VM].snapshots) == 2 and vms[VM].current_snapshot == 1)
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3 and _rows(tab)[-1] == "  Now")
 
 
 def _text(page: QWidget) -> str:
-    return "\n".join(label.text() for label in page.findChildren(QLabel) if label.isVisible())
+    return "\n".join(label.text() for label in page.window().findChildren(QLabel) if label.isVisible())
 
 
 @pytest.mark.thorough
@@ -204,20 +204,19 @@ def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnish
     select_object(app, vm_ref(VM))
     run_command(app, "vm.snapshot")
     page = visible_page(app, "name snapshot")
+    qtbot.waitUntil(lambda: "of free space" in _text(page))
     assert ("Its memory (2 GB) is saved" in _text(page)) == (profile is R2)
     assert ("without memory" in _text(page)) == (profile is not R2)
-    press(qtbot, page)
-    # Only saving the memory takes time, and so starts the clock.
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: bool(bridge.cluster.vms[VM].snapshots))
-    assert bridge.pace.playing == (profile is R2)
     qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled)
     run_command(app, "vm.revert")
-    page = visible_widget(app, ApplyPage)
+    page = visible_widget(app, ApplyForm)
     clients = "120 client connections will be lost, and its video stream will stop."
     qtbot.waitUntil(lambda: clients in _text(page))
     assert _text(page).count("Start it to continue") == 1
-    assert (main_button(page).text(), main_button(page).isDefault()) == ("Revert", True)
-    press(qtbot, page)
+    assert (main_button(page).text(), main_button(page).isDefault()) == ("&Revert", True)
+    send_job(qtbot, app)
     assert app.window.panes is not None
     tasks = app.window.findChildren(TaskModel)[0]
     taking = "Take snapshot" if profile is R2 else "Take checkpoint"
@@ -240,10 +239,10 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     # Slow down: saving the memory takes 17 seconds.
     _played(app, 2.0)
     qtbot.keyClick(tab, Qt.Key.Key_Return)
-    dialog = visible_widget(app, ApplyPage)
+    dialog = visible_widget(app, ApplyForm)
     dialog.takes_first.value = True
     qtbot.waitUntil(lambda: "2 GB of memory will be saved" in _text(dialog))
-    press(qtbot, dialog)
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: vms[VM].task is not None)
     task = tasks[vms[VM].task]
     assert task.kind is TaskKind.APPLY_SNAPSHOT
@@ -255,8 +254,8 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     _choose(tab, "clean")
     qtbot.waitUntil(tab.buttons["apply"].isEnabled)
     qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
-    visible_widget(app, ApplyPage).takes_first.value = True
-    press(qtbot, visible_widget(app, ApplyPage))
+    visible_widget(app, ApplyForm).takes_first.value = True
+    send_job(qtbot, app)
     _played(app)
     qtbot.waitUntil(lambda: vms[VM].state is VmState.SAVED)
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3)
@@ -295,6 +294,7 @@ def test_merge_yields_to_a_start_and_is_canceled_and_requested_again(qtbot: QtBo
     qtbot.waitUntil(lambda: "was canceled" in tab.chain.total.text())
     registry.refresh()
     trigger(registry.actions["vm.merge-snapshots"])
+    send_job(qtbot, app)
     _played(app)
     qtbot.waitUntil(lambda: not vms[VM].snapshots)
 
@@ -335,7 +335,7 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     assert frees["Now"] == ""
     assert tab.grab().toImage().width() > 0
     qtbot.keyClick(tab.tree, Qt.Key.Key_Delete)
-    press(qtbot, visible_page(app, "delete snapshot"))
+    send_job(qtbot, app)
     _played(app)
     qtbot.waitUntil(lambda: len(shown(vms[VM].snapshots)) == 49)
     _choose(tab, "Now")
@@ -356,5 +356,5 @@ def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Fur
     trigger(app.window.registry.actions["vm.snapshot"])
     page = visible_page(app, "name snapshot")
     page["snapshot name"].value = "before the patch"
-    press(qtbot, page)
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: all([one.name for one in vm.snapshots] == ["before the patch"] for vm in vms.values()))

@@ -18,14 +18,14 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.files import sparse_files
 from hvgui.exchange.vhd.image import describe_disk
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
-from hvgui.gui.features.vms.import_export import export_dialog
-from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export import export_form, export_work
+from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from lockstep import PATIENCE_SECONDS
 from storage_labs import busy_guest, storage_record
-from user_actions import label_text, main_button, press, reveal, trigger
+from user_actions import label_text, main_button, press, reveal, trigger, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -42,48 +42,46 @@ def _off(number: int) -> VirtualMachine:
     return replace(busy_guest(number), state=VmState.OFF, assigned_bytes=0)
 
 
-def _open(qtbot: QtBot, app: Application, *vms: int) -> ExportPage:
+def _open(qtbot: QtBot, app: Application, *vms: int) -> ExportDialog:
     app.window.panes.inventory.tree.choose(vm_ref(vms[0]))  # type: ignore[union-attr]  # a lab is open
     app.window.controls._take_chosen(tuple(vm_ref(one) for one in vms))
     action = app.window.registry.actions["vm.export"]
     qtbot.waitUntil(action.isEnabled)
     trigger(action)
-    return next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
+    return next(one for one in app.window.findChildren(ExportDialog) if one.isVisible())
 
 
-def _rows(page: ExportPage) -> list[tuple[str, str]]:
+def _rows(page: ExportDialog) -> list[tuple[str, str]]:
+    page.redraw()
     items = [page.list.topLevelItem(row) for row in range(page.list.topLevelItemCount())]
     return [(item.text(0), item.text(3)) for item in items if item is not None]
 
 
-def _go(qtbot: QtBot, page: ExportPage) -> None:
+def _go(qtbot: QtBot, page: ExportDialog) -> None:
     press(qtbot, page)
-    qtbot.waitUntil(lambda: not page.work.is_busy)
+    qtbot.waitUntil(lambda: page.job.phase.is_over)
 
 
 def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0), busy_guest(1), _off(2)))
     page = _open(qtbot, app, 0, 1, 2)
-    page.folder.value = into
+    page.form.folder.value = into
     assert dict(_rows(page))["VM01"].startswith("Can't export VM01 because it is running. Shut it down or save it")
     assert dict(_rows(page))["VM00"] == dict(_rows(page))["VM02"] == "Ready"
-    assert "1 virtual machine can't be exported now" in label_text(page, "export about")
+    assert "1 virtual machine can't be exported now" in page.brief().sentence
     assert "is available there" in label_text(page, "export about")
     _go(qtbot, page)
-    assert page.told.text() == "2 virtual machines exported."
+    assert page.brief().sentence == "2 virtual machines exported."
     assert dict(_rows(page))["VM02"] == f"Exported to {into / 'VM02'}."
     assert {one.name for one in into.iterdir()} == {"VM00", "VM02"}
-    # Everything has been exported, and the dialog says that nothing is left to do.
-    assert not main_button(page).isEnabled()
-    assert label_text(page, "problems") == "The export is complete."
     model = app.window.panes.task_model  # type: ignore[union-attr]  # a lab is open
     qtbot.waitUntil(lambda: model.rowCount() == 2)
     assert {model.index(row, 2).data() for row in range(2)} == {f"VM0{n} was exported to {into}." for n in (0, 2)}
     press(qtbot, page, "cancel")
     # The folder is remembered.
     again = _open(qtbot, app, 2)
-    assert again.folder.value == into
-    assert "already exists" in label_text(again, "problems")
+    assert again.form.folder.value == into
+    assert "already exists" in again.brief().sentence
     press(qtbot, again, "cancel")
 
 
@@ -91,9 +89,9 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
 def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0)))
     page = _open(qtbot, app, 0)
-    page.folder.value = into
+    page.form.folder.value = into
     assert "appears as 10 GB" in label_text(page, "export about")
-    page.configuration_only.value = True
+    page.form.configuration_only.value = True
     assert "Exports the configuration to" in label_text(page, "export about")
     _go(qtbot, page)
     assert not list((into / "VM00" / "Virtual Hard Disks").iterdir())
@@ -106,10 +104,10 @@ def test_insufficient_space_is_reported_beforehand(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     app = furnished(storage_record(_off(0)))
-    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: 1000)
+    monkeypatch.setattr(export_form, "free_bytes", lambda _folder: 1000)
     page = _open(qtbot, app, 0)
-    page.folder.value = into
-    assert "0.98 KB is available, and about" in label_text(page, "problems")
+    page.form.folder.value = into
+    assert "0.98 KB is available, and about" in page.brief().sentence
     assert not main_button(page).isEnabled()
     press(qtbot, page, "cancel")
 
@@ -120,9 +118,9 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
 ) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     page = _open(qtbot, app, 0, 1)
-    page.folder.value = into
+    page.form.folder.value = into
     second, go_on = threading.Event(), threading.Event()
-    write = export_dialog.export_vm
+    write = export_work.export_vm
 
     def waiting(plan, into, *, watch):  # type: ignore[no-untyped-def]  # stands in for export_vm
         if plan.vm.name == "VM01":
@@ -130,14 +128,22 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
             assert go_on.wait(PATIENCE_SECONDS)
         return write(plan, into, watch=watch)
 
-    monkeypatch.setattr(export_dialog, "export_vm", waiting)
+    monkeypatch.setattr(export_work, "export_vm", waiting)
     press(qtbot, page)
     qtbot.waitUntil(second.is_set)
     # Half of it is written, so the remaining time is known.
-    qtbot.waitUntil(lambda: "left" in page.bar.format())
+    qtbot.waitUntil(lambda: "left" in page.brief().outcome)
+    # It goes on in the background, and its chip leads back to it.
+    job = page.job
     press(qtbot, page, "cancel")
+    (chip,) = app.window.panes.activity.chips.chips
+    assert (chip.job.title, chip.job.done_share) == ("Export 2 VMs", 0.5)
+    chip.click()
+    page = visible_widget(app, ExportDialog)
+    assert page.job is job
+    press(qtbot, page, "cancel job")
     go_on.set()
-    qtbot.waitUntil(lambda: not page.work.is_busy)
+    qtbot.waitUntil(lambda: page.job.phase.is_over)
     assert dict(_rows(page)) == {
         "VM00": f"Exported to {into / 'VM00'}.",
         "VM01": "Canceled. All exported files were deleted.",
@@ -171,11 +177,11 @@ def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, 
     assert not tab.buttons["export"].isEnabled()
     tab.tree.setCurrentItem(tab.tree.findItems("patched", anywhere)[0])
     qtbot.mouseClick(tab.buttons["export"], Qt.MouseButton.LeftButton)
-    page = next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
-    page.folder.value = into
+    page = next(one for one in app.window.findChildren(ExportDialog) if one.isVisible())
+    page.form.folder.value = into
     assert page.window().windowTitle() == "Export VM00 - patched"
     _go(qtbot, page)
-    assert page.told.text() == f"Exported to {into / 'VM00 - patched'}."
+    assert page.brief().sentence == f"Exported to {into / 'VM00 - patched'}."
     disks = sorted(one.name for one in (into / "VM00 - patched").rglob("*.*vhd"))
     assert disks == ["system0.vhd", "system0_0001.avhd"]
     chain = describe_disk(into / "VM00 - patched" / "Snapshots" / "system0_0001.avhd")
@@ -189,18 +195,18 @@ def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sparse_files, "can_have_holes", lambda folder: folder != into)
-    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: 50 * GIB)
+    monkeypatch.setattr(export_form, "free_bytes", lambda _folder: 50 * GIB)
     page = _open(qtbot, furnished(storage_record(_off(0))), 0)
-    assert not page.dynamic_disks.isVisible()
-    page.folder.value = into
-    assert page.dynamic_disks.isVisible()
+    assert not page.form.dynamic_disks.isVisible()
+    page.form.folder.value = into
+    assert page.form.dynamic_disks.isVisible()
     assert "takes about 10 GB. This drive can't store sparse files" in label_text(page, "export about")
-    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: GIB)
-    page.recheck()
-    assert "about 10 GB is needed" in label_text(page, "problems")
-    assert "select Empty dynamic disks" in label_text(page, "problems")
+    monkeypatch.setattr(export_form, "free_bytes", lambda _folder: GIB)
+    page.form.recheck()
+    assert "about 10 GB is needed" in page.brief().sentence
+    assert "select Empty dynamic disks" in page.brief().sentence
     assert not main_button(page).isEnabled()
-    page.dynamic_disks.value = True
+    page.form.dynamic_disks.value = True
     _go(qtbot, page)
     assert 0 < sum(path.stat().st_size for path in into.rglob("*.vhd*")) < GIB / 100
     press(qtbot, page, "cancel")

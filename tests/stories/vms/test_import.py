@@ -25,7 +25,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm import contents
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.bridge import Bridge
@@ -33,14 +33,13 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.job_dialogs import open_job
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS
-from hvgui.gui.space.volume_effect import PLOT_HEIGHT
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from import_labs import EXPORT_FOLDER, NEW_ID, put_export, write_export
-from live_dialogs import assert_in_view, assert_moves, assert_working, pause, right_click
+from live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
 from long_form import short_or_long
 from powershell_stand_ins import StandInCluster
@@ -163,8 +162,8 @@ def test_import_from_right_click_to_running_copy(
     if entry == "export":
         select_object(app, vm_ref(original.id))
         run_command(app, "vm.export")
-        export = visible_widget(app, ExportPage)
-        export.folder.value, export.configuration_only.value = tmp_path, True
+        export = visible_widget(app, ExportDialog)
+        export.form.folder.value, export.form.configuration_only.value = tmp_path, True
         press(qtbot, export)
         qtbot.waitUntil(export.import_button.isVisible)
         press(qtbot, export, "cancel")
@@ -172,11 +171,11 @@ def test_import_from_right_click_to_running_copy(
     dialog = visible_widget(app, ImportDialog)
     _says(qtbot, dialog, f"{new_name} will run on")
     assert dialog.answer.text.count("anti-affinity") == (name == "DC01")
-    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     shown, forecast = dict(dialog.graphs.identity.rows), dialog.job.forecast.preview
 
     _go(qtbot, dialog, speed=4.0)
-    assert_moves(qtbot, dialog.graphs.effect.latency)
+    assert_moves(qtbot, chart_of(dialog, "latency"))
     qtbot.waitUntil(lambda: dialog.job.copied_share > 0.0)
     bridge.session.set_speed(100.0)
     _until_complete(qtbot, dialog)
@@ -191,9 +190,11 @@ def test_import_from_right_click_to_running_copy(
     assert all(old != new for old, new in shown.values())
     took_seconds = (run.start.ended_ns - run.part.task.asked_ns) / 1e9
     assert took_seconds == pytest.approx(forecast.duration_seconds, rel=0.02)
-    (latency,) = dialog.graphs.effect.latency.curves
-    assert np.nanmax(latency.measured[1]) == pytest.approx(np.nanmax(latency.forecast[1]), rel=0.1)
-    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
+    (latency,) = chart_of(dialog, "latency").curves
+    assert np.nanmax(latency.measured[1]) == pytest.approx(
+        forecast.values[dialog.graphs.graph.view.metrics[0]].max(), rel=0.1
+    )
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     assert not alone_problems(bridge.cluster, bridge.cluster.vms[original.id])
     assert bridge.cluster.vms[original.id].state is original.state
     model = app.window.panes.task_model
@@ -270,7 +271,7 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     dialog = _open(qtbot, app, exports, node_ref(1))
     _says(qtbot, dialog, "2 virtual machines will run on NODE2")
     assert dialog.form.source.contents.isVisible()
-    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
+    assert_in_view(qtbot, dialog, chart_of(dialog))
     dialog.form.switch.value = None
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
@@ -480,11 +481,11 @@ def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, f
     _says(qtbot, dialog, "VM01 will run on")
     assert dialog.answer.brief.sentence.startswith("Volume2 would be 97 % full")
     assert [option.name for option in dialog.form.volumes.options[:2]] == ["Volume1", "Volume2"]
-    (free_space,) = dialog.graphs.effect.free_space.curves
+    (free_space,) = chart_of(dialog, "volume_free_bytes").curves
     assert free_space.forecast[1][-1] <= 2**35
     _click_remedy(qtbot, dialog, "Use Volume1")
     qtbot.waitUntil(lambda: dialog.answer.brief.rating is Rating.GOOD)
-    assert dialog.graphs.space_title.text() == "Space on Volume1"
+    assert chart_of(dialog).accessibleName() == "Space on Volume1"
 
 
 @pytest.mark.thorough

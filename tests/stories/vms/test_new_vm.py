@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmPage
+from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from newcomer import Newcomer
@@ -31,7 +31,7 @@ def _named(cluster: Cluster, name: str) -> VirtualMachine | None:
 def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")
-    page = visible_widget(app, NewVmPage)
+    page = visible_widget(app, NewVmForm)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
     assert page.name.control.hasFocus() or not page.window().isActiveWindow()
     page.name.value = "PAYROLL"
@@ -51,7 +51,7 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
 ) -> None:
     app = furnished(sample("todays-business"))
     run_command(app, "new-vm.create")
-    page = visible_widget(app, NewVmPage)
+    page = visible_widget(app, NewVmForm)
     proposed = [page.generation.value]
     for system in ("Windows 7", "Windows 11"):
         page.system.value = system
@@ -68,11 +68,11 @@ def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot,
     node = list(cluster_of(app).nodes)[1]
     select_object(app, node_ref(node))
     run_command(app, "new-vm.create")
-    page = visible_widget(app, NewVmPage)
+    page = visible_widget(app, NewVmForm)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
     assert page.request().node == node
     page.name.value = "SQL01"
-    qtbot.waitUntil(lambda: not main_button(page).isEnabled() and "SQL01" in page.why_not())
+    qtbot.waitUntil(lambda: not main_button(page).isEnabled() and "SQL01" in page.window().answer.text)
     page.name.value, page.disk.value = "OWN", 0
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
     assert not page.place.isEnabled()
@@ -83,13 +83,13 @@ def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot,
 def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")
-    page = visible_widget(app, NewVmPage)
+    page = visible_widget(app, NewVmForm)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
-    assert "new 2 GB" in page.memory_bar.words.text()
-    assert page.space_bar.isVisible()
+    assert "new 2 GB" in page.window().picture.memory_bar.words.text()
+    assert page.window().picture.space_bar.isVisible()
     page.more.set_open(True)
     page.disc.value = "setup"
-    qtbot.waitUntil(lambda: "isn't complete" in page.why_not())
+    qtbot.waitUntil(lambda: "isn't complete" in page.window().answer.text)
     page.disc.value = f"{next(iter(cluster_of(app).volumes.values())).path}\\setup.iso"
     page.name.value = "FROMDISC"
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
@@ -105,13 +105,14 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
 def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> None:
     user = Newcomer(qtbot, furnished(replace(sample("todays-business"), vms=())))
     user.clicks("status new-vm.create")
-    page = user.sees(NewVmPage)
+    page = user.sees(NewVmForm)
     page.workload.value = "database server"
     assert page.memory.value == 8 * GIB
-    user.reads(lambda: page.forecast.text, "VM01 will run on", "120 clients")
-    assert page.forecast.banner.height() < 90
+    user.reads(lambda: page.window().answer.text, "VM01 will run on", "120 clients")
+    assert page.window().answer.banner.height() < 90
     main_button(page).click()
     user.until(lambda: user.cluster.vms)
+    page.window().close()
     user.skips_to_next(5)
     vm = user.vm("VM01")
     assert user.bridge.latest.vm_iops[vm.id] > 100
@@ -125,12 +126,12 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
 @pytest.mark.thorough
 def test_disk_that_nearly_fills_its_volume_is_not_green(qtbot: QtBot, app: Application) -> None:
     run_command(app, "new-vm.create")
-    page = visible_widget(app, NewVmPage)
+    page = visible_widget(app, NewVmForm)
     page.workload.value = "test server"
     page.then_start.value = False
     page.is_fixed.value = True
     page.disk.value = min(2000, page.volumes.chosen_option.left_bytes // GIB - 20) * GIB
-    qtbot.waitUntil(lambda: page.forecast.brief.rating is not Rating.UNKNOWN)
-    assert page.forecast.brief.rating.is_trouble
-    assert page.volumes.chosen_option.name in page.forecast.brief.sentence
+    qtbot.waitUntil(lambda: page.window().answer.brief.rating is not Rating.UNKNOWN)
+    assert page.window().answer.brief.rating.is_trouble
+    assert page.volumes.chosen_option.name in page.window().answer.brief.sentence
     page.window().close()

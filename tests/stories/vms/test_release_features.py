@@ -13,6 +13,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.settings.vm_pages.checkpoints_page import SnapshotsPage
 from hvgui.gui.settings.window import SettingsWindow
@@ -27,6 +28,7 @@ from user_actions import (
     open_settings,
     run_command,
     select_object,
+    send_job,
     trigger,
     visible_page,
     visible_widget,
@@ -66,8 +68,8 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.name == "WEB01")
     select_object(app, vm_ref(vm.id))
-    page = opened(qtbot, app, "vm.move-storage")
-    main_button(page).click()
+    run_command(app, "vm.move-storage")
+    send_job(qtbot, app)
     qtbot.waitUntil(lambda: bool(cluster_of(app).tasks))
     (task,) = cluster_of(app).tasks.values()
     assert (task.kind, task.vm) == (TaskKind.STORAGE_MIGRATION, vm.id)
@@ -81,10 +83,9 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     move = BY_ID["vm.move-storage"].run
     assert move is not None
     move(app.window.context)
-    page = visible_widget(app, RequestPage)
-    forecast = page.answer
-    qtbot.waitUntil(lambda: forecast.text.startswith("Both together will take about"))
-    page.window().close()
+    dialog = visible_widget(app, RequestDialog)
+    qtbot.waitUntil(lambda: dialog.answer.text.startswith("Moving the files of 2 VMs to "))
+    dialog.close()
 
     run_command(app, "cluster.settings#migration")
     page = visible_page(app, "migration settings")

@@ -27,9 +27,9 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.volume.tab import VolumeTab
-from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage
+from hvgui.gui.features.vms.checkpoints.forms import ApplyForm
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
-from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
@@ -205,8 +205,8 @@ def _dynamic_memory(user: Newcomer) -> None:
 
 def _import(user: Newcomer, folder: Path) -> None:
     _step(user, 1)
-    export = user.sees(ExportPage)
-    export.folder.value, export.configuration_only.value = folder, True
+    export = user.sees(ExportDialog)
+    export.form.folder.value, export.form.configuration_only.value = folder, True
     user.clicks("apply", export.window())
     user.until(export.import_button.isVisible)
     user.clicks("cancel", export.window())
@@ -363,7 +363,7 @@ def _snapshots(user: Newcomer) -> None:
     tab = user.sees(SnapshotsTab)
     user.until(lambda: any(row[0].endswith(".avhd") for row in tab.chain.texts()))
     _step(user, 2)
-    user.clicks("apply", user.sees(ApplyPage).window())
+    user.clicks("apply", user.sees(ApplyForm).window())
     user.skips_until(lambda: user.vm("WEB01").state is VmState.SAVED)
 
 

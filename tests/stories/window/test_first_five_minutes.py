@@ -10,7 +10,7 @@ from card_actions import drag_over, drop_on
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.vms.import_export.export_dialog import recent_sources
+from hvgui.gui.features.vms.import_export.recent_sources import recent_sources
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.axes import Ruler

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from dataclasses import replace as replace_case
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QCoreApplication, QPoint, QRect, Qt
@@ -13,19 +15,32 @@ from PySide6.QtWidgets import QMenu, QPushButton
 from collected_inventories import cluster_of
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
+from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS
+from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
+from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.question import Question
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.settings import SetCheckpointType, takes_disks_alone
+from hvgui.requests.vms.snapshots import CancelSnapshot, DeleteSnapshot, TakeSnapshot
+from live_dialogs import assert_in_view
+from lockstep import PATIENCE_SECONDS
 from realistic_inventory import realistic_inventory
 from user_actions import run_command, select_object, visible_widget
 
@@ -52,6 +67,8 @@ class JobCase:
     ratings: tuple[Rating, ...] = (Rating.GOOD, Rating.WARNING)
     """What its result may be."""
     has_conditions: bool = True
+    lab: str = ""
+    """A sample, if the imported cluster lacks something, such as guests that write to their disks."""
 
 
 def _fixed_disk(dialog):
@@ -78,9 +95,68 @@ def _crash_maintained_node(user, _work):
     user.app.bridge.submit(CrashNode(user.app.bridge.cluster.maintenance.present))
 
 
+def _volume_of_vm(user):
+    return Ref(Kind.VOLUME, user.record.disks[0].volume)
+
+
+def _fixed_disk_of_new_vm(dialog):
+    dialog.form.is_fixed.value = True
+
+
+def _standard_checkpoints(user):
+    """Only a checkpoint with memory takes time."""
+    user.app.bridge.submit(SetCheckpointType(user.vm, CheckpointType.STANDARD))
+    user.qtbot.waitUntil(lambda: not takes_disks_alone(user.app.bridge.cluster, user.record))
+
+
+def _with_checkpoint(user):
+    _standard_checkpoints(user)
+    user.does(TakeSnapshot(user.vm), 600)
+
+
+def _keep_current_state(dialog):
+    dialog.form.takes_first.value = True
+
+
+def _with_unmerged_checkpoint(user):
+    user.does(TakeSnapshot(user.vm), 900)
+    user.does(DeleteSnapshot(user.vm, user.record.snapshots[0].id), 0)
+    user.qtbot.waitUntil(lambda: user.record.task is not None)
+    user.does(CancelSnapshot(user.record.task), 1)
+
+
+def _with_fixed_disk(user):
+    user.does(AddDisks(user.vm, (NewDisk(DiskKind.FIXED, "logs", GIB, volume=user.record.disks[0].volume),)), 60)
+
+
+def _much_larger(dialog):
+    dialog.form["disk size"].value = 100 * GIB
+
+
+def _export_beside_the_lab(dialog):
+    dialog.form.folder.value = dialog.bridge.session.path.parent
+    dialog.form.configuration_only.value = True
+
+
 CASES = {
     "maintenance": JobCase("cluster.maintenance", confirms_cancel=True, fail=_crash_maintained_node),
     "balance": JobCase("cluster.balance", _empty_first_node),
+    "move storage": JobCase("vm.move-storage", has_conditions=False),
+    "move vms off": JobCase("volume.move-off", subject=_volume_of_vm, has_conditions=False),
+    "take checkpoint": JobCase("vm.snapshot", prepare=_standard_checkpoints, has_conditions=False),
+    "apply checkpoint": JobCase("vm.revert", _keep_current_state, prepare=_with_checkpoint, has_conditions=False),
+    "merge checkpoint": JobCase(
+        "vm.merge-snapshots", prepare=_with_unmerged_checkpoint, vm="SQL01", lab="todays-business", has_conditions=False
+    ),
+    "new vm": JobCase("new-vm.create", _fixed_disk_of_new_vm, has_conditions=False),
+    "add node": JobCase("cluster.add-node", can_cancel=False, fail=None, has_conditions=False),
+    "expand disk": JobCase(
+        "vm.expand-disk",
+        _much_larger,
+        subject=lambda user: disk_ref(user.vm, user.record.disks[-1].slot),
+        prepare=_with_fixed_disk,
+        has_conditions=False,
+    ),
     "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
     "memory": JobCase("vm.memory", _higher_minimum),
     # Restore takes the place of Cancel, and has its own story.
@@ -91,7 +167,12 @@ CASES = {
     "migrate": JobCase("vm.live-migrate-ask"),
     "add disk": JobCase("vm.add-disk", _fixed_disk),
 }
-JOBS_OF_A_VM = ["memory", "import", "migrate", "add disk"]
+CASES_WITHOUT_LAB_TIME = {
+    "extend": JobCase("volume.extend", subject=_volume_of_vm),
+    "export": JobCase("vm.export", _export_beside_the_lab),
+}
+"""Extend takes no time, and Export takes that of this computer."""
+JOBS_OF_A_VM = ["memory", "import", "migrate", "add disk", "move storage", "take checkpoint"]
 
 
 class JobUser:
@@ -104,6 +185,19 @@ class JobUser:
     @property
     def dialog(self):
         return visible_widget(self.app, JobDialog)
+
+    @property
+    def record(self):
+        return self.app.bridge.cluster.vms[self.vm]
+
+    def does(self, request, seconds):
+        """Make a request without a dialog, and let time pass."""
+        bridge = self.app.bridge
+        assert self.app.session.submit(request).result(PATIENCE_SECONDS).accepted
+        if seconds:
+            end_ns = bridge.time_ns + seconds * NANOSECONDS
+            bridge.skip_to(end_ns)
+            self.qtbot.waitUntil(lambda: bridge.time_ns >= end_ns)
 
     @property
     def has_dialog(self):
@@ -135,7 +229,7 @@ class JobUser:
         self.qtbot.waitUntil(lambda: self.app.bridge.time_ns >= job.began_ns + NANOSECONDS)
         self.pauses()
         assert job.phase is JobPhase.RUNNING
-        return job.parts[0].work
+        return next((part.work for part in job.parts if part.work is not None), None)
 
     def pauses(self):
         self.app.session.pause()
@@ -181,7 +275,8 @@ def record(tmp_path_factory):
 
 @pytest.fixture(params=CASES)
 def user(request, qtbot, furnished, record):
-    return JobUser(qtbot, furnished(record), CASES[request.param])
+    case = {**CASES, **CASES_WITHOUT_LAB_TIME}[request.param]
+    return JobUser(qtbot, furnished(sample(case.lab) if case.lab else record), case)
 
 
 @pytest.mark.thorough
@@ -192,8 +287,10 @@ def test_job_goes_through_every_phase(user, qtbot):
     places = user.places()
     user.waits_for_forecast()
     assert user.places() == places, "nothing moves when the forecast arrives"
-    assert (user.dialog.answer.brief.details[0].link == "What was checked") is user.case.has_conditions
-    user.dialog.answer.details.links[0].click()
+    links = [detail.link for detail in user.dialog.answer.brief.details]
+    assert (links[:1] == ["What was checked"]) is user.case.has_conditions
+    for link in user.dialog.answer.details.links[:1]:
+        link.click()
     for _ in range(5):  # Each turn passes a new height on to the next parent.
         QCoreApplication.processEvents()
     assert user.places() == places, "nothing moves when details are opened"
@@ -257,6 +354,97 @@ def test_job_goes_through_every_phase(user, qtbot):
         user.case.fail(user, user.sends())
         assert user.waits_for_end(job) is JobPhase.FAILED
         assert user.rating is Rating.BAD
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("user", CASES_WITHOUT_LAB_TIME, indirect=True)
+def test_job_without_lab_time_shows_its_result_and_returns_to_its_form(user, qtbot):
+    job = user.opens_form()
+    qtbot.waitUntil(lambda: user.rating in user.case.ratings)
+    user.dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: job.phase is JobPhase.DONE)
+    assert user.rating is Rating.GOOD
+    if user.case.command == "vm.export":
+        qtbot.waitUntil(lambda: bool(user.app.bridge.cluster.operations.ended))
+        user.presses(Qt.Key.Key_Escape)
+        user.opens_task(user.app.bridge.cluster.operations.ended[-1])
+    assert user.dialog.job is job
+    user.dialog.buttons.main.click()
+    assert job.phase is JobPhase.DRAFTING
+    assert user.dialog.form.first_field().isVisible()
+
+
+def _assert_first_graph_moves(user):
+    """Some solid line rises or falls by a tenth of the graph's height, from just before the job to just after it."""
+    dialog, job = user.dialog, user.dialog.job
+    user.qtbot.waitUntil(lambda: dialog.buttons.main.isEnabled() and not job.forecast.is_coming)
+    if (graph := dialog.findChild(JobGraph)) is not None:
+        assert_in_view(user.qtbot, dialog, graph.chart, MAIN_PLOT_HEIGHT)
+    seconds = job.forecast.preview.duration_seconds if job.forecast.preview is not None else None
+    user.app.session.set_speed(max(10.0, (seconds or 0.0) / 2))
+    spans = None
+    if not any(chart.isVisible() for chart in dialog.findChildren(Chart)):
+        pictures = [picture for picture in dialog.findChildren(PaintedChart) if picture.isVisible()]
+        spans = max(pictures, key=lambda picture: picture.mapTo(dialog, QPoint()).y())
+        dashed = spans.grab().toImage()
+    dialog.buttons.main.click()
+
+    def has_moved():
+        dialog.redraw()
+        if spans is not None:  # Its rows fill in, and it has no lines.
+            return spans.grab().toImage() != dashed
+        chart = next(chart for chart in dialog.findChildren(Chart) if chart.isVisible())
+        lines = list(zip(chart.drawing.lines, chart.style_of_chart.lines, strict=True))
+        top = max(np.nanmax(values, initial=0.0) for (_, values), _ in lines)
+        solid = [values for (_, values), style in lines if not style.dashed and len(values)]
+        assert job.phase.is_active or user.app.bridge.time_ns < job.ended_ns + 120 * NANOSECONDS, "it stays flat"
+        return any(np.nanmax(values) - np.nanmin(values) > 0.1 * top for values in solid)
+
+    user.qtbot.waitUntil(lambda: job.began_ns is not None)
+    user.qtbot.waitUntil(has_moved)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", [*CASES, *CASES_WITHOUT_LAB_TIME])
+def test_graph_that_is_shown_first_moves_at_the_defaults(qtbot, furnished, record, name):
+    case = {**CASES, **CASES_WITHOUT_LAB_TIME}[name]
+    # At their defaults, Dynamic Memory and Balance have nothing to do, and Export would write to the home folder.
+    if name not in ("memory", "balance"):
+        record = sample("todays-business")
+        case = replace_case(case, vm="SQL01")
+    if name not in ("memory", "balance", "export"):
+        case = replace_case(case, fill=JobCase.fill)
+    if name in ("take checkpoint", "expand disk"):
+        case = replace_case(case, prepare=JobCase.prepare)
+    user = JobUser(qtbot, furnished(record), case)
+    user.app.bridge.skip_to(5 * NANOSECONDS)
+    qtbot.waitUntil(lambda: user.app.bridge.time_ns >= 5 * NANOSECONDS)
+    user.opens_form()
+    _assert_first_graph_moves(user)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("suggestion", ["add disk", "import"])
+def test_graph_that_is_shown_first_moves_in_try_this(qtbot, furnished, suggestion):
+    user = JobUser(qtbot, furnished(sample("todays-business")), JobCase("", vm="WEB01"))
+    user.app.window.findChild(TryStrip).findChild(QPushButton, f"try {suggestion}").click()
+    _assert_first_graph_moves(user)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["move storage", "take checkpoint", "new vm", "add node", "extend", "export"])
+def test_job_on_a_followed_cluster_has_its_forecast_its_commands_and_a_rehearsal(qtbot, follow, name):
+    app = follow(sample("todays-business")).app
+    case = replace_case(
+        {**CASES, **CASES_WITHOUT_LAB_TIME}[name], vm="WEB01", prepare=JobCase.prepare, fill=JobCase.fill
+    )
+    user = JobUser(qtbot, app, case)
+    user.opens_form()
+    qtbot.waitUntil(lambda: user.rating is not Rating.UNKNOWN and user.dialog.buttons.main.isEnabled())
+    assert user.dialog.buttons.main.text() == "Rehearse in a lab"
+    assert user.dialog.buttons.powershell.commands
+    assert not user.dialog.buttons.real_step.isVisible()
+    user.dialog.close()
 
 
 @pytest.mark.quick_cases("memory")
@@ -334,7 +522,7 @@ def test_space_bar_opens_the_menu_of_a_vm(qtbot, furnished, record, name):
     user = JobUser(qtbot, furnished(record), CASES[name])
     user.opens_form()
     neighbor = next(vm_ref(vm) for vm in user.app.bridge.cluster.vms if vm != user.vm)
-    user.dialog.graphs.space.menu_wanted.emit(neighbor, QPoint(100, 100))
+    user.dialog.graphs.graph.space.menu_wanted.emit(neighbor, QPoint(100, 100))
     assert user.app.window.context.refs == (neighbor,)
     visible_widget(user.app, QMenu).close()
 

@@ -31,7 +31,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from site_labs import NORTH, stored, two_sites
-from user_actions import cluster_of, press, reveal, run_command, visible_page, visible_widget
+from user_actions import cluster_of, reveal, run_command, send_job, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -105,7 +105,7 @@ def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> N
     north = Ref(Kind.VOLUME, NORTH)
     assert drag_over(cards, vm, north)
     drop_on(cards, vm, north)
-    press(story.qtbot, visible_page(story.app, "move storage"))
+    send_job(story.qtbot, story.app)
     story.run_until(lambda: cluster_of(story.app).vms[VmId(0)].disks[0].volume == NORTH, speed=2000.0)
     story.qtbot.mouseClick(cards, Qt.MouseButton.LeftButton, pos=point_of(cards, north))
     assert {tile.vm for card in cards.placed.picture.cards for tile in card.tiles if not tile.is_dimmed} == {0}

@@ -63,8 +63,12 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
     done: ClassVar[str] = "added to the cluster"
     """What has happened to the VM at the end, for the task's message."""
 
+    @property
+    def times_sent(self) -> float:
+        return 2.0 if self.reads_too else 1.0
+
     def bytes_of(self, disk: VirtualDisk) -> float:
-        return super().bytes_of(disk) * (2.0 if self.reads_too else 1.0)
+        return super().bytes_of(disk) * self.times_sent
 
     def offload(self, world: World, disk: VirtualDisk) -> Offload:
         # Copies aren't paired with their originals, so the array has to have them all.

@@ -42,7 +42,7 @@ def _why_no_job(context: CommandContext) -> str:
     if context.bridge is None or context.one_vm is None:
         return not_one_vm(context)
     if latest_work_on(context.bridge, context.one_vm) is None:
-        return tr("This virtual machine has no recent migration, new disk, import or change of memory.")
+        return tr("This virtual machine has no recent job, such as a migration or a new disk.")
     return ""
 
 
@@ -61,7 +61,7 @@ COMMANDS = (
         run=_show_job,
         reason=_why_no_job,
         changes=False,
-        explanation="Opens the VM's latest migration, new disk, import or change of memory with its graphs.",
+        explanation="Opens the VM's latest job, such as a migration or a new disk, with its graphs.",
     ),
     with_real_step(
         Command(

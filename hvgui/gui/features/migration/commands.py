@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.opens import OpenMode, opens
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
@@ -100,7 +100,7 @@ STORAGE_COMMANDS = (
         VM_MENU,
         VM,
         "database",
-        run=opens("features.migration.storage_migration:move_storage", _with_files_to_move),
+        run=opens("features.storage.move_storage.dialog:move_storage", _with_files_to_move, place=OpenMode.BESIDE),
         objections=_files_stay,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Moves the files of the VM to another volume while it keeps running.",

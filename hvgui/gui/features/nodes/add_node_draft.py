@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.gui.model.objects import Kind, san_ref
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import NewServer
@@ -111,11 +111,6 @@ def problems(draft: AddNodeDraft, cluster: Cluster) -> tuple[Problem, ...]:
         return found
     adding = AddNode(draft.node(cluster)).check(brought_in(draft, cluster))
     return (*adding, *(one for one in found if one.code not in _SAID_ONCE_MORE or not adding))
-
-
-def warnings(found: tuple[Problem, ...]) -> tuple[str, ...]:
-    """Return the warnings as sentences."""
-    return tuple(dict.fromkeys(str(one) for one in found if one.severity is Severity.WARNING))
 
 
 def outcome(draft: AddNodeDraft, cluster: Cluster) -> str:

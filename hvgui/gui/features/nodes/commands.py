@@ -72,7 +72,7 @@ ADD_NODE_COMMANDS = (
         "Add node...",
         CLUSTER_MENU,
         icon="circle-plus",
-        run=opens("features.nodes.add_node_dialog:AddNodeDialog", place=OpenMode.ONCE),
+        run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
         reason=no_lab,
         changes=True,
         explanation="Adds an existing server of the lab or a new one to the cluster.",
@@ -131,7 +131,6 @@ SERVICE_COMMANDS = (
         objections=partial(_refusal, DrainNode),
         naming=drain_title,
         explanation="Pauses the node, and moves its VMs to other nodes.",
-        followed=True,
     ),
     with_real_step(
         Command("node.resume", "Resume", NODE_MENU, NODE, "player-play", request=partial(_node, ResumeNode))
@@ -146,7 +145,6 @@ SERVICE_COMMANDS = (
         reason=_nothing_to_fail_back,
         objections=partial(_refusal, ResumeNode),
         explanation="Resumes the node, and moves its drained VMs back.",
-        followed=True,
     ),
     Command(
         "node.stop-service",
@@ -157,7 +155,6 @@ SERVICE_COMMANDS = (
         run=_opens_drain("stop-cluster-service"),
         objections=partial(_refusal, StopClusterService),
         explanation="Moves the VMs of the node to other nodes first.",
-        followed=True,
     ),
     Command(
         "node.start-service",
@@ -207,7 +204,6 @@ SERVER_COMMANDS = (
         "server-off",
         run=_opens_drain("shut-down-node"),
         objections=partial(_refusal, ShutDownNode),
-        followed=True,
         explanation="Moves the VMs of the node to other nodes, and shuts Windows down.",
     ),
     Command("node.power-on", "Power on", NODE_MENU, NODE, "power", request=partial(_node, PowerOnNode)),

@@ -9,7 +9,7 @@ from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.opens import OpenMode, opens
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
@@ -131,7 +131,7 @@ COMMANDS = (
         STORAGE_MENU,
         VOLUME | LUN,
         "whole",
-        run=opens("features.storage.extend_dialog:extend", _one_to_extend),
+        run=opens("features.storage.extend_dialog:extend", _one_to_extend, place=OpenMode.BESIDE),
         reason=lambda context: "" if _one_to_extend(context) else tr("Select one volume or LUN."),
         explanation="Makes a volume or a LUN larger while it's in use.",
     ),
@@ -141,7 +141,7 @@ COMMANDS = (
         STORAGE_MENU,
         VOLUME,
         "transfer",
-        run=opens("features.storage.volume.move_off:move_vms_off", _one_volume),
+        run=opens("features.storage.move_storage.dialog:move_vms_off", _one_volume, place=OpenMode.BESIDE),
         reason=_nothing_to_move,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Proposes storage migrations that free space on the volume, with a forecast.",

@@ -2,62 +2,163 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from functools import partial
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Brief, sentences_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.views import GraphView, step_view, storage_views
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import push_button
+from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import quantity
-from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import SIZE, larger_size
-from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
+from hvgui.lab.forecasts.growth import extension_text
+from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume, LunExtension
 from hvgui.requests.storage.pool import MAX_ADVISED_BYTES
 
 
-def extend(ref: Ref, context: CommandContext) -> RequestPage:
-    """Return the page. It proposes the next round size, as far as a pool has room."""
+def extend(ref: Ref, context: CommandContext) -> RequestDialog:
+    """Return the dialog for a volume or a LUN."""
+    job = ExtendJob(bridge_of(context), ref)
+    bars = BarChart("sizes", tr("Size"), BarStyle(30, 16, width=300, has_track=True))
+    return RequestDialog(job, ExtendForm(context, ref), bars, partial(_draw_sizes, bars, job))
 
-    def request(size_bytes: int) -> ExtendVolume | ExtendLun:
-        if ref.kind is Kind.VOLUME:
-            return ExtendVolume(VolumeId(ref.number), size_bytes)
-        return ExtendLun(LunId(ref.number), size_bytes)
 
-    now = request(0).extension(context.cluster)
-    usual_bytes = larger_size(now.old_bytes)
-    largest_bytes = min(now.largest_bytes(), MAX_ADVISED_BYTES) // GIB * GIB if now.in_pool is not None else 0
-    has_room = largest_bytes >= now.old_bytes + GIB
-    only_reserve = now.in_pool is not None and not now.in_pool.is_thin and not has_room
-    if only_reserve:
-        # A small step that the pool can still take, so that the page doesn't open with a refusal.
+def _request(ref: Ref, size_bytes: int) -> ExtendVolume | ExtendLun:
+    if ref.kind is Kind.VOLUME:
+        return ExtendVolume(VolumeId(ref.number), size_bytes)
+    return ExtendLun(LunId(ref.number), size_bytes)
+
+
+def _unchanged(cluster: Cluster, ref: Ref) -> LunExtension:
+    return LunExtension(cluster, _request(ref, 0).extension(cluster).lun.id, 0)
+
+
+class ExtendJob(RequestJob):
+    """It takes no time."""
+
+    send_text = "E&xtend"
+    again_text = "E&xtend again"
+
+    def __init__(self, bridge: Bridge, ref: Ref) -> None:
+        super().__init__(bridge)
+        self._ref = ref
+        self.extension = _unchanged(self.cluster, ref)
+        """What the draft does, from the size before it was sent."""
+
+    def set_draft(self, draft: Draft) -> None:
+        if self.phase is JobPhase.DRAFTING and exists(self.cluster, self._ref):
+            self.extension = _unchanged(self.cluster, self._ref)
+            for request in draft.requests:
+                if isinstance(request, ExtendVolume | ExtendLun):
+                    self.extension = request.extension(self.cluster)
+        super().set_draft(draft)
+
+    def views(self) -> list[GraphView]:
+        extension = self.extension
+        size = step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)
+        if extension.volume is None:
+            return [size]
+        space_and_latency = storage_views(self, StoragePlace(extension.volume.id))
+        return [view for view in space_and_latency if view.name != "latency"] or [size]
+
+    def promise(self, time: str) -> str:
+        del time
+        return sentences_of(extension_text(self.extension))[0]
+
+    def notes(self) -> Iterator[str]:
+        yield from sentences_of(extension_text(self.extension))[1:]
+
+    def result(self) -> Brief:
+        size = format_bytes(self.extension.new_bytes)
+        return Brief(tr("{name} was extended to {size}.", name=self.extension.name, size=size), Rating.GOOD)
+
+
+def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
+    extension = job.extension
+    used_bytes = 0 if extension.volume is None else extension.volume.used_bytes
+    labels = (tr("Now"), tr("Afterward"))
+    if job.phase is JobPhase.DONE:
+        labels = (tr("Before"), tr("Now"))
+    rows = []
+    for label, size_bytes in zip(labels, (extension.old_bytes, extension.new_bytes), strict=True):
+        text = format_bytes(size_bytes)
+        if used_bytes:
+            text = tr("{used} of {size} used", used=format_bytes(used_bytes), size=text)
+        rows.append(ChartBar(label, size_bytes, text, extension.new_bytes, "accent", used=used_bytes))
+    bars.show_bars(rows)
+
+
+class ExtendForm(JobForm):
+    """It proposes the next round size, as far as a pool has room."""
+
+    def __init__(self, context: CommandContext, ref: Ref) -> None:
+        self._ref = ref
+        self._now = _unchanged(context.cluster, ref)
+        self._size = quantity("new size", tr("New &size"), _proposed_bytes(self._now), SIZE, codes=("size", "no-room"))
+        self._use_all = push_button(tr("Use &all that the pool has"), "largest size", self._enter_largest)
+        rows = (Explanation(lambda: _about(self._now), role=""), self._size, self._use_all)
+        super().__init__(context, tr("Extend {name}", name=self._now.name), "extend", rows)
+
+    def requests(self) -> list[ExtendVolume | ExtendLun]:
+        if exists(self.cluster, self._ref):
+            self._now = _unchanged(self.cluster, self._ref)
+            self.refresh()
+        self._use_all.setVisible(_largest_bytes(self._now) > 0)
+        return [_request(self._ref, int(self._size.value))]
+
+    def propose_another(self) -> None:
+        if exists(self.cluster, self._ref):
+            self._size.value = _proposed_bytes(_unchanged(self.cluster, self._ref))
+
+    def _enter_largest(self) -> None:
+        self._size.value = _largest_bytes(self._now)
+
+
+def _largest_bytes(now: LunExtension) -> int:
+    """Return the largest size that keeps the pool's reserve free. 0: there is no pool, or it has no room."""
+    if now.in_pool is None:
+        return 0
+    largest_bytes = min(now.largest_bytes(), MAX_ADVISED_BYTES) // GIB * GIB
+    if largest_bytes < now.old_bytes + GIB:
+        return 0
+    return largest_bytes
+
+
+def _has_only_reserve(now: LunExtension) -> bool:
+    return now.in_pool is not None and not now.in_pool.is_thin and not _largest_bytes(now)
+
+
+def _proposed_bytes(now: LunExtension) -> int:
+    if _has_only_reserve(now):
+        # A small step that the pool can still take, so that the dialog doesn't open with a refusal.
         step_bytes = min(now.old_bytes // 10, now.largest_bytes(with_reserve=True) - now.old_bytes)
-        usual_bytes = now.old_bytes + max(GIB, step_bytes // GIB * GIB)
-    size = quantity("new size", tr("New &size"), min(usual_bytes, largest_bytes) if has_room else usual_bytes, SIZE)
+        return now.old_bytes + max(GIB, step_bytes // GIB * GIB)
+    round_bytes = larger_size(now.old_bytes)
+    return min(round_bytes, _largest_bytes(now) or round_bytes)
 
-    def take_largest() -> None:
-        size.value = largest_bytes
 
-    about = tr("{name} has {size}.", name=now.name, size=format_bytes(now.old_bytes))
+def _about(now: LunExtension) -> str:
+    size = format_bytes(now.old_bytes)
+    sentences = [tr("{name} has {size}.", name=now.name, size=size)]
     if now.volume is not None:
-        about = tr(
-            "{name} has {size}, of which {used} are used.",
-            name=now.name,
-            size=format_bytes(now.old_bytes),
-            used=format_bytes(now.volume.used_bytes),
-        )
-    if has_room:
-        about += " " + tr("Up to {size} keeps the pool's reserve free.", size=format_bytes(largest_bytes))
-    elif only_reserve and now.old_bytes + GIB <= MAX_ADVISED_BYTES:
-        about += " " + tr("The pool has no free space apart from its reserve for repairs.")
-    return RequestPage(
-        context,
-        tr("Extend {name}", name=now.name),
-        (FieldRow(size, push_button(tr("Use &all"), "largest size", take_largest)) if has_room else size,),
-        lambda: (request(int(size.value)),),
-        name="extend",
-        verb=tr("Extend"),
-        about=about,
-        shows_forecast=True,
-        shows_commands=True,
-    )
+        used = format_bytes(now.volume.used_bytes)
+        sentences = [tr("{name} has {size}, of which {used} are used.", name=now.name, size=size, used=used)]
+    if largest_bytes := _largest_bytes(now):
+        sentences.append(tr("Up to {size} keeps the pool's reserve free.", size=format_bytes(largest_bytes)))
+    elif _has_only_reserve(now) and now.old_bytes + GIB <= MAX_ADVISED_BYTES:
+        sentences.append(tr("The pool has no free space apart from its reserve for repairs."))
+    return " ".join(sentences)

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vm_wording import no_disks_text
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.commands import COMMANDS
-from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
+from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.model.labels.storage import place_text
 from hvgui.gui.settings.page import Row
 from hvgui.gui.settings.setting import Setting
@@ -41,7 +41,7 @@ class AttachedDisksPage(VmPage):
         return counted(len(vm.disks), "{count} disk", "{count} disks") + (f", {size}" if vm.disks else "")
 
     def __init__(self, subject: Subject) -> None:
-        self.grid: SlotGrid | None = None
+        self.grid: SlotCards | None = None
         super().__init__(subject, "vm disks")
         self.removals: dict[str, tuple[VirtualDisk, Setting[bool]]] = {}
 
@@ -65,7 +65,7 @@ class AttachedDisksPage(VmPage):
             write=str,
         )
         self.off(self.controllers)
-        self.grid = SlotGrid()
+        self.grid = SlotCards()
         self.card(tr("Controller locations"), self.grid)
         self.refresh()
 
@@ -74,7 +74,8 @@ class AttachedDisksPage(VmPage):
         super().refresh()
         if self.grid is not None and self.records:
             vm = self.first
-            self.grid.show_vm(self.cluster, vm, replace(vm, scsi_controllers=self.controllers.of(vm)))
+            planned = replace(vm, scsi_controllers=self.controllers.of(vm))
+            self.grid.show_vm(self.cluster, planned, (), is_attached=True)
 
     def _removal(self, disk: VirtualDisk) -> Setting[bool]:
         vm, slot = self.first.id, disk.slot

@@ -1,95 +1,20 @@
-"""Forms that work on files in the background, and fields for the path of a file or folder."""
+"""Fields for the path of a file or folder."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from enum import Enum, auto
 from pathlib import Path
 from typing import Unpack
 
-from PySide6.QtWidgets import QLineEdit, QProgressBar, QWidget
+from PySide6.QtWidgets import QLineEdit, QWidget
 
 from hvgui.exchange.files.file_status import path_exists
-from hvgui.exchange.vhd.errors import VhdError
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, tool_button, with_name
+from hvgui.gui.widgets.controls import hbox, tool_button
 from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder, ask_new_file
 from hvgui.gui.widgets.forms.fields import Field, FieldOptions
-from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.worker_thread import FileJob, FileWork, error_sentence
-
-
-class WorkPage(FormPage):
-    """`meant` returns the job for the current values, or raises an error with a message for the user."""
-
-    def __init__(
-        self, title: str, rows: Sequence[QWidget], meant: Callable[[], FileJob], *, name: str, verb: str
-    ) -> None:
-        self._meant, self._reason = meant, ""
-        super().__init__(title, "", name, rows)
-        self.next_text = verb
-        self.work = FileWork(self)
-        self.told = WrappedLabel(parent=self, name="told")
-        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
-        self.bar.setRange(0, 1000)
-        self.bar.hide()
-        self.column.addWidget(self.told)
-        self.column.addWidget(self.bar)
-        self.column.addStretch(1)
-        self.work.progressed.connect(lambda share: self.bar.setValue(round(1000 * share)))
-        self.work.ended.connect(self._ended)
-        self.recheck()
-
-    def recheck(self) -> None:
-        """Update whether the work can start."""
-        self.refresh()
-        if not self.work.is_busy:
-            self._reason = self.find_reason()
-        self.cancel_text = tr("Cancel") if self.work.is_busy else tr("Close")
-        self.changed.emit()
-
-    def find_reason(self) -> str:
-        """Return why the work can't start, or an empty string."""
-        try:
-            self._meant()
-        except (VhdError, ValueError, OSError) as error:
-            return error_sentence(error)
-        return ""
-
-    def pressed(self) -> bool:
-        work = self._meant()
-        self.told.setText("")
-        self.bar.setValue(0)
-        self.bar.show()
-        self.work.begin(work)
-        self.recheck()
-        return False
-
-    def _ended(self, sentence: str, went_well: bool) -> None:
-        self.bar.hide()
-        set_tone(self.told, "" if went_well else "bad")
-        self.told.setText(sentence)
-        self.recheck()
-
-    # Page overrides
-
-    def why_not(self) -> str:
-        return tr("The operation is in progress.") if self.work.is_busy else self._reason
-
-    @property
-    def is_waiting(self) -> bool:
-        return self.work.is_busy
-
-    def left(self) -> bool:
-        """Cancel any work in progress before closing."""
-        is_busy = self.work.is_busy
-        self.work.stop()
-        return not is_busy
-
-    def rest(self) -> None:
-        self.work.close()
 
 
 class PathKind(Enum):

@@ -49,7 +49,9 @@ class DiskGroup:
 class DiskTraffic:
     """Collects the measurements itself, because a large disk takes longer than the history covers."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_simulated: bool = False) -> None:
+        # A lab spreads a guest's load evenly, so the lines of its old disks would hide each other.
+        self._old_roles = _OLD_DISKS[:1] if is_simulated else _OLD_DISKS
         self._points: list[tuple[float, dict[Slot, float]]] = []
         self._earlier: list[DiskGroup] = []
         """What the dialog has added, or has tried to add."""
@@ -68,13 +70,13 @@ class DiskTraffic:
         self._earlier = [group for group in self._earlier if group.since_seconds < now_seconds]
 
     def groups(self, vm: VirtualMachine, new: frozenset[Slot], began_seconds: float | None) -> list[DiskGroup]:
-        """Return the curves from the bottom up. `new` are the form's disks, which have no past before it is sent."""
-        disks, last = guest_disks(vm), len(_OLD_DISKS) - 1
+        """Return the curves in their order. `new` are the form's disks, which have no past before it is sent."""
+        disks, last = guest_disks(vm), len(self._old_roles) - 1
         others = [disk for disk in disks if disk.disk.slot not in new]
         earlier = [group.with_disks(vm, others) for group in self._earlier]
         added = {slot for group in earlier for slot in group.present}
         old = [disk.disk.slot for disk in others if disk.disk.slot not in added]
-        parts = zip(_OLD_DISKS, (*([slot] for slot in old[:last]), old[last:]), strict=False)
+        parts = zip(self._old_roles, (*([slot] for slot in old[:last]), old[last:]), strict=False)
         first = [DiskGroup(role, frozenset(slots)).with_disks(vm, disks) for role, slots in parts if slots]
         latest = DiskGroup(self._next_role, new, math.inf if began_seconds is None else began_seconds)
         return [*first, *earlier, latest.with_disks(vm, disks)]
@@ -111,6 +113,14 @@ def disk_names(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
     if is_linux(vm.guest):
         return _device(first) if first == last else tr("{first} to {last}", first=_device(first), last=_device(last))
     return tr("Disk {first}" if first == last else "Disks {first} to {last}", first=first, last=last)
+
+
+def drive_letters(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
+    """Return the drive letters on some disks: `F:`, `F:, G:` or `F: to Z:`. Empty if they have none, as in Linux."""
+    if is_linux(vm.guest):
+        return ""
+    letters = sorted(f"{part.letter}:" for seen in disks for part in seen.contents.partitions if part.letter)
+    return ", ".join(letters) if len(letters) <= 3 else tr("{first} to {last}", first=letters[0], last=letters[-1])
 
 
 def _device(number: int) -> str:

@@ -12,6 +12,7 @@ from PySide6.QtGui import (
     QMouseEvent,
     QPainter,
     QPaintEvent,
+    QPen,
     QResizeEvent,
 )
 from PySide6.QtWidgets import QAbstractScrollArea, QWidget
@@ -27,6 +28,7 @@ from hvgui.gui.style.translate import tr
 _HEAD_LINES, _MIN_LINES = 10, 10
 """The width of a disk's caption and the least width of a partition, in heights of a line."""
 _GAP = 6
+_NEW_PART, _UNKNOWN_PART = -1, -2
 
 
 class DiskSelection(NamedTuple):
@@ -34,6 +36,18 @@ class DiskSelection(NamedTuple):
 
     disk: int
     part: int | None = None
+
+
+class DiskGrowth(NamedTuple):
+    """What a job adds to a disk."""
+
+    more_bytes: int = 0
+    done_share: float = 0.0
+    sees_guest: bool = True
+    """False if the partitions aren't known, as in a real guest."""
+
+
+_NO_GROWTH = DiskGrowth()
 
 
 class _Box(NamedTuple):
@@ -59,6 +73,7 @@ class DiskBars(QAbstractScrollArea):
         self.setFrameShape(QAbstractScrollArea.Shape.NoFrame)
         self.setMinimumHeight(2 * self._row_height)
         self._disks: tuple[GuestDisk, ...] = ()
+        self._growth = _NO_GROWTH
         self.current: DiskSelection | None = None
 
     def show_disks(self, disks: tuple[GuestDisk, ...]) -> None:
@@ -68,6 +83,21 @@ class DiskBars(QAbstractScrollArea):
             self.current = DiskSelection(min(self.current.disk, len(disks) - 1)) if disks else None
         self._set_scroll_range()
         self.viewport().update()
+
+    def show_growth(self, disk: GuestDisk, growth: DiskGrowth) -> None:
+        """Show only one disk, with its new space dashed at the end. Nothing can be selected then."""
+        if (self._disks, self._growth) == ((disk,), growth):
+            return
+        self._growth = growth
+        self.setEnabled(False)
+        self.setFixedHeight(self._row_height)
+        self.setAccessibleDescription(", ".join(_head_lines(disk)[:1] + self._growth_lines()))
+        self.show_disks((disk,))
+
+    def _growth_lines(self) -> list[str]:
+        if not self._growth.more_bytes:
+            return []
+        return [f"+ {format_bytes(self._growth.more_bytes)}", tr("New space")]
 
     def disk(self, number: int) -> GuestDisk | None:
         """Return the disk with this number."""
@@ -116,7 +146,8 @@ class DiskBars(QAbstractScrollArea):
 
     def row_of(self, number: int) -> QRect:
         """Return the rectangle of a disk's row in the viewport."""
-        top = number * self._row_height - self.verticalScrollBar().value()
+        first = self._disks[0].number if self._disks else 0
+        top = (number - first) * self._row_height - self.verticalScrollBar().value()
         return QRect(0, top, self.viewport().width(), self._row_height)
 
     def boxes(self, disk: GuestDisk, row: QRect) -> list[_Box]:
@@ -128,6 +159,10 @@ class DiskBars(QAbstractScrollArea):
         left = contents.unallocated_bytes(whole) if contents.style is not None else whole
         if left >= 8 * MIB or not parts:
             parts.append((0, None, left))
+        if not self._growth.sees_guest:
+            parts = [(_UNKNOWN_PART, None, whole)]
+        if self._growth.more_bytes:
+            parts.append((_NEW_PART, None, self._growth.more_bytes))
         room = row.width() - self._head_width - _GAP
         widths = _shared([size for _, _, size in parts], room, _MIN_LINES * self.fontMetrics().height())
         found: list[_Box] = []
@@ -176,14 +211,32 @@ class DiskBars(QAbstractScrollArea):
             row, is_ready = self.row_of(disk.number), disk.contents.online and disk.contents.style is not None
             head = QRect(row.left(), row.top(), self._head_width, row.height() - _GAP)
             look = (scheme.base, scheme.base, scheme.muted if is_ready else scheme.warning)
-            _paint_box(painter, head, _head_lines(disk), look, is_selected=self.current == DiskSelection(disk.number))
+            lines = _head_lines(disk)
+            if not self._growth.sees_guest:
+                lines = [lines[0], format_bytes(disk.disk.size_bytes)]
+            _paint_box(painter, head, lines, look, is_selected=self.current == DiskSelection(disk.number))
             for box in self.boxes(disk, row):
+                if box.part == _NEW_PART:
+                    self._paint_growth(painter, box.place)
+                    continue
                 look = (scheme.window, scheme.border, scheme.muted)
                 if box.partition is not None and is_ready:
                     look = (scheme.blue_band, scheme.selected, scheme.muted)
                 is_selected = self.current == DiskSelection(disk.number, box.part)
                 _paint_box(painter, box.place, _box_lines(disk, box), look, is_selected=is_selected)
         painter.end()
+
+    def _paint_growth(self, painter: QPainter, place: QRect) -> None:
+        scheme = colors()
+        area = QRectF(place).adjusted(0.5, 0.5, -0.5, -0.5)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(QColor(scheme.selected))
+        painter.drawRoundedRect(area.adjusted(0, 0, (self._growth.done_share - 1.0) * area.width(), 0), 5, 5)
+        _paint_box(
+            painter, place, self._growth_lines(), ("transparent", "transparent", scheme.accent), is_selected=False
+        )
+        painter.setPen(QPen(QColor(scheme.accent), 1, Qt.PenStyle.DashLine))
+        painter.drawRoundedRect(area, 5, 5)
 
     # Selection
 
@@ -243,6 +296,8 @@ def _head_lines(disk: GuestDisk) -> list[str]:
 
 def _box_lines(disk: GuestDisk, box: _Box) -> list[str]:
     part = box.partition
+    if box.part == _UNKNOWN_PART:
+        return [disk.disk.name, tr("Its partitions aren't known")]
     if part is None:
         return [format_bytes(box.size_bytes), tr("Unallocated")]
     access = f"({part.letter}:)" if part.letter else part.mount_path

@@ -6,14 +6,14 @@ from functools import partial
 
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.real_steps import with_real_step
+from hvgui.gui.commands.opens import OpenMode, opens, the_vms
 from hvgui.gui.commands.request_commands import no_vm
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.snapshots import MergeSnapshots, RevertVm, TakeSnapshot
 
 
-def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> str:
+def _why_not(kind: type[TakeSnapshot | RevertVm | MergeSnapshots], context: CommandContext) -> str:
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
@@ -27,15 +27,6 @@ def _ask(what: str, context: CommandContext) -> None:
     open_snapshot_dialog(what, context.vms()[0], 0, context)
 
 
-def _take(context: CommandContext) -> None:
-    from hvgui.gui.features.vms.checkpoints.dialogs import take_snapshots  # noqa: PLC0415  not before it is wanted
-
-    if context.one_vm is not None:
-        _ask("take", context)
-    else:
-        take_snapshots(tuple(context.vms()), context).open()
-
-
 def _not_to_take(context: CommandContext) -> str:
     if context.one_vm is not None:
         return _why_not(TakeSnapshot, context)
@@ -43,18 +34,15 @@ def _not_to_take(context: CommandContext) -> str:
 
 
 COMMANDS = (
-    with_real_step(
-        Command(
-            "vm.snapshot",
-            "Snapshot",
-            VM_MENU,
-            VM,
-            "history",
-            run=_take,
-            reason=_not_to_take,
-            explanation="Saves the state of the virtual machine so that you can return to it.",
-        ),
-        lambda _, ref: TakeSnapshot(ref.vm),
+    Command(
+        "vm.snapshot",
+        "Snapshot...",
+        VM_MENU,
+        VM,
+        "history",
+        run=opens("features.vms.checkpoints.dialogs:take_snapshots", the_vms, place=OpenMode.BESIDE),
+        reason=_not_to_take,
+        explanation="Saves the state of the virtual machine so that you can return to it.",
     ),
     Command(
         "vm.revert",
@@ -68,11 +56,12 @@ COMMANDS = (
     ),
     Command(
         "vm.merge-snapshots",
-        "Merge snapshots now",
+        "Merge snapshots now...",
         VM_MENU,
         VM,
         "columns-3",
-        request=lambda _, ref: MergeSnapshots(vm=ref.vm),
+        run=partial(_ask, "merge"),
+        reason=partial(_why_not, MergeSnapshots),
         explanation="Merges the files of deleted snapshots after merging was canceled.",
     ),
 )

@@ -2,205 +2,98 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-
 from PySide6.QtCore import Qt
-from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.snapshots import by_id, taken_text
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named
-from hvgui.gui.features.vms.checkpoints.answer import (
-    ChainStep,
-    CheckpointAnswer,
-    chain_of_applying,
-    chain_of_deleting,
-    chain_of_taking,
+from hvgui.gui.commands.opens import OpenMode, Steps, import_named, open_in_steps
+from hvgui.gui.features.vms.checkpoints.chain_picture import ChainPicture, steps_to
+from hvgui.gui.features.vms.checkpoints.forms import ApplyForm, DeleteForm, TakeForm
+from hvgui.gui.features.vms.checkpoints.jobs import (
+    ApplyCheckpointJob,
+    CheckpointJob,
+    DeleteCheckpointJob,
+    TakeCheckpointJob,
 )
 from hvgui.gui.features.vms.checkpoints.tree import settings_lines
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Explanation, WrappedLabel
-from hvgui.gui.widgets.dialogs import PageDialog
-from hvgui.gui.widgets.forms.fields import check_box, text
-from hvgui.gui.widgets.forms.form_page import ReadingPage
-from hvgui.gui.widgets.forms.request_page import RequestPage, Requests
-from hvgui.requests.core.problems import blockers
-from hvgui.requests.core.request import Request
-from hvgui.requests.vms.settings import takes_disks_alone
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
+from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.vms.snapshots import (
     LONGEST_NAME,
-    ApplySnapshot,
-    DeleteSnapshot,
     RenameSnapshot,
-    RevertVm,
-    TakeSnapshot,
 )
 
-_MAX_NAMED = 4
-_WIDTH, _LINES = 720, 23
-"""In pixels, and in lines of text: enough for the findings that a forecast adds."""
+
+def dialog_of_job(job: CheckpointJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form: JobForm
+    if isinstance(job, ApplyCheckpointJob):
+        form = ApplyForm(context, job.vm, job.checkpoint, is_revert=job.is_revert)
+    elif isinstance(job, DeleteCheckpointJob):
+        form = DeleteForm(context, job.vm, job.checkpoint, with_subtree=job.with_subtree)
+    else:
+        form = TakeForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
+    yield form
+    picture = ChainPicture()
+    return RequestDialog(job, form, picture, lambda: picture.show_steps(job.chain()))
 
 
-class CheckpointPage(RequestPage):
-    """Laid out like a confirmation: a question, the answer with a picture, and then the few fields."""
-
-    def __init__(
-        self,
-        context: CommandContext,
-        vm: VmId,
-        said: tuple[str, str, str],
-        rows: Sequence[QWidget],
-        requests: Requests,
-        says: Callable[[], Sequence[str]],
-        chain: Callable[[VirtualMachine], Sequence[ChainStep]],
-    ) -> None:
-        """`said`: the title, the name of the page and the main button. `says` returns the sentence and notes."""
-        title, name, verb = said
-        self._vm, self._chain = vm, chain
-        self.answer: CheckpointAnswer | None = None
-        super().__init__(context, title, rows, requests, name=name, verb=verb, vms=(vm,), advises=False)
-        self.forecast = self.answer = CheckpointAnswer(context, self, says)
-        self.setAutoFillBackground(True)
-        self.setBackgroundRole(QPalette.ColorRole.Base)
-        self.column.insertWidget(0, WrappedLabel(tr("{title}?", title=title), self, role="title"))
-        # The fields stand above the answer, so that they don't move when a forecast arrives.
-        self.column.insertWidget(2, self.answer, 100)
-        self.setMinimumHeight(_LINES * self.fontMetrics().lineSpacing())
-        self.min_width = _WIDTH
-        self.recheck()
-
-    def advise(self, warnings: Sequence[str]) -> None:
-        """Show the warnings as findings, and the picture for the current choices."""
-        super().advise(warnings)
-        if self.answer is not None and self._vm in self.context.cluster.vms:
-            self.answer.picture.show_steps(self._chain(self.context.cluster.vms[self._vm]))
-            self.answer.show_warnings(warnings)
+def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
+    """Build the dialog that takes a checkpoint of each VM."""
+    return dialog_of_job(TakeCheckpointJob(bridge_of(context), vms), context)
 
 
-def take_snapshot(vm: VmId, context: CommandContext) -> RequestPage:
-    """Return the dialog that takes a checkpoint. The default name is the VM's name and the time."""
-    record = context.cluster.vms[vm]
-    name = text(
-        "snapshot name", tr("&Name"), "", example=tr("{vm} and the current time", vm=record.name), most=LONGEST_NAME
-    )
-    says = [tr("You will be able to return {vm} to its current state.", vm=record.name)]
-    if takes_disks_alone(context.cluster, record):
-        words = "This is a production checkpoint without memory. If you apply it, {vm} will be off."
-        says.append(tr(words, vm=record.name))
-    elif record.state.holds_memory:
-        says.append(
-            tr("Its memory ({size}) is saved while it keeps running.", size=format_bytes(record.assigned_bytes))
-        )
-    return CheckpointPage(
+def _job_for(what: str, vm: VmId, snapshot: int, bridge: Bridge) -> CheckpointJob:
+    if what == "take":
+        return TakeCheckpointJob(bridge, (vm,))
+    if what in ("apply", "revert"):
+        applying = ApplyCheckpointJob(bridge, (vm,), snapshot if what == "apply" else 0)
+        applying.is_revert = what == "revert"
+        return applying
+    deleting = DeleteCheckpointJob(bridge, (vm,), snapshot)
+    deleting.with_subtree = what == "subtree"
+    return deleting
+
+
+def rename_snapshot(vm: VmId, snapshot: int, context: CommandContext) -> RequestQuestion:
+    """Return the question that renames a checkpoint."""
+    old_name = by_id(context.cluster.vms[vm].snapshots)[snapshot].name
+    name = text("snapshot name", tr("&Name"), old_name, most=LONGEST_NAME)
+    return RequestQuestion(
         context,
-        vm,
-        (tr("Take snapshot of {vm}", vm=record.name), "name snapshot", tr("Take snapshot")),
-        (name,),
-        lambda: (TakeSnapshot(vm, name.value),),
-        lambda: says,
-        lambda now: chain_of_taking(now, name.value),
-    )
-
-
-def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
-    """Return the dialog for several VMs. Those that can't have a checkpoint are listed and skipped."""
-    cluster = context.cluster
-    name = text(
-        "snapshot name", tr("&Name"), "", example=tr("The name of each VM and the current time"), most=LONGEST_NAME
-    )
-
-    def refused() -> dict[VmId, str]:
-        found = {vm: blockers(TakeSnapshot(vm).check(cluster)) for vm in vms if vm in cluster.vms}
-        return {vm: str(problems[0]) for vm, problems in found.items() if problems}
-
-    def requests() -> tuple[TakeSnapshot, ...]:
-        out = refused()
-        wanted = tuple(TakeSnapshot(vm, name.value) for vm in vms if vm in cluster.vms and vm not in out)
-        if not wanted:
-            raise ValueError(next(iter(out.values()), tr("these virtual machines are no longer in the cluster")))
-        return wanted
-
-    def left_out() -> tuple[str, str]:
-        return "\n".join(list(refused().values())[:_MAX_NAMED]), "warning"
-
-    title = counted(len(vms), "Take snapshot of {count} virtual machine", "Take snapshots of {count} virtual machines")
-    about = tr("Keeps the current state of each virtual machine's disks. New data is written to differencing disks.")
-    rows = (name, Explanation(left_out, name="left out"))
-    return RequestPage(context, title, rows, requests, name="name snapshot", verb=tr("Take snapshots"), about=about)
-
-
-class ApplyPage(CheckpointPage):
-    """Reverts a VM to a checkpoint, optionally taking one of the current state first."""
-
-    def __init__(self, vm: VmId, snapshot: int, context: CommandContext, *, reverts: bool = False) -> None:
-        record = context.cluster.vms[vm]
-        one = by_id(record.snapshots)[snapshot]
-        self.takes_first = first = check_box("take first", tr("&Take a snapshot of the current state first"), False)
-
-        def requests() -> tuple[Request, ...]:
-            now = context.cluster.vms.get(vm)
-            is_current = reverts and now is not None and now.current_snapshot == snapshot
-            return (RevertVm(vm) if is_current and not first.value else ApplySnapshot(vm, snapshot, first.value),)
-
-        title = tr("Revert {vm}" if reverts else "Apply snapshot to {vm}", vm=record.name)
-        words = "{vm} will return to its state in '{name}', taken at {moment}."
-        says = (tr(words, vm=record.name, name=one.name, moment=taken_text(one)),)
-        super().__init__(
-            context,
-            vm,
-            (title, "apply snapshot", tr("Revert") if reverts else tr("Apply")),
-            (first,),
-            requests,
-            lambda: says,
-            lambda now: chain_of_applying(now, snapshot, takes_first=first.value),
-        )
-
-
-def rename_snapshot(vm: VmId, snapshot: int, context: CommandContext) -> RequestPage:
-    """Return the dialog that renames a checkpoint."""
-    now = by_id(context.cluster.vms[vm].snapshots)[snapshot].name
-    name = text("snapshot name", tr("&Name"), now, most=LONGEST_NAME)
-    return RequestPage(
-        context,
-        tr("Rename snapshot"),
-        (name,),
+        tr("Rename the snapshot '{name}'?", name=old_name),
         lambda: (RenameSnapshot(vm, snapshot, name.value),),
         name="rename snapshot",
         verb=tr("Rename"),
         vms=(vm,),
+        field=name,
     )
 
 
-def delete_snapshot(vm: VmId, snapshot: int, context: CommandContext, *, subtree: bool) -> RequestPage:
-    """Return the dialog that deletes a checkpoint or a subtree, and explains what happens to the files."""
-    request = DeleteSnapshot(vm, snapshot, subtree)
-    record = context.cluster.vms[vm]
-    words = "{vm} keeps its current state, but can't return to '{name}' anymore."
-    says = (tr(words, vm=record.name, name=by_id(record.snapshots)[snapshot].name),)
-    return CheckpointPage(
-        context,
-        vm,
-        (request.title(context.cluster), "delete snapshot", tr("Delete")),
-        (),
-        lambda: (request,),
-        lambda: says,
-        lambda now: chain_of_deleting(now, snapshot, subtree=subtree),
-    )
-
-
-def snapshot_settings(vm: VmId, snapshot: int, context: CommandContext) -> PageDialog:
-    """Return a page that shows the settings in a checkpoint."""
-    one = by_id(context.cluster.vms[vm].snapshots)[snapshot]
-    page = ReadingPage(tr("Settings of '{name}'", name=one.name), "", "snapshot settings")
-    for caption, words in settings_lines(context.cluster, context.cluster.vms[vm], one):
-        label = WrappedLabel(words)
+def snapshot_settings(vm_id: VmId, snapshot: int, context: CommandContext) -> FormDialog:
+    """Return the window that shows the settings in a checkpoint."""
+    vm = context.cluster.vms[vm_id]
+    checkpoint = by_id(vm.snapshots)[snapshot]
+    picture = ChainPicture()
+    picture.show_steps(steps_to(vm, snapshot))
+    side = QWidget()
+    side.setLayout(vbox(picture, spring(), margins=0))
+    page = AnswerPage(tr("Settings of '{name}'", name=checkpoint.name), "snapshot settings", picture=side)
+    words = "'{name}' keeps the settings that {vm} had at {moment}."
+    page.answer.show_sentence(tr(words, name=checkpoint.name, vm=vm.name, moment=taken_text(checkpoint)))
+    for caption, value in settings_lines(context.cluster, vm, checkpoint):
+        label = WrappedLabel(value)
         label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         page.form.addRow(caption, label)
-    return PageDialog(page, context.parent)
+    return FormDialog(page, context.parent)
 
 
 def open_snapshot_dialog(what: str, vm: VmId, snapshot: int, context: CommandContext) -> None:
@@ -208,19 +101,13 @@ def open_snapshot_dialog(what: str, vm: VmId, snapshot: int, context: CommandCon
     if vm not in context.cluster.vms:
         return
     match what:
-        case "take" if context.is_following and context.bridge is not None:
-            context.bridge.want_step(TakeSnapshot(vm))
-        case "take":
-            take_snapshot(vm, context).open()
         case "rename":
             rename_snapshot(vm, snapshot, context).open()
         case "settings":
             snapshot_settings(vm, snapshot, context).open()
-        case "apply":
-            ApplyPage(vm, snapshot, context).open()
         case "export":
-            import_named("features.vms.import_export.export_dialog:export_vms")((vm,), context, snapshot).show()
-        case "revert":
-            ApplyPage(vm, context.cluster.vms[vm].current_snapshot, context, reverts=True).open()
+            dialog = import_named("features.vms.import_export.export_dialog:export_vms")((vm,), context, snapshot)
+            open_in_steps(context, dialog, OpenMode.BESIDE, (vm,))
         case _:
-            delete_snapshot(vm, snapshot, context, subtree=what == "subtree").open()
+            job = _job_for(what, vm, snapshot, bridge_of(context))
+            open_in_steps(context, dialog_of_job(job, context), OpenMode.BESIDE, (vm,))

@@ -78,7 +78,7 @@ COMMANDS = (
         "New virtual machine...",
         VM_MENU,
         icon="circle-plus",
-        run=calls("features.vms.import_export.new_vm_dialog:open_new_vm"),
+        run=opens("features.vms.import_export.new_vm_dialog:new_vm", place=OpenMode.BESIDE),
         reason=lambda context: "" if context.has_lab else tr("Open a lab first."),
         changes=True,
         explanation="Creates a virtual machine with a disk and a network adapter, and starts it.",

@@ -1,379 +1,218 @@
-"""The dialog that creates a virtual machine, with a forecast of memory and storage."""
+"""New VM: the job that creates a virtual machine and starts it, and its picture of memory and space."""
 
 from __future__ import annotations
 
-import uuid
-from collections.abc import Iterator
+from typing import Self
 
-from msgspec.structs import replace
-from PySide6.QtCore import QObject
+from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import LunUse
-from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.guests import starts_with_uefi
-from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.rules.workloads import WORKLOADS
-from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.names import unique_name
-from hvgui.cluster.values.units import GIB, format_percent, format_rate
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
+from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
-from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.model.migration import cpu_shares
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_job import RequestJob, step_of_task
+from hvgui.gui.jobs.views import GraphView, metric_view, storage_views, work_views
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar
-from hvgui.gui.space.space_parts import SpaceChange
-from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel
-from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
-from hvgui.gui.widgets.forms.form_page import FieldRow
-from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.gui.widgets.forms.section import Section
-from hvgui.gui.widgets.host_rating import TargetList, target_row
-from hvgui.requests.balancing.host_rating import HostRatings
-from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
-from hvgui.requests.core.request import Request
-from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
+from hvgui.gui.widgets.controls import Label, vbox
+from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.requests.core.request import node_name
+from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 
-SYSTEMS = (
-    "Windows Server 2025",
-    "Windows Server 2022",
-    "Windows Server 2019",
-    "Windows Server 2016",
-    "Windows Server 2012 R2",
-    "Windows Server 2008 R2",
-    "Windows Server 2008",
-    "Windows Server 2003",
-    "Windows 11",
-    "Windows 7",
-    "Linux",
-)
-_WORKLOAD_TITLES = {
-    "file server": "File server",
-    "database server": "Database",
-    "web server": "Web server",
-    "desktop": "Desktop",
-    "test server": "Idle",
-}
-_LOCAL_DISK = StoragePlace()
-_FIRST_WORKLOAD = "web server"
-_REST_MS = 60
+_FORM_WIDTH = 410
 
 
-class NewVmPage(RequestPage):
-    """The default values create a typical server on the best node."""
+def new_vm(context: CommandContext) -> Steps:
+    """Build the dialog. If a node is selected, it's proposed as the host."""
+    return dialog_of_job(NewVmJob(bridge_of(context)), context)
 
-    def __init__(self, context: CommandContext, target: NodeId | None = None) -> None:
-        cluster, self._target, self._guid = context.cluster, target, str(uuid.uuid4())
-        self._make_fields(cluster)
-        self.targets = TargetList()
-        rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
-        self.more = Section(tr("More options"), "new vm more", rare_fields)
-        super().__init__(
-            context,
-            tr("New virtual machine"),
-            (
-                self.name,
-                self.workload,
-                FieldRow(self.memory, self.is_dynamic),
-                FieldRow(self.disk, self.vcpus),
-                self.place,
-                Label(tr("Node, best first"), role="section"),
-                self.targets,
-                self.more,
-            ),
-            self._requests,
-            name="new vm",
-            verb=tr("&Create"),
-            shows_forecast=True,
-            advises=False,
-            shows_commands=True,
-            rest_ms=_REST_MS,
-        )
+
+def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form = NewVmForm(context, context.one_node)
+    yield form
+    picture = NewVmPicture(job)
+    yield picture
+    return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)
+
+
+class NewVmJob(RequestJob):
+    """Only a fixed disk takes time to create. The VM's start follows as a task of its own."""
+
+    task_kinds = (TaskKind.CREATE,)
+    send_text = "&Create"
+    again_text = "&Create another"
+
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
+        self.request: NewVm | None = None
+        self._planned: VirtualMachine | None = None
+        self._start: Task | None = None
+
+    @classmethod
+    def of_task(cls, bridge: Bridge, task: Task) -> Self:
+        job = cls(bridge)
+        job.adopt(task)
+        return job
+
+    def set_draft(self, draft: Draft) -> None:
+        for request in draft.wanted:
+            if self.phase is JobPhase.DRAFTING and isinstance(request, NewVm):
+                self.request = request
+                self._planned = new_machine(self.cluster, request)
+        super().set_draft(draft)
+
+    # Its VM
+
+    @property
+    def created_vm(self) -> VirtualMachine | None:
+        """The VM, once the cluster has it."""
+        if not self.parts:
+            return None
+        vm_id = self.parts[0].vm
+        if vm_id is None and self._planned is not None:
+            vm_id = self._planned.id
+        return None if vm_id is None else self.cluster.vms.get(vm_id)
+
+    @property
+    def vm(self) -> VirtualMachine | None:
+        """The VM as it is, or as it will be."""
+        return self.created_vm or self._planned
+
+    @property
+    def created(self) -> Ref | None:
+        vm = self.created_vm
+        return None if vm is None else vm_ref(vm.id)
+
+    @property
+    def place(self) -> StoragePlace | None:
+        """Where its disk is."""
+        if self.vm is None or not self.vm.disks:
+            return None
+        return StoragePlace.of(self.vm.disks[0])
+
+    def phase_of_parts(self) -> JobPhase:
+        phase = super().phase_of_parts()
+        creation = self.parts[0].task if self.parts else None
+        self._start = None
+        if phase is JobPhase.DONE and creation is not None and creation.kind is TaskKind.CREATE:
+            start = self.bridge.task_log.latest(creation.vm, (TaskKind.START,))
+            if start is not None and start.asked_ns == creation.ended_ns:
+                self._start = start
+                return phase_of_task(start)
+        return phase
+
+    def later_tasks(self) -> list[Task]:
+        return [] if self._start is None else [self._start]
+
+    # What it shows
+
+    def views(self) -> list[GraphView]:
+        vm = self.vm
+        if vm is None:
+            return []
+        views = []
+        if self.request is None or self.request.is_fixed:
+            views += work_views(self, tr("Left to write"), written_bytes(vm))
+        if self.request is None or self.request.then_start:
+            title = tr("Memory of {vm}", vm=vm.name)
+            views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", vm.id)))
+        title = tr("Memory of {node}", node=node_name(self.cluster, vm.owner))
+        node_memory = metric_view(self, title, Quantity.BYTES, ("node_memory_bytes", vm.owner))
+        return [*views, *storage_views(self, self.place)[:1], node_memory][:3]
+
+    def promise(self, time: str) -> str:
+        vm = self.vm
+        if vm is None or self.request is None:
+            return ""
+        if not self.request.then_start:
+            words = "{vm} will be created on {node} {when}, and stay off."
+        elif not vm.clients.connections:
+            words = "{vm} will run on {node} {when}, without clients."
+        else:
+            words = "{vm} will run on {node} {when}, and serve {count} clients."
+        when = tr("in {time}", time=time) if time else tr("immediately")
+        return tr(words, vm=vm.name, node=node_name(self.cluster, vm.owner), when=when, count=vm.clients.connections)
+
+    def activity(self) -> str:
+        if self._start is None:
+            return tr("Creating the virtual machine...")
+        return tr("{vm} is starting.", vm=self.parts[0].vm_name)
+
+    def result(self) -> Brief:
+        vm = self.created_vm
+        if vm is None:
+            return Brief(tr("The virtual machine was created, and is no longer in the cluster."), Rating.GOOD)
+        node = node_name(self.cluster, vm.owner)
+        if vm.state.holds_memory:
+            return Brief(tr("{vm} was created, and runs on {node}.", vm=vm.name, node=node), Rating.GOOD)
+        was_to_start = self.request is not None and self.request.then_start
+        rating = Rating.WARNING if was_to_start else Rating.GOOD
+        return Brief(tr("{vm} was created on {node}, and is off.", vm=vm.name, node=node), rating)
+
+    def step_title(self, part: JobPart) -> str:
+        return tr("Create {vm}", vm=part.vm_name or tr("the VM"))
+
+    def steps(self) -> tuple[ListedStep, ...]:
+        steps = super().steps()
+        if self._start is not None:
+            return (*steps, step_of_task(tr("Start"), self._start))
+        if self.request is not None and self.request.then_start:
+            return (*steps, ListedStep(tr("Start"), ""))
+        return steps
+
+
+class NewVmPicture(QWidget):
+    """What remains on the node and on the volume."""
+
+    def __init__(self, job: NewVmJob) -> None:
+        super().__init__()
+        self._job = job
         self.memory_bar = CapacityBar("memory room")
         self._space_title = Label(role="section")
-        self.space_bar = SpaceBar()
-        self.usual_load = WrappedLabel(role="muted", name="new vm load")
-        self._arrange_forecast()
-        self._proposed_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
-        self.workload.changed.connect(self._propose_memory)
-        self._proposed_generation = self.generation.value
-        self.system.changed.connect(self._propose_generation)
-        self.targets.target_chosen.connect(self._choose_target)
-        for field in (self.memory, self.disk):
-            field.control.setMinimumWidth(12 * self.fontMetrics().averageCharWidth())
+        self.space_bar = SpaceBar(bar_lines=2.2)
+        self.setLayout(vbox(self.memory_bar, self._space_title, self.space_bar, margins=0, spacing=4))
 
-    def _arrange_forecast(self) -> None:
-        """Put the bars below the sentence, and PowerShell at the bottom."""
-        if self.forecast is None or self.commands is None:
-            return
-        column = self.forecast.column
-        below_sentence = column.indexOf(self.forecast.outcome) + 1
-        load_title = Label(tr("Its usual load"), role="section")
-        parts = (self.memory_bar, self._space_title, self.space_bar, load_title, self.usual_load)
-        for place, part in enumerate(parts, below_sentence):
-            column.insertWidget(place, part)
-        column.addWidget(self.commands)
-        self.forecast.reword = self._reworded
+    def draw(self) -> None:
+        """Show the job as it is now."""
+        vm = self._job.vm
+        if vm is not None and vm.owner in self._job.cluster.nodes:
+            self._draw_memory(vm)
+        place = self._job.place
+        has_bar = place is not None and not place.is_local and place.exists_in(self._job.cluster)
+        self._space_title.setVisible(has_bar)
+        self.space_bar.setVisible(has_bar)
+        if vm is not None and place is not None and has_bar:
+            self._draw_space(vm, place)
 
-    def _make_fields(self, cluster: Cluster) -> None:
-        self.name = text(
-            "new vm name", tr("&Name"), free_name(cluster), most=100, codes=("name", "name-taken", "file-exists")
-        )
-        self.workload = choice(
-            "new vm workload",
-            tr("W&hat it does"),
-            _FIRST_WORKLOAD,
-            {name: tr(title) for name, title in _WORKLOAD_TITLES.items()},
-            tip=tr("Gives the virtual machine its load and its clients. Change load adjusts the load later."),
-        )
-        self.is_dynamic = check_box(
-            "new vm dynamic",
-            tr("D&ynamic Memory"),
-            cluster.profile.features.dynamic_memory,
-            tip=tr("Lets the memory follow the guest's demand, up to twice this size."),
-            disabled_reason=lambda: _why_no_dynamic_memory(cluster),
-        )
-        self.system = choice(
-            "new vm system", tr("&Guest operating system"), _system_of(cluster), {system: system for system in SYSTEMS}
-        )
-        self.generation = choice(
-            "new vm generation",
-            tr("G&eneration"),
-            _generation_for(cluster, self.system.value),
-            {1: tr("Generation 1: supported by all platforms"), 2: tr("Generation 2: UEFI, starts from SCSI")},
-            shown=lambda: has_generation_2(cluster.profile),
-        )
-        limits = cluster.profile.limits
-        self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
-        memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
-        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
-        self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
-        self.volumes = VolumeChooser(max_rows=2)
-        self.volumes.offer(_storage_options(cluster, 0, self._target))
-        self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
-        self.is_fixed = check_box(
-            "new vm fixed", tr("&Fixed size (allocates all space first)"), False, disabled_reason=self._no_disk
-        )
-        switches = {switch.name: switch.name for switch in every_switch(cluster)}
-        self.network = choice(
-            "new vm network",
-            tr("Net&work"),
-            next(iter(switches), ""),
-            {**switches, "": tr("Not connected")},
-            tip=tr("The virtual switch for the network adapter."),
-            codes=("no-switch",),
-        )
-        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
-        self.disc = text("new vm disc", tr("&Install from"), "", example=example, codes=("path",))
-        self.then_start = check_box("new vm start", tr("&Start the virtual machine when it is ready"), True)
+    def _draw_memory(self, vm: VirtualMachine) -> None:
+        cluster = self._job.cluster
+        node = cluster.nodes[vm.owner]
+        others_bytes = node.memory_bytes - max(0, cluster.free_bytes_on(node.id)) - vm.assigned_bytes
+        own_bytes = vm.assigned_bytes or vm.memory.settings.startup_bytes
+        title = tr("Memory of {node} after the VM starts", node=node.name)
+        self.memory_bar.show_room(title, others_bytes, own_bytes, node.memory_bytes)
 
-    def _propose_generation(self) -> None:
-        """Follow the operating system, unless the user has selected another generation."""
-        if self.generation.value == self._proposed_generation:
-            self._proposed_generation = _generation_for(self.context.cluster, self.system.value)
-            self.generation.value = self._proposed_generation
-
-    def _propose_memory(self) -> None:
-        """Follow the workload, unless the user has entered another size."""
-        if not self.memory.why_unread() and self.memory.value == self._proposed_bytes:
-            self._proposed_bytes = _usual_memory_bytes(self.workload.value)
-            self.memory.value = self._proposed_bytes
-
-    def pressed(self) -> bool:
-        """Send the request, and select the VM when it appears."""
-        _Selector(self.context, self._guid)
-        return super().pressed()
-
-    def _requests(self) -> tuple[Request, ...]:
-        return (self.request(),)
-
-    def request(self) -> NewVm:
-        """Return the request for the values in the dialog."""
-        home = self.place.value if self.disk.value else _LOCAL_DISK
-        return NewVm(
-            name=self.name.value,
-            guid=self._guid,
-            node=self._target if self._target is not None else next(iter(self.context.cluster.nodes)),
-            memory_bytes=int(self.memory.value),
-            vcpus=self.vcpus.value,
-            generation=self.generation.value,
-            system=self.system.value,
-            switch=self.network.value,
-            size_bytes=int(self.disk.value),
-            is_fixed=self.is_fixed.value and bool(self.disk.value),
-            volume=home.volume,
-            lun=home.lun,
-            then_start=self.then_start.value,
-            iso=self.disc.value,
-            workload=self.workload.value,
-            dynamic_memory=self.is_dynamic.value,
-        )
-
-    def _check(self) -> Iterator[None]:
-        """Rate the nodes for this VM before checking it. If no node is selected, the best one hosts it."""
-        cluster = self.context.cluster
-        latest = self.context.bridge.latest if self.context.bridge is not None else None
-        shares = cpu_shares(latest) if latest is not None else None
-        self._rate_volumes(cluster)
-        targets = HostRatings(cluster, shares).for_new(new_machine(cluster, self.request()))
-        if self._target is None or self._target not in cluster.nodes:
-            self._target = next((target.node for target in targets), None)
-        self.targets.show_rows([target_row(cluster, target) for target in targets], self._target)
-        self._show_room(cluster)
-        self.usual_load.setText(_load_text(new_machine(cluster, self.request())))
-        yield
-        yield from super()._check()
-
-    def _follow(self, refresh: Refresh) -> None:
-        """Keep Create enabled while checking again. With Dynamic Memory, some VM changes every second."""
-        if not self.ready or refresh.replaced or not self.isVisible():
-            super()._follow(refresh)
-        elif (refresh.vms or refresh.nodes or refresh.things) and not self._checking.is_busy:
-            self._checking.begin(self._check(), at_once=False)
-
-    def _rate_volumes(self, cluster: Cluster) -> None:
-        needed_bytes = _written_bytes(new_machine(cluster, replace(self.request(), volume=None, lun=None)))
-        self.volumes.offer(_storage_options(cluster, needed_bytes, self._target))
-
-    def _show_room(self, cluster: Cluster) -> None:
-        """Show what remains on the node and on the volume."""
-        request = self.request()
-        node = cluster.nodes.get(request.node)
-        if node is not None:
-            free = max(0, cluster.free_bytes_on(node.id))
-            title = tr("Memory of {node} after the VM starts", node=node.name)
-            self.memory_bar.show_room(title, node.memory_bytes - free, request.memory_bytes, node.memory_bytes)
-        place = StoragePlace(request.volume, request.lun)
-        self._space_title.setVisible(not place.is_local)
-        self.space_bar.setVisible(not place.is_local)
-        if not place.is_local:
-            self._space_title.setText(tr("Space on {volume}", volume=place.name_in(cluster)))
-            change = SpaceChange(_written_bytes(new_machine(cluster, request)), request.size_bytes)
-            self.space_bar.show_place(cluster, place, change)
-
-    def _reworded(self, brief: Brief) -> Brief:
-        """Say what the VM will do, unless there is a reason to say something worse."""
-        if not self.ready or not isinstance(request := self.ready[0], NewVm):
-            return brief
-        cluster = self.context.cluster
-        if brief.rating is Rating.GOOD:
-            # Only writing a fixed disk takes time.
-            duration = brief.sentence if request.is_fixed else ""
-            brief = replace(brief, sentence=f"{_promise(cluster, request)} {duration}".strip())
-        remarks = list(remarks_of(request.check(cluster), Assessment()))
-        if not request.is_clustered:
-            remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
-        volume = self.volumes.chosen_option
-        if request.size_bytes and volume.concern:
-            remarks.append(Remark(volume.rating, volume.concern))
-        elif request.size_bytes and volume.rating is Rating.UNKNOWN:
-            remarks.append(Remark(Rating.UNKNOWN, tr("The free space of {volume} isn't known.", volume=volume.name)))
-        return extended(brief, remarks)
-
-    def _choose_target(self, node: NodeId | None) -> None:
-        self._target = node
-        self.recheck()
-
-    def _no_disk(self) -> str:
-        try:
-            return "" if self.disk.value else tr("The virtual machine has no disk.")
-        except ValueError:
-            return ""
-
-
-def _storage_options(cluster: Cluster, needed_bytes: int, node: NodeId | None) -> list[VolumeOption]:
-    """Return where the disk can go. The LUNs of other VMs come last, because sharing one keeps both from migrating."""
-    volumes = [StoragePlace(volume) for volume in cluster.volumes]
-    free_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.AVAILABLE]
-    used_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.VM]
-    preferred = volume_options(cluster, needed_bytes, node, places=(*volumes, *free_luns, _LOCAL_DISK))
-    return preferred + volume_options(cluster, needed_bytes, node, places=used_luns)
-
-
-def _written_bytes(vm: VirtualMachine) -> int:
-    return sum(disk.file_bytes for disk in vm.disks)
-
-
-def _promise(cluster: Cluster, request: NewVm) -> str:
-    vm = new_machine(cluster, request)
-    node = cluster.nodes[vm.owner].name
-    if not request.then_start:
-        return tr("{vm} will be created on {node}, and stay off.", vm=vm.name, node=node)
-    if not vm.clients.connections:
-        return tr("{vm} will run on {node}, without clients.", vm=vm.name, node=node)
-    return tr(
-        "{vm} will run on {node}, and serve {count} clients.", vm=vm.name, node=node, count=vm.clients.connections
-    )
-
-
-def _load_text(vm: VirtualMachine) -> str:
-    return tr(
-        "{cpu} of its processors, {iops} IOPS, and {network} on the network. It changes {memory} of its memory, "
-        "which a live migration has to catch up with.",
-        cpu=format_percent(vm.load.cpu.usual),
-        iops=f"{vm.load.disk_iops.usual:,.0f}",
-        network=format_rate(vm.load.network_bytes_per_second.usual),
-        memory=format_rate(sum(region.write_bytes_per_second for region in vm.memory.regions)),
-    )
-
-
-def _usual_memory_bytes(workload: str) -> int:
-    return WORKLOADS[workload].memory_gib[0] * GIB
-
-
-def _why_no_dynamic_memory(cluster: Cluster) -> str:
-    if cluster.profile.features.dynamic_memory:
-        return ""
-    return tr("Windows Server {release} doesn't support Dynamic Memory.", release=cluster.profile.title)
-
-
-class _Selector(QObject):
-    """Selects a VM as soon as the lab has it. It outlives the dialog, but not the lab."""
-
-    def __init__(self, context: CommandContext, guid: str) -> None:
-        super().__init__(context.cluster_view)
-        self._context, self._guid, self._is_done = context, guid.casefold(), False
-        if context.cluster_view is not None and context.bridge is not None:
-            context.cluster_view.refreshed.connect(self._look)
-            context.bridge.request_refused.connect(self.deleteLater)
-
-    def _look(self) -> None:
-        vm = next((vm for vm in self._context.cluster.vms.values() if vm.guid.casefold() == self._guid), None)
-        if vm is not None and not self._is_done:
-            self._is_done = True
-            self.deleteLater()
-            self._context.window.reveal(vm_ref(vm.id))
-
-
-def _generation_for(cluster: Cluster, system: str) -> int:
-    """Return 2 if the release supports generation 2 and the guest can boot in it."""
-    return 2 if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)) else 1
-
-
-def free_name(cluster: Cluster) -> str:
-    """Return the first free name of VM01, VM02 and so on."""
-    taken = {vm.name.casefold() for vm in cluster.vms.values()}
-    return unique_name(lambda number: f"VM{number:02}", lambda name: name.casefold() in taken)
-
-
-def _system_of(cluster: Cluster) -> str:
-    """Return the guest operating system of the platform's own release."""
-    own = f"Windows Server {cluster.profile.title}"
-    return own if own in SYSTEMS else "Windows Server 2008 R2"
-
-
-def open_new_vm(context: CommandContext) -> None:
-    """Open the dialog. If a node is selected, it is suggested as the host."""
-    dialog = NewVmPage(context, context.one_node).in_dialog()
-    dialog.resize(1000, 620)
-    dialog.open()
+    def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
+        job = self._job
+        max_bytes = vm.disks[0].size_bytes
+        change = SpaceChange(written_bytes(vm), max_bytes)
+        if job.created_vm is not None:
+            change = SpaceChange(written_bytes(vm), max_bytes, done_share=job.parts[0].done_share, is_booked=True)
+        elif job.phase.is_over:
+            change = NO_CHANGE
+        self._space_title.setText(tr("Space on {volume}", volume=place.name_in(job.cluster)))
+        self.space_bar.show_place(job.cluster, place, change, focus=())

@@ -72,7 +72,7 @@ class ImportDialog(JobDialog[ImportJob]):
         super().__init__(context, job, page, picture)
         graphs = ImportGraphs(job, page.form.source, picture.viewport())
         picture.show_picture(graphs)
-        graphs.space.menu_wanted.connect(context.window.open_menu_of)
+        graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
         self._left_side = page
         self.form = page.form
         self.steps = page.steps

@@ -1,16 +1,15 @@
-"""The picture of an import: the table of IDs, the space before and after, and the effect on the volume."""
+"""The picture of an import: the table of IDs, and one graph."""
 
 from __future__ import annotations
 
 import enum
 from collections.abc import Iterator
 
-from PySide6.QtWidgets import QPushButton, QSizePolicy, QStackedWidget, QTabBar, QWidget
+from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
 from hvgui.gui.features.vms.import_vm.identity_table import (
     IdentityTable,
@@ -23,18 +22,17 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.source import SourceField
 from hvgui.gui.features.vms.import_vm.vm_list import ImportList
 from hvgui.gui.graphs.job_bands import job_bands
-from hvgui.gui.graphs.range_chart import RangeChart
+from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.jobs.views import storage_views, work_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
-from hvgui.gui.space.volume_effect import VolumeEffect
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import vbox, with_name
 from hvgui.requests.checks.new_vm_checks import growth_of, needs_of
 
 
 class Tab(enum.IntEnum):
-    """What is shown above the space."""
+    """What is shown above the graph."""
 
     IDENTITY = 0
     VMS = 1
@@ -58,34 +56,19 @@ class ImportGraphs(QWidget):
         for title, page in ((tr("Identity"), self.identity), ("", self.vm_list), (tr("Contents"), source.contents)):
             self.tabs.addTab(title)
             self._pages.addWidget(page)
-        self.space_title = Label("", self, role="section")
-        self.space = SpaceBar(self)
-        self.effect = VolumeEffect(job.bridge, self)
-        self.range_chart = RangeChart(self)
-        self._switch = QWidget(self)
-        self._range_button = self._view_button(tr("Left to copy"), "left to copy")
-        effect_button = self._view_button(tr("Space and latency"), "effect on volume")
-        self._switch.setLayout(hbox(self._range_button, effect_button, spring(), margins=0, spacing=6))
-        self._range_button.setChecked(True)
-        views = (self._switch, (self.range_chart, 1), (self.effect, 1))
-        rows = (self.tabs, (self._pages, 1), self.space_title, self.space, *views, spring(0))
-        self.setLayout(vbox(*rows, margins=0, spacing=4))
+        self.graph = JobGraph(job, self)
+        self.setLayout(vbox(self.tabs, (self._pages, 1), (self.graph, 1), margins=0, spacing=6))
+        self.graph.view_selected.connect(self.draw)
         self.tabs.currentChanged.connect(self.draw)
         self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
         source.scanned.connect(self._take_scan)
-
-    def _view_button(self, text: str, name: str) -> QPushButton:
-        button = push_button(text, name, self.draw, self._switch)
-        button.setCheckable(True)
-        button.setAutoExclusive(True)
-        return button
 
     def draw(self, *_: object) -> None:
         """Show the job as it is now."""
         self._offer_tabs()
         self.vm_list.show_job(self._job)
         self._draw_identity()
-        self._draw_place()
+        self._draw_graph()
 
     # Tabs
 
@@ -148,31 +131,16 @@ class ImportGraphs(QWidget):
                 return True
         return is_imported(self._job.cluster) or not self._job.venue.is_simulated
 
-    # The volume
+    # The graph
 
-    def _draw_place(self) -> None:
+    def _draw_graph(self) -> None:
         job = self._job
         place = job.place
-        time_range = job.drawn_range if place is not None else None
-        shows_range = time_range is not None and self._range_button.isChecked()
-        self._switch.setVisible(time_range is not None)
-        self.range_chart.setVisible(shows_range)
-        self.effect.setVisible(place is not None and not shows_range)
-        for widget in (self.space_title, self.space):
-            widget.setVisible(place is not None)
-        if place is None:
-            return
-        self.space_title.setText(tr("Space on {place}", place=place.name_in(job.cluster)))
-        self.space.show_place(job.cluster, place, space_change(job, place), focus=())
-        if time_range is not None and shows_range:
-            self.range_chart.show_range(time_range, in_seconds(job.bridge.time_ns))
-            return
-        bands = job_bands(job.measured_imports, job.bridge.time_ns)
-        if any(new.failure for new in job.new_vms):
-            # The forecast would wrongly go on.
-            self.effect.show_effect(place, None, job.began_seconds, bands)
-        else:
-            self.effect.show_effect(place, job.forecast.line, job.began_seconds, bands)
+        size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
+        views = [*work_views(job, tr("Left to copy"), size_bytes), *storage_views(job, place)]
+        self.graph.show_views(views, job_bands(job.measured_imports, job.bridge.time_ns))
+        if place is not None:
+            self.graph.show_space(place, space_change(job, place), focus=())
 
 
 def space_change(job: ImportJob, place: StoragePlace) -> SpaceChange:

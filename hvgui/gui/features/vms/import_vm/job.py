@@ -21,7 +21,7 @@ from hvgui.gui.jobs.phase import JobPhase, phase_of_task, phase_of_whole
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_effect import effect_metrics
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion
 from hvgui.lab.messages.measured_work import MeasuredJob
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.volume_choice import VolumeOption, better_option
@@ -288,7 +288,7 @@ class ImportJob(Job[ImportDraft]):
     def question(self) -> PreviewQuestion | None:
         question = PreviewQuestion((), (), min_seconds=_MIN_FORECAST_SECONDS, seconds_after=_SECONDS_AFTER)
         if place := self.place:
-            question = replace(question, metrics=effect_metrics(self.cluster, place))
+            question = replace(question, metrics=(BytesLeft(), *effect_metrics(self.cluster, place)))
         if self.phase is JobPhase.DRAFTING and self.draft.requests:
             return replace(question, requests=self.draft.requests, assesses=True)
         if self.phase is JobPhase.RUNNING and self.venue.is_simulated:

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
-from hvgui.gui.features.vms.import_export.export_dialog import recent_sources, remember_import
+from hvgui.gui.features.vms.import_export.recent_sources import recent_sources, remember_import
 from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms, list_contents, vm_summary
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, files_bytes, vm_of

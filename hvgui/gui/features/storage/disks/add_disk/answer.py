@@ -17,8 +17,8 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.features.storage.disks.disk_overview import drive_letters
-from hvgui.gui.features.storage.disks.writing_answers import (
+from hvgui.gui.features.storage.disks.disk_traffic import drive_letters
+from hvgui.gui.jobs.answers import (
     forecast_seconds,
     problem_remarks,
     progress_answer,
@@ -29,7 +29,7 @@ from hvgui.gui.features.storage.disks.writing_answers import (
 )
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.measured import jobs_of, running_job_text, silence_text
-from hvgui.gui.space.volume_effect import slowed_vm_count
+from hvgui.gui.space.volume_effect import slowed_vms_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.volume_choice import volume_option
 
@@ -61,8 +61,8 @@ def _draft_answer(job: AddDiskJob) -> Brief:
     assumptions = Detail(RESTS_ON, tuple(_assumptions(job)))
     answer = extended(_when_ready(job), (*_doubts(job), *problems), (assumptions,))
     # If a warning leads, the time has moved to the gray line.
-    gray_line = " ".join((answer.outcome, *_side_effects(job)))
-    return replace(answer, outcome=gray_line.strip())
+    gray_line = " ".join(filter(None, (answer.outcome, *_side_effects(job))))
+    return replace(answer, outcome=gray_line)
 
 
 def _when_ready(job: AddDiskJob) -> Brief:
@@ -96,12 +96,8 @@ def _doubts(job: AddDiskJob) -> Iterator[Remark]:
 
 def _side_effects(job: AddDiskJob) -> Iterator[str]:
     added = job.added
-    if slowed := _slowed_neighbors(job):
-        yield counted(
-            slowed,
-            "Meanwhile, another VM waits longer for its disks.",
-            "Meanwhile, {count} other VMs wait longer for their disks.",
-        )
+    if added.writing_bytes and job.forecast.is_current:
+        yield slowed_vms_text(job.cluster, job.place, job.forecast.line, own=job.vms)
     if added.controllers:
         yield counted(added.controllers, "A SCSI controller will be added.", "{count} SCSI controllers will be added.")
     blank_slots = {disk.slot for disk in added.disks if is_blank(disk)}
@@ -111,12 +107,6 @@ def _side_effects(job: AddDiskJob) -> Iterator[str]:
         yield counted(len(blank_slots), "It won't be initialized.", "They won't be initialized.")
     if added.formats and not added.writing_bytes:
         yield tr("That is how long the guest takes to format.")
-
-
-def _slowed_neighbors(job: AddDiskJob) -> int:
-    if not job.added.writing_bytes or not job.forecast.is_current:
-        return 0
-    return slowed_vm_count(job.cluster, job.place, job.forecast.line, own=job.vms)
 
 
 def _assumptions(job: AddDiskJob) -> Iterator[str]:

@@ -43,7 +43,7 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
         super().__init__(context, job, form, PictureArea(graphs))
         self.form = form
         self.graphs = graphs
-        graphs.space.menu_wanted.connect(context.window.open_menu_of)
+        graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
 
     def read_draft(self) -> AddDiskDraft:
         return self.form.read_draft()

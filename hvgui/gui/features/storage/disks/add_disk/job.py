@@ -21,7 +21,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_effect import effect_metrics
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
+from hvgui.lab.forecasts.preview import BytesLeft, Metric, PreviewQuestion
 from hvgui.lab.messages.frames import Frame
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.disks import AddDisks
@@ -35,8 +35,6 @@ class AddDiskDraft(Draft):
     """As far as it can be worked out, even if the request is refused."""
     place: StoragePlace | None = None
     """The one that is selected in the form."""
-    input_error: str = ""
-    """Why the fields give no request."""
 
 
 def draft_of(cluster: Cluster, request: AddDisks, place: StoragePlace | None = None) -> AddDiskDraft:
@@ -60,7 +58,7 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self.traffic = DiskTraffic()
+        self.traffic = DiskTraffic(is_simulated=self.venue.is_simulated)
         self._afterward: VirtualMachine | None = None
         self._afterward_basis: object = None
         bridge.world_replaced.connect(self._forget_other_moment)
@@ -155,6 +153,7 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     def question(self) -> PreviewQuestion | None:
         metrics: tuple[Metric, ...] = (
+            BytesLeft(),
             *disk_metrics(self.vm, self.traffic_groups()),
             *effect_metrics(self.cluster, self.place),
         )

@@ -8,7 +8,7 @@ from hvgui.cluster.rules.guests import disk_at, is_linux
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
-from hvgui.gui.features.storage.disks.writing_answers import (
+from hvgui.gui.jobs.answers import (
     forecast_seconds,
     problem_remarks,
     progress_answer,

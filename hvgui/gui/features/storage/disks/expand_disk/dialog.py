@@ -46,7 +46,7 @@ class ExpandDiskDialog(JobDialog[ExpandDiskJob]):
         super().__init__(context, job, form, PictureArea(graphs))
         self.form = form
         self.graphs = graphs
-        graphs.space.menu_wanted.connect(context.window.open_menu_of)
+        graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
 
     def read_draft(self) -> ExpandDiskDraft:
         return self.form.read_draft()

@@ -11,8 +11,7 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.disks.disk_overview import drive_letters
-from hvgui.gui.features.storage.disks.disk_traffic import disk_names
+from hvgui.gui.features.storage.disks.disk_traffic import disk_names, drive_letters
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskDraft
 from hvgui.gui.features.storage.disks.job_form import DiskJobForm
 from hvgui.gui.jobs.draft import CheckedRequest

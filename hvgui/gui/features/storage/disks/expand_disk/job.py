@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.history import history_of
@@ -14,7 +15,8 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
-from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.gui.space.volume_effect import effect_metrics
+from hvgui.lab.forecasts.preview import BytesLeft, Metric, PreviewQuestion
 from hvgui.lab.messages.frames import Frame
 from hvgui.requests.storage.expand_disk import ExpandDisk
 
@@ -26,7 +28,6 @@ class ExpandDiskDraft(Draft):
     request: ExpandDisk | None = None
     """It may be refused. None: `input_error` says why there is none."""
     old_disk: VirtualDisk | None = None
-    input_error: str = ""
 
     @property
     def more_bytes(self) -> int:
@@ -54,7 +55,7 @@ class ExpandDiskJob(Job[ExpandDiskDraft]):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self.traffic = DiskTraffic()
+        self.traffic = DiskTraffic(is_simulated=self.venue.is_simulated)
         bridge.world_replaced.connect(self._forget_other_moment)
 
     @property
@@ -70,6 +71,14 @@ class ExpandDiskJob(Job[ExpandDiskDraft]):
         return self.draft.request.outcome(self.vm)
 
     @property
+    def place(self) -> StoragePlace | None:
+        """Where the disk's file is, if that is known."""
+        disk = self.draft.old_disk
+        if disk is None or disk.kind is DiskKind.PHYSICAL:
+            return None
+        return StoragePlace.of(disk)
+
+    @property
     def done_share(self) -> float:
         """How much has been written, 0..1."""
         if not self.parts:
@@ -81,7 +90,9 @@ class ExpandDiskJob(Job[ExpandDiskDraft]):
         return self.traffic.groups(self.vm, frozenset(), None)
 
     def question(self) -> PreviewQuestion | None:
-        metrics = disk_metrics(self.vm, self.traffic_groups())
+        metrics: tuple[Metric, ...] = (BytesLeft(), *disk_metrics(self.vm, self.traffic_groups()))
+        if self.place is not None:
+            metrics += effect_metrics(self.cluster, self.place)
         if self.phase is JobPhase.DRAFTING:
             return PreviewQuestion(self.draft.requests, metrics, self.vms)
         task = self.parts[0].task

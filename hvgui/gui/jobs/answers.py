@@ -1,18 +1,20 @@
-"""What Add disk and Expand disk both say about a task that writes to a disk file."""
+"""The sentences that the answers of most jobs share."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.live_preview import LivePreview
@@ -40,7 +42,7 @@ def ready_time_text(job: Job[Any], seconds: float) -> str:
     return tr("about {time}", time=format_time_left(seconds))
 
 
-def without_duration(forecast: LivePreview, writing_bytes: int) -> Brief:
+def without_duration(forecast: LivePreview, writing_bytes: int = 0) -> Brief:
     """Return the answer for a draft whose forecast is still to come, fails, or doesn't reach the end."""
     preview = forecast.preview
     if preview is None or not forecast.is_current:
@@ -50,6 +52,8 @@ def without_duration(forecast: LivePreview, writing_bytes: int) -> Brief:
     for task in preview.tasks:
         if task.state is not TaskState.SUCCEEDED:
             return Brief(will_fail(task.message), Rating.BAD)
+    if not writing_bytes:
+        return Brief(tr("This will take longer than the forecast period."))
     size = format_bytes(writing_bytes)
     return Brief(tr("Writing {size} will take longer than the forecast period.", size=size))
 
@@ -66,13 +70,13 @@ def problem_remarks(draft: Draft) -> list[Remark]:
 def progress_answer(job: Job[Any], before_task: str) -> Brief:
     """Return what the task is doing, and how long that will go on."""
     part = job.parts[0]
-    if part.task is None:
-        return Brief(before_task, Rating.IN_PROGRESS)
+    if part.task is None or not part.task.message or len(job.parts) > 1 or not part.phase.is_active:
+        return Brief(before_task, Rating.IN_PROGRESS, outcome=_time_left(job, None, None))
     return Brief(f"{part.task.message}.", Rating.IN_PROGRESS, outcome=_time_left(job, part.task, part.progress))
 
 
-def _time_left(job: Job[Any], task: Task, progress: MigrationProgress | None) -> str:
-    if progress is not None and progress.phase is not task.phase:
+def _time_left(job: Job[Any], task: Task | None, progress: MigrationProgress | None) -> str:
+    if progress is not None and (task is None or progress.phase is not task.phase):
         progress = None
     end_ns = job.expected_end_ns()
     if job.venue.is_simulated and end_ns is not None and end_ns > job.bridge.time_ns:
@@ -81,17 +85,30 @@ def _time_left(job: Job[Any], task: Task, progress: MigrationProgress | None) ->
         time = format_time_left(progress.seconds_left_high)
     else:
         return ""
-    if progress is None or task.phase is Phase.FORMATTING:
+    if progress is None or progress.phase is Phase.FORMATTING:
         return tr("About {time} left.", time=time)
     return tr("About {time} left at {rate}.", time=time, rate=format_rate(progress.link_bytes_per_second))
 
 
-def unfinished_answer(job: Job[Any]) -> Brief:
+def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:
     """Return why a job has ended without success."""
-    task = job.parts[0].task
-    if task is None:
-        return Brief(tr("It isn't known how this has ended."))
-    return Brief(f"{task.message.removesuffix('.')}.", _RATINGS_OF_ENDS.get(job.phase, Rating.UNKNOWN))
+    unfinished = [part for part in job.parts if part.phase is not JobPhase.DONE]
+    remarks = [Remark(_RATINGS_OF_ENDS.get(part.phase, Rating.UNKNOWN), end_text(part)) for part in unfinished]
+    for task in later_tasks:
+        if task.state is not TaskState.SUCCEEDED:
+            rating = _RATINGS_OF_ENDS.get(phase_of_task(task), Rating.UNKNOWN)
+            remarks.append(Remark(rating, f"{task.message.removesuffix('.')}."))
+    if len(job.parts) == 1 and remarks:
+        return Brief(remarks[0].text, remarks[0].rating)
+    done = tr("{done} of {count} have succeeded.", done=len(job.parts) - len(remarks), count=len(job.parts))
+    return brief_of(done, Rating.GOOD, remarks)
+
+
+def end_text(part: JobPart) -> str:
+    """Return how a part has ended."""
+    if part.work is None:
+        return part.refusal or tr("It isn't known how this has ended.")
+    return f"{part.work.message.removesuffix('.')}."
 
 
 def time_taken(task: Task | None) -> str:

@@ -1,16 +1,18 @@
-"""The dialog Move VMs off: it proposes which VMs leave a volume, and forecasts their storage migrations."""
+"""The form of Move VMs off: it proposes which VMs leave a volume."""
 
 from __future__ import annotations
+
+from typing import NamedTuple
+
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.vm_lookup import vm_label
-from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
-from hvgui.gui.space.move_page import MoveFilesPage
+from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
@@ -30,43 +32,64 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 MAX_PROPOSED = 50
 """More migrations take too long to check and to forecast together."""
 _MAX_LISTED = 300
+_LIST_HEIGHT = 340
 
 
-def move_vms_off(volume_id: VolumeId, context: CommandContext) -> Steps:
-    """Build the page, with the proposed VMs selected."""
-    volume = context.cluster.volumes[volume_id]
-    proposed, about = _proposal(context.cluster, volume)
-    rows = _vm_rows(context.cluster, volume_id, proposed)
-    yield None
-    titles = (tr("Virtual machine"), tr("Takes"), tr("Notes"))
-    selection = row_checks("vms to move", tr("Virtual machines to move"), titles, rows, proposed)
-    selection.control.setMinimumSize(330, 280)
-    yield selection
-    target = choice("target volume", tr("Move &to"), None, _targets(context.cluster, volume_id))
+class MoveOffProposal(NamedTuple):
+    """What the form begins with."""
 
-    def moves() -> tuple[MoveStorage, ...]:
-        cluster = context.cluster
-        stored_here = set(cluster.vms_on_volume(volume_id))
-        vms = [vm for vm in selection.value if vm in stored_here]
-        if not vms and not proposed:
-            raise ValueError(_why_nothing_moves(volume, rows))
+    volume: Volume
+    vms: tuple[VmId, ...]
+    about: str
+    rows: dict[VmId, ListedRow]
+
+
+def propose(cluster: Cluster, volume: Volume) -> MoveOffProposal:
+    """Return the VMs that should leave a volume, among all that could."""
+    vms, about = _proposed_vms(cluster, volume)
+    return MoveOffProposal(volume, vms, about, _vm_rows(cluster, volume.id, vms))
+
+
+class MoveOffForm(JobForm):
+    """The proposed VMs are selected."""
+
+    def __init__(self, context: CommandContext, proposal: MoveOffProposal) -> None:
+        title = tr("Move VMs off {volume}", volume=proposal.volume.name)
+        super().__init__(context, title, "move vms off", self._rows_of(context.cluster, proposal))
+
+    def _rows_of(self, cluster: Cluster, proposal: MoveOffProposal) -> tuple[QWidget, ...]:
+        self._proposal = proposal
+        self._listed_vms = cluster.vms_on_volume(proposal.volume.id)
+        titles = (tr("Virtual machine"), tr("Takes"), tr("Notes"))
+        self._selection = row_checks("vms to move", tr("Virtual machines to move"), titles, proposal.rows, proposal.vms)
+        self._selection.control.setMinimumHeight(_LIST_HEIGHT)
+        self._target = choice("target volume", tr("Move &to"), None, _targets(cluster, proposal.volume.id))
+        return Explanation(proposal.about, name="proposal", role=""), self._selection, self._target
+
+    def renew_choices(self) -> None:
+        cluster = self.cluster
+        volume = cluster.volumes.get(self._proposal.volume.id)
+        if volume is None:
+            return
+        was_busy = any(row.reason for row in self._proposal.rows.values())
+        if was_busy or cluster.vms_on_volume(volume.id) != self._listed_vms:
+            self.replace_fields(self._rows_of(cluster, propose(cluster, volume)))
+
+    def requests(self) -> list[MoveStorage]:
+        cluster = self.cluster
+        volume = self._proposal.volume
+        stored_here = set(cluster.vms_on_volume(volume.id))
+        vms = [vm for vm in self._selection.value if vm in stored_here]
+        if not vms and not self._proposal.vms:
+            raise ValueError(_why_nothing_moves(volume, self._proposal.rows))
         if not vms:
             raise ValueError(tr("select at least one virtual machine"))
-        if target.value in cluster.volumes:
-            return tuple(spread_moves(cluster, vms, [target.value]))
-        return tuple(spread_moves(cluster, vms, spare_bytes_by_volume(cluster, besides=volume_id)))
-
-    return MoveFilesPage(
-        context,
-        tr("Move VMs off {volume}", volume=volume.name),
-        (Explanation(about, name="proposal", role=""), selection, target),
-        moves,
-        name="move vms off",
-        source=StoragePlace(volume_id),
-    )
+        if self._target.value in cluster.volumes:
+            return list(spread_moves(cluster, vms, [self._target.value]))
+        return list(spread_moves(cluster, vms, spare_bytes_by_volume(cluster, besides=volume.id)))
 
 
-def _proposal(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], str]:
+def _proposed_vms(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], str]:
     """Return the VMs that relieve a full volume or empty another one, and the sentences that say so."""
     wanted_bytes = -spare_bytes(cluster, volume)
     if wanted_bytes > 0:

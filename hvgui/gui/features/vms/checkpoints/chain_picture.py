@@ -1,8 +1,8 @@
-"""The answer in a checkpoint dialog: one sentence, a picture of the VM's checkpoints, and what else will happen."""
+"""The picture in a checkpoint dialog: the checkpoints that lead to the VM's current state, and what changes."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, Qt
@@ -11,15 +11,10 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.snapshots import by_id, descendants, taken_text
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Brief, Remark, brief_of, sentences_of
-from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.card_style import CENTER, CardStyle, box, write
-from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.forecast_panel import ForecastPanel
-from hvgui.lab.messages.frames import Forecast
 
 _MAX_STEPS = 3
 """Checkpoints in the picture. Earlier ones are counted."""
@@ -36,7 +31,7 @@ class ChainStep:
     """`accent` for what will be, `bad` for what will be lost."""
 
 
-def _steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
+def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
     """Return a checkpoint and those that it is based on, the oldest first."""
     tree, steps = by_id(vm.snapshots), list[ChainStep]()
     while last in tree:
@@ -49,15 +44,20 @@ def _steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
     return steps or [ChainStep(vm.name, tr("Original disks"))]
 
 
+def present_chain(vm: VirtualMachine) -> list[ChainStep]:
+    """Return the picture of a VM as it is."""
+    return [*steps_to(vm, vm.current_snapshot), ChainStep(tr("Now"), tr("Current state"), "accent")]
+
+
 def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
     """Return the picture of a new checkpoint."""
     new = ChainStep(name or tr("New snapshot"), tr("Keeps the current state"), "accent")
-    return [*_steps_to(vm, vm.current_snapshot), new, ChainStep(tr("Now"), tr("Later changes"))]
+    return [*steps_to(vm, vm.current_snapshot), new, ChainStep(tr("Now"), tr("Later changes"))]
 
 
 def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -> list[ChainStep]:
     """Return the picture of a return to a checkpoint."""
-    *before, target = _steps_to(vm, snapshot)
+    *before, target = steps_to(vm, snapshot)
     now = ChainStep(tr("Current state"), tr("Kept in a new snapshot") if takes_first else tr("Will be lost"))
     lost = now if takes_first else ChainStep(now.title, now.note, "bad")
     return [*before, ChainStep(target.title, tr("Continues from here"), "accent"), lost]
@@ -65,7 +65,7 @@ def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -
 
 def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> list[ChainStep]:
     """Return the picture of a checkpoint that is deleted."""
-    *before, target = _steps_to(vm, snapshot)
+    *before, target = steps_to(vm, snapshot)
     later = sum(not below.is_deleted for below in descendants(vm.snapshots, snapshot) if below.id != snapshot)
     steps = [*before, ChainStep(target.title, tr("Will be deleted"), "bad")]
     if later:
@@ -85,6 +85,8 @@ class ChainPicture(QWidget):
 
     def show_steps(self, steps: Sequence[ChainStep]) -> None:
         """Show other boxes."""
+        if steps == self.steps:
+            return
         self.steps = steps
         words = [f"{step.title}: {step.note}" for step in steps]
         self.setAccessibleName(". ".join(words))
@@ -108,46 +110,3 @@ class ChainPicture(QWidget):
                 for tail in (QPointF(_GAP - 10, 0), QPointF(4, 4), QPointF(4, -4)):
                     painter.drawLine(tip - tail, tip)
         painter.end()
-
-
-class CheckpointAnswer(ForecastPanel):
-    """Its sentence says what the request does. The forecast and the warnings are its findings."""
-
-    def __init__(self, context: CommandContext, parent: QWidget, says: Callable[[], Sequence[str]]) -> None:
-        """`says` returns the sentence, followed by notes."""
-        self.picture = ChainPicture()
-        self._says = says
-        self._forecast, self._interrupts = Brief(""), ""
-        self._warnings: Sequence[str] = ()
-        super().__init__(context, parent, self.picture)
-        self.column.setStretchFactor(self.picture, 0)
-        self.column.addStretch(1)
-        self.answered.connect(self._take_forecast)
-
-    def show_warnings(self, warnings: Sequence[str]) -> None:
-        """Show the warnings of the request."""
-        self._warnings = warnings
-        self.show_brief(self._forecast)
-
-    def _take_forecast(self, forecast: Forecast) -> None:
-        self._interrupts = "" if forecast.snapshots is None else forecast.snapshots.interrupts
-        self.show_brief(self._forecast)
-
-    def show_brief(self, brief: Brief) -> None:
-        """Show a forecast below the sentence."""
-        self._forecast = brief
-        sentence, *notes = self._says()
-        if brief.rating is Rating.BAD:
-            super().show_brief(brief)
-            return
-        warned = " ".join((*self._warnings, self._interrupts))
-        effects = [words for words in sentences_of(brief.outcome or brief.sentence) if words not in warned]
-        remarks = (
-            *(Remark(Rating.WARNING, words) for words in (*self._warnings, self._interrupts) if words),
-            *brief.reasons,
-            *(Remark(Rating.IN_PROGRESS, words) for words in (*notes, *effects)),
-        )
-        # The remarks tell the trouble, so one of them leads.
-        has_reason = any(remark.rating is brief.rating for remark in remarks)
-        rating = Rating.GOOD if has_reason else brief.rating
-        super().show_brief(brief_of(sentence, rating, remarks, brief.details))

@@ -1,0 +1,302 @@
+"""The form of Add node: the server, and what validation finds with it."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Collection, Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
+from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.validation import ValidationReport, Verdict
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
+from hvgui.cluster.values.units import format_rate
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.nodes import add_node_draft
+from hvgui.gui.features.nodes.add_node_draft import AddNodeDraft
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.model.labels.nodes import node_state
+from hvgui.gui.model.labels.validation import counted_verdicts
+from hvgui.gui.model.objects import Kind, san_ref
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, quantity, text
+from hvgui.gui.widgets.forms.form_page import FormPage, in_columns
+from hvgui.gui.widgets.forms.quantity_field import MEMORY
+from hvgui.gui.widgets.server_hardware import processor_titles, server_text, speed_titles, virtualization_field
+from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
+from hvgui.lab.validation.running import ValidationPlan
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.membership import AddNode
+from hvgui.requests.nodes.servers import MAX_SOCKETS, NewServer, ServerLink, ServerPath
+
+_AS_IT_IS = ""
+_REST_MS = 400
+"""Validation waits this long for the user to stop typing."""
+
+Cable = tuple[Field[bool], Field[float]]
+"""Whether a connection exists, and its speed."""
+
+
+class NewServerForm(FormPage):
+    """The name, hardware and connections of a new server: like an existing node unless they are changed."""
+
+    def __init__(self, cluster: Cluster, server: NewServer) -> None:
+        self._cluster = cluster
+        nodes: dict[NodeId | None, str] = {node.id: node.name for node in cluster.nodes.values()}
+        nodes = nodes or {None: tr("No node")}
+        self.like = choice("same as", tr("Sa&me as"), server.like, nodes, sets="like")
+        self.processor = choice("processor", tr("P&rocessor"), _AS_IT_IS, {_AS_IT_IS: ""}, sets="model")
+        self.sockets = number("sockets", tr("&Sockets"), 1, (1, MAX_SOCKETS), sets="sockets")
+        self._proposed = 0
+        self.memory = quantity("server memory", tr("Memor&y"), server.memory_bytes, MEMORY, sets="memory_bytes")
+        in_domain = tr("Joined to the &domain {domain}", domain=escape_mnemonic(cluster.domain))
+        links = {link.network: link.bytes_per_second for link in server.links or ()}
+        paths = {path.san: path.bytes_per_second for path in server.paths or ()}
+        self.networks: dict[NetworkId, Cable] = {
+            net.id: _cable(f"link {net.id}", net.name, links.get(net.id), add_node_draft.role_text(net.role))
+            for net in cluster.networks.values()
+        }
+        # A pool isn't connected by a cable: the node brings drives of its own.
+        sans = [san for san in cluster.sans.values() if san_ref(cluster, san.id).kind is not Kind.POOL]
+        self.sans: dict[SanId, Cable] = {
+            san.id: _cable(
+                f"path {san.id}",
+                san.name,
+                paths.get(san.id),
+                tr("{rate} per path", rate=format_rate(san.bytes_per_second)),
+                own_speed=tr("As the SAN"),
+            )
+            for san in sans
+        }
+        self._pool_paths = tuple(path for path in server.paths or () if path.san not in self.sans)
+        super().__init__(
+            "",
+            "",
+            "new server",
+            (
+                text("server name", tr("&Name"), server.name, sets="name"),
+                *(self.like, self.processor, self.sockets, self.memory),
+                Explanation(self._meaning, name="server in words"),
+                virtualization_field(self.processor),
+                check_box("in domain", in_domain, True, sets="in_domain", shown=lambda: bool(cluster.domain)),
+                check_box("switched on", tr("Powered &on"), True, sets="has_power"),
+                Explanation(tr("Networks and storage" if sans else "Networks"), role="section"),
+                in_columns((*self.networks.values(), *self.sans.values())),
+            ),
+        )
+        self.column.setContentsMargins(0, 0, 0, 0)
+        self.like.changed.connect(self._like_another)
+        self.processor.changed.connect(self._another_model)
+        self._like_another()
+
+    def applied_to(self, record: NewServer) -> NewServer:
+        links = [ServerLink(net, speed.value) for net, (is_there, speed) in self.networks.items() if is_there.value]
+        paths = [ServerPath(san, speed.value) for san, (is_there, speed) in self.sans.items() if is_there.value]
+        server: NewServer = super().applied_to(record)
+        return replace(server, links=tuple(links), paths=(*paths, *self._pool_paths))
+
+    @property
+    def _template(self) -> Processor:
+        node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
+        return Processor() if node is None else node.processor
+
+    def _like_another(self) -> None:
+        """Restore the hardware of the selected node."""
+        node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
+        if node is None:
+            return
+        as_it_is = Choice(_AS_IT_IS, tr("Same as {node}: {model}", node=node.name, model=node.processor.model))
+        catalogue = (Choice(key, title) for key, title in processor_titles(self._cluster.profile).items())
+        with self.filling():
+            self.processor.offer((as_it_is, *catalogue))
+            self.processor.value, self.memory.value = _AS_IT_IS, node.memory_bytes
+            self.sockets.value = self._proposed = node.processor.sockets
+        self.recheck()
+
+    def _another_model(self) -> None:
+        if self.sockets.value != self._proposed:
+            return  # The user has entered a number, which is kept.
+        model = PROCESSOR_MODELS.get(self.processor.value)
+        with self.filling():
+            self.sockets.value = self._proposed = self._template.sockets if model is None else model.sockets
+        self.recheck()
+
+    def _meaning(self) -> str:
+        model = PROCESSOR_MODELS.get(self.processor.value)
+        made = self._template if model is None else model.processor()
+        logical = self.sockets.value * made.cores_per_socket * made.threads_per_core
+        return server_text(logical, int(self.memory.value), slat=made.slat)
+
+
+def _cable(name: str, title: str, speed: float | None, about: str, *, own_speed: str = "") -> Cable:
+    """Return the fields for one connection. `speed` is None if there is none yet; `own_speed` is the text for the
+    device's own speed."""
+    wanted = speed if speed is not None else 0.0 if own_speed else GIGABIT
+    speeds = ({0.0: own_speed} if own_speed else {}) | speed_titles(*({wanted} - {0.0}))
+    is_there = check_box(name, escape_mnemonic(title), speed is not None)
+    fast = choice(
+        f"{name} speed",
+        "",
+        wanted,
+        speeds,
+        spoken=tr("Speed of {cable}", cable=title),
+        tip=about,
+        disabled_reason=lambda: "" if is_there.value else tr("This connection isn't selected."),
+    )
+    return is_there, fast
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ServerDraft(Draft):
+    """The requests for one server."""
+
+    server: AddNodeDraft = dataclasses.field(default_factory=AddNodeDraft)
+
+    def commands(self, cluster: Cluster) -> Collection[str]:
+        # A server that doesn't exist yet has no name in the current cluster.
+        after = add_node_draft.brought_in(self.server, cluster)
+        return [request.powershell(after if isinstance(request, AddNode) else cluster) for request in self.requests]
+
+
+class AddNodeForm(JobForm):
+    """Validates a copy of the cluster with the server after every change.
+
+    Failed tests don't prevent adding it, because they may be about other nodes.
+    """
+
+    def __init__(self, context: CommandContext) -> None:
+        cluster = context.cluster
+        self._server = add_node_draft.first_draft(cluster)
+        choices = _server_choices(cluster)
+        known = self._server.known
+        if context.one_node is not None and context.one_node in choices:
+            known = context.one_node
+        self.servers = choice(
+            "servers", tr("S&erver"), known, choices, shown=lambda: bool(add_node_draft.outside(context.cluster))
+        )
+        self.new_server = NewServerForm(cluster, self._server.server)
+        self.report: ValidationReport | None = None
+        self._not_validated = ""
+        self._validated_server: AddNodeDraft | None = None
+        title = tr("Add node to {cluster}", cluster=cluster.name)
+        super().__init__(context, title, "add node", (self.servers, self.new_server))
+        self._debounce = Slices("validate a new node", self, rest_ms=_REST_MS)
+        self._work = ValidationWork(self)
+        self._work.ended.connect(self._on_report)
+        self._work.broke.connect(self._on_error)
+        self.new_server.changed.connect(self.recheck)
+        if context.bridge is not None:
+            context.bridge.world_replaced.connect(self._validate_anew)
+
+    def requests(self) -> tuple[Request, ...]:
+        self._server = replace(self._server, known=self.servers.value)
+        self.new_server.setVisible(self._server.known is None)
+        if self._server.known is None:
+            self._server = replace(self._server, server=self.new_server.applied_to(self._server.server))
+        return self._server.requests(self.cluster)
+
+    def problems_of(self, request: Request) -> tuple[Problem, ...]:
+        """The requests are checked together, because the second one needs the server of the first."""
+        if isinstance(request, AddNode) and self._server.known is None:
+            return ()
+        return add_node_draft.problems(self._server, self.cluster)
+
+    def completed(self, draft: Draft) -> Draft:
+        if draft.obstacle:
+            self._stop_validating()
+            return draft
+        if self._server != self._validated_server:
+            self._stop_validating()
+            self._validated_server = self._server
+            if self._server.adds:
+                self._debounce.begin(self._validate(), at_once=False)
+        remarks, tests = self._validation()
+        details = (
+            Detail("The server", tuple(add_node_draft.server_lines(self._server, self.cluster))),
+            Detail("Validation results", tests),
+        )
+        return ServerDraft(
+            requests=draft.requests, checks=draft.checks, remarks=remarks, details=details, server=self._server
+        )
+
+    def renew_choices(self) -> None:
+        self.servers.offer(_server_choices(self.cluster))
+
+    def propose_another(self) -> None:
+        self.new_server["server name"].value = add_node_draft.next_name(self.cluster)
+
+    def rest(self) -> None:
+        super().rest()
+        self._stop_validating()
+
+    # Validation
+
+    def _stop_validating(self) -> None:
+        self._debounce.stop()
+        self._work.close()
+        self.report = None
+        self._not_validated = ""
+        self._validated_server = None
+
+    def _validate_anew(self) -> None:
+        self._stop_validating()
+        self.recheck()
+
+    def _validate(self) -> Iterator[None]:
+        """Start the tests. Their report isn't stored as the lab's own."""
+        joined = add_node_draft.joined(self._server, self.cluster)
+        bridge = self.context.bridge
+        self._work.begin(lambda: joined, ValidationPlan(lab_time_ns=0 if bridge is None else bridge.time_ns), None)
+        yield
+
+    def _on_report(self, done: FinishedValidation) -> None:
+        self.report = done.report
+        self.recheck()
+
+    def _on_error(self, words: str) -> None:
+        self._not_validated = words
+        self.recheck()
+
+    def _validation(self) -> tuple[tuple[Remark, ...], tuple[str, ...]]:
+        """Return the findings of the validation, and the lines behind its link."""
+        if self.report is None:
+            waiting = Remark(Rating.UNKNOWN, self._not_validated or tr("Validating the cluster with this server..."))
+            return (waiting,) if self._server.adds else (), ()
+        failed, warned = (
+            [
+                tr("{test}: {finding}", test=result.title, finding=finding)
+                for result in self.report.results
+                for finding in [found for found in result.findings if found.verdict is verdict][:1]
+            ]
+            for verdict in (Verdict.FAILED, Verdict.WARNING)
+        )
+        remarks = [Remark(Rating.BAD, tr("Validation failed. {finding}", finding=words)) for words in failed]
+        if warned:
+            one, many = "{count} validation test has a warning.", "{count} validation tests have warnings."
+            remarks.append(Remark(Rating.WARNING, counted(len(warned), one, many)))
+        passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
+        if self.report.is_in_doubt:
+            remarks.append(
+                Remark(Rating.UNKNOWN, tr("Validation is incomplete, because parts of the cluster weren't read."))
+            )
+        elif self.report.counts[Verdict.NOT_CHECKED]:
+            passed = Remark(Rating.GOOD, tr("With this server, the cluster passes the tests that could be checked."))
+        return tuple(remarks or (passed,)), (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
+
+
+def _server_choices(cluster: Cluster) -> dict[NodeId | None, str]:
+    choices: dict[NodeId | None, str] = {}
+    for node in add_node_draft.outside(cluster):
+        choices[node.id] = f"{node.name} ({node_state(node).lower()})"
+    choices[None] = tr("A new server")
+    return choices

@@ -1,0 +1,1 @@
+"""Move storage and Move VMs off: two forms for the same job."""

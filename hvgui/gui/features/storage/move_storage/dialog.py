@@ -1,0 +1,40 @@
+"""The dialogs that move the files of VMs to another volume or LUN."""
+
+from __future__ import annotations
+
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
+from hvgui.gui.features.storage.move_storage.picture import MovePicture
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+
+_FORM_WIDTH = 380
+
+
+def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
+    """Build the dialog that asks where to move the files of some VMs."""
+    return dialog_of_job(MoveStorageJob(bridge_of(context), vms), context)
+
+
+def move_vms_off(volume: VolumeId, context: CommandContext) -> Steps:
+    """Build the dialog that proposes which VMs leave a volume."""
+    return dialog_of_job(MoveStorageJob(bridge_of(context), source=StoragePlace(volume)), context)
+
+
+def dialog_of_job(job: MoveStorageJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form: JobForm
+    if job.source is not None and job.source.volume is not None:
+        proposal = propose(context.cluster, context.cluster.volumes[job.source.volume])
+        yield None
+        form = MoveOffForm(context, proposal)
+    else:
+        form = MoveStorageForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
+    yield form
+    picture = MovePicture(job)
+    return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)

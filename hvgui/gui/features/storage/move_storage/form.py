@@ -1,0 +1,93 @@
+"""The form of Move storage: where the files of the selected VMs go."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.model.objects import Kind
+from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import choice
+from hvgui.requests.checks.volume_choice import volume_option, volume_options
+from hvgui.requests.migration.moving_off import stored_bytes
+from hvgui.requests.migration.storage_migration import MoveStorage
+
+
+class MoveStorageForm(JobForm):
+    """A volume among the selected objects is the target."""
+
+    def __init__(self, context: CommandContext, vms: tuple[VmId, ...]) -> None:
+        cluster = context.cluster
+        self._vms = vms
+        first = cluster.vms[vms[0]]
+        self._can_change_node = len(vms) == 1 and not first.highly_available
+        nodes: dict[NodeId | None, str] = {None: tr("Keep on {node}", node=cluster.nodes[first.owner].name)}
+        nodes |= {node.id: node.name for node in cluster.nodes.values() if node.id != first.owner}
+        self._new_node = choice(
+            "storage node", tr("&Virtual machine"), None, nodes, shown=lambda: self._can_change_node
+        )
+        self._chooser = VolumeChooser(max_rows=6)
+        for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
+            self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
+        self._offer_places(cluster, [cluster.vms[vm] for vm in vms])
+        title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(cluster, first))
+        place = volume_field("storage place", tr("Move &to, best first"), self._chooser)
+        about = Explanation(_about([cluster.vms[vm] for vm in vms]), role="")
+        super().__init__(context, title, "move storage", (about, place, self._new_node))
+
+    def requests(self) -> list[MoveStorage]:
+        cluster = self.cluster
+        vms = [cluster.vms[vm] for vm in self._vms if vm in cluster.vms]
+        if not vms:
+            raise ValueError(tr("these virtual machines are no longer in the cluster"))
+        self._offer_places(cluster, vms)
+        place = self._chooser.chosen
+        node = self._new_node.value
+        if node is None and place.is_local:
+            node = vms[0].owner
+        moving = [vm for vm in vms if not _is_all_on(vm, place)] or vms
+        # Each request is checked alone, and they need their room together.
+        needed_bytes = sum(stored_bytes(cluster, vm) for vm in moving)
+        if len(moving) > 1 and (obstacle := volume_option(cluster, place, needed_bytes).obstacle):
+            raise ValueError(tr("{why} Select another location.", why=obstacle))
+        return [MoveStorage(vm.id, place.volume, place.lun, node) for vm in moving]
+
+    def _offer_places(self, cluster: Cluster, vms: list[VirtualMachine]) -> None:
+        places = _places(cluster, with_local_disk=self._can_change_node)
+        writer = self._new_node.value
+        if writer is None:
+            writer = vms[0].owner
+            # Without another place, the present one stays in the list, so that the check can say so.
+            places = [place for place in places if not all(_is_all_on(vm, place) for vm in vms)] or places
+        needed_bytes = sum(stored_bytes(cluster, vm) for vm in vms)
+        self._chooser.offer(volume_options(cluster, needed_bytes, writer, places=places))
+
+
+def _about(vms: list[VirtualMachine]) -> str:
+    if not any(vm.is_running for vm in vms):
+        return counted(len(vms), "{vm} is off.", "The virtual machines are off.", vm=vms[0].name)
+    return counted(
+        len(vms),
+        "{vm} keeps running while its files are copied.",
+        "The virtual machines keep running while their files are copied.",
+        vm=vms[0].name,
+    )
+
+
+def _is_all_on(vm: VirtualMachine, place: StoragePlace) -> bool:
+    return not place.is_local and not vm.local_files and all(map(place.holds, vm.disks))
+
+
+def _places(cluster: Cluster, *, with_local_disk: bool) -> list[StoragePlace]:
+    places = [StoragePlace(volume) for volume in cluster.volumes]
+    places += [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use in (LunUse.AVAILABLE, LunUse.VM)]
+    if with_local_disk:
+        places.append(StoragePlace())
+    return places

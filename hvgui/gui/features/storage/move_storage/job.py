@@ -1,0 +1,133 @@
+"""The job of moving the files of VMs."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.volume_space import StoragePlace, rating_of_share, vm_space
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.views import GraphView, storage_views, work_views
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.space.volume_effect import slowed_vms_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.volume_choice import volume_option
+from hvgui.requests.core.request import vm_name
+from hvgui.requests.migration.storage_migration import MoveStorage
+
+_MAX_NAMED_PLACES = 3
+
+
+class MovedBytes(NamedTuple):
+    """By place: what leaves it, what arrives there, and how much that can grow."""
+
+    leaving: Counter[StoragePlace]
+    arriving: Counter[StoragePlace]
+    growth: Counter[StoragePlace]
+
+
+def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
+    """Add up the files that change their place."""
+    moved = MovedBytes(Counter(), Counter(), Counter())
+    for move in moves:
+        vm = cluster.vms[move.vm]
+        target = StoragePlace(move.volume, move.lun)
+        for source in dict.fromkeys(map(StoragePlace.of, vm.disks)):
+            if source != target:
+                space = vm_space(cluster, vm, source)
+                moved.leaving[source] += space.total_bytes
+                moved.arriving[target] += space.total_bytes
+                moved.growth[target] += space.growth_bytes
+    return moved
+
+
+class MoveStorageJob(RequestJob):
+    """One storage migration for each VM."""
+
+    task_kinds = (TaskKind.STORAGE_MIGRATION,)
+    send_text = "&Move"
+    cancel_text = "Ca&ncel moving"
+    again_text = "&Move again"
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), source: StoragePlace | None = None) -> None:
+        """`source`: the volume that the moves are meant to relieve."""
+        super().__init__(bridge, vms)
+        self.source = source
+        self.moves: list[MoveStorage] = []
+        self.moved = moved_bytes(self.cluster, ())
+        """As it was before they began."""
+
+    def set_draft(self, draft: Draft) -> None:
+        if self.phase is JobPhase.DRAFTING:
+            wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
+            self.moves = [move for move in wanted if move.vm in self.cluster.vms]
+            self.moved = moved_bytes(self.cluster, self.moves)
+        super().set_draft(draft)
+
+    @property
+    def targets(self) -> list[StoragePlace]:
+        """Where the files go, beginning with the place that gets most."""
+        if self.draft is not self.empty_draft:
+            return [place for place, _ in self.moved.arriving.most_common()]
+        tasks = [part.task for part in self.parts if part.task is not None]
+        reserved = [StoragePlace(volume) for task in tasks for volume, _ in task.moving_in]
+        vms = [self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms]
+        return reserved or [StoragePlace.of(disk) for vm in vms[:1] for disk in vm.disks[:1]]
+
+    def views(self) -> list[GraphView]:
+        place = next(iter(self.targets), self.source)
+        return [*work_views(self, tr("Left to copy"), self.moved.arriving.total()), *storage_views(self, place)]
+
+    def promise(self, time: str) -> str:
+        return counted(
+            len(self.moves),
+            "Moving the files of {vm} to {places} will take {time}.",
+            "Moving the files of {count} VMs to {places} will take {time}.",
+            vm=vm_name(self.cluster, self.moves[0].vm),
+            places=self._target_names(),
+            time=time or tr("no time"),
+        )
+
+    def notes(self) -> Iterator[str]:
+        for place in self.targets[:1]:
+            yield slowed_vms_text(self.cluster, place, self.forecast.line, {move.vm for move in self.moves})
+
+    def remarks(self) -> Iterator[Remark]:
+        """Yield what a forecast of minutes can't see: how the volumes grow, and what wasn't read."""
+        if self.source is not None:
+            relieved = volume_option(self.cluster, self.source, -self.moved.leaving[self.source])
+            if relieved.concern:
+                yield Remark(relieved.rating, tr("That isn't enough. {why}", why=relieved.concern))
+        for target, size_bytes in self.moved.arriving.items():
+            option = volume_option(self.cluster, target, size_bytes)
+            if option.rating is Rating.UNKNOWN:
+                yield Remark(option.rating, tr("The free space of {volume} wasn't read.", volume=option.name))
+            # The forecast itself names a volume that becomes nearly full.
+            elif option.concern and (target.volume is None or not rating_of_share(option.share_after).is_trouble):
+                yield Remark(option.rating, option.concern)
+
+    def result(self) -> Brief:
+        sentence = counted(
+            len(self.parts),
+            "The files of {vm} were moved.",
+            "The files of {count} VMs were moved.",
+            vm=self.parts[0].vm_name,
+        )
+        return Brief(sentence, Rating.GOOD)
+
+    def activity(self) -> str:
+        done_count = sum(part.phase.is_over for part in self.parts)
+        return counted(len(self.parts), "Moving the files...", "{done} of {count} VMs have moved.", done=done_count)
+
+    def _target_names(self) -> str:
+        names = [place.name_in(self.cluster) for place in self.targets]
+        return list_names(names, _MAX_NAMED_PLACES) or tr("their new place")

@@ -1,0 +1,102 @@
+"""The space bars of storage migrations: where the files leave, and where they arrive."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.volume_space import StoragePlace, place_size
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_percent
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
+from hvgui.requests.core.request import vm_name
+
+_MAX_BARS = 2
+
+
+class _Row(NamedTuple):
+    place: StoragePlace
+    more_bytes: int
+    change: SpaceChange
+    focus: list[VmId]
+
+
+class MovePicture(QWidget):
+    """The first bar is the place that is relieved most. The second is the one that gets most."""
+
+    def __init__(self, job: MoveStorageJob) -> None:
+        super().__init__()
+        self._job = job
+        self.headings = [WrappedLabel(parent=self, role="section") for _ in range(_MAX_BARS)]
+        self.bars = [SpaceBar(self, bar_lines=2.2) for _ in range(_MAX_BARS)]
+        self._more = Label(parent=self, role="muted")
+        rows = (widget for row in zip(self.headings, self.bars, strict=True) for widget in row)
+        self.setLayout(vbox(*rows, self._more, margins=0, spacing=0))
+
+    def draw(self) -> None:
+        """Show what the job will do, or how far it has got."""
+        cluster = self._job.cluster
+        rows = [row for row in (*self._source_rows(), *self._target_rows()) if row.place.exists_in(cluster)]
+        for number, (heading, bar) in enumerate(zip(self.headings, self.bars, strict=True)):
+            heading.setVisible(number < len(rows))
+            bar.setVisible(number < len(rows))
+            if number < len(rows):
+                row = rows[number]
+                heading.setText(_heading(cluster, row.place, row.more_bytes))
+                bar.show_place(cluster, row.place, row.change, row.focus)
+        left_out = len(rows) - _MAX_BARS
+        self._more.setText(counted(left_out, "The rest goes to another volume.", "The rest goes to {count} volumes."))
+        self._more.setVisible(left_out > 0)
+
+    def _source_rows(self) -> list[_Row]:
+        job = self._job
+        leaving_bytes = job.moved.leaving
+        source = job.source or max(leaving_bytes, key=leaving_bytes.__getitem__, default=None)
+        if source is None or source.is_local:
+            return []
+        if job.phase.is_over:
+            return [_Row(source, 0, NO_CHANGE, self._vms())]
+        more_bytes = -leaving_bytes[source] if job.phase is JobPhase.DRAFTING else 0
+        return [_Row(source, more_bytes, SpaceChange(is_leaving=True), self._vms())]
+
+    def _target_rows(self) -> list[_Row]:
+        job = self._job
+        if job.phase.is_over or not job.moves:
+            return [_Row(target, 0, NO_CHANGE, self._vms()) for target in job.targets]
+        return [self._arrival(target) for target in job.targets]
+
+    def _arrival(self, target: StoragePlace) -> _Row:
+        job = self._job
+        vms = [move.vm for move in job.moves if StoragePlace(move.volume, move.lun) == target]
+        label = counted(len(vms), "{vm}", "{count} VMs", vm=vm_name(job.cluster, vms[0]))
+        size_bytes = job.moved.arriving[target]
+        max_bytes = size_bytes + job.moved.growth[target]
+        if job.phase is not JobPhase.RUNNING:
+            return _Row(target, size_bytes, SpaceChange(size_bytes, max_bytes, label), [])
+        # A volume reserves the space for a file from the start.
+        done_share = sum(part.done_share for part in job.parts) / len(job.parts)
+        return _Row(target, 0, SpaceChange(size_bytes, max_bytes, label, done_share, target.volume is not None), [])
+
+    def _vms(self) -> list[VmId]:
+        return [move.vm for move in self._job.moves] or list(self._job.vms)
+
+
+def _heading(cluster: Cluster, place: StoragePlace, more_bytes: int) -> str:
+    name = place.name_in(cluster)
+    size = place_size(cluster, place)
+    if size is None:
+        return name
+    before = format_percent(size.used_share)
+    if not more_bytes:
+        return tr("{volume}: {share} used", volume=name, share=before)
+    after = format_percent(size._replace(used_bytes=max(0, size.used_bytes + more_bytes)).used_share)
+    if after == before:
+        return tr("{volume}: still {share} used", volume=name, share=before)
+    return tr("{volume}: from {before} to {after} used", volume=name, before=before, after=after)

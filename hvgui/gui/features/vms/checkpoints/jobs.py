@@ -1,0 +1,265 @@
+"""The jobs that take, apply and delete checkpoints."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.snapshots import by_id, taken_text
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Brief, Remark, sentences_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.vms.checkpoints.chain_picture import (
+    ChainStep,
+    chain_of_applying,
+    chain_of_deleting,
+    chain_of_taking,
+    present_chain,
+)
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.views import GraphView, metric_view, plain_curve, storage_views, work_views
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.preview import CheckpointBytes
+from hvgui.lab.forecasts.vms import snapshot_forecast_text
+from hvgui.lab.messages.frames import SnapshotForecast
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.settings import takes_disks_alone
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot, memory_to_keep
+
+_MAX_GRAPHED_VMS = 100
+"""Adding up the files of more VMs for each frame would hold up the window."""
+
+
+class CheckpointJob(RequestJob):
+    """What the three have in common. The picture shows the first VM."""
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), checkpoint: int = 0) -> None:
+        """`checkpoint`: the one that the form begins with."""
+        super().__init__(bridge, vms)
+        self.checkpoint = checkpoint
+        self._planned_chain: list[ChainStep] = []
+        self._space = CheckpointBytes(vms[:_MAX_GRAPHED_VMS])
+        self._space_readings = NotedLine()
+
+    @property
+    def vm(self) -> VirtualMachine:
+        """The first of its VMs that still exists."""
+        return next(self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms)
+
+    # The picture
+
+    def set_draft(self, draft: Draft) -> None:
+        if self.phase is JobPhase.DRAFTING:
+            self._planned_chain = _chain_of(self.vm, next(iter(draft.wanted), None))
+        super().set_draft(draft)
+
+    def chain(self) -> list[ChainStep]:
+        """Return the boxes of the picture: the plan until it has ended, and then what the VM has."""
+        if self.phase.is_over or self.draft is self.empty_draft:
+            return present_chain(self.vm)
+        return self._planned_chain
+
+    # The graph
+
+    def update(self) -> None:
+        if not self.bridge.is_in_past:
+            self._space_readings.add(self.now_seconds, self._space.value_in(self.cluster))
+        super().update()
+
+    def _space_views(self) -> list[GraphView]:
+        title = tr("Size of snapshots")
+        note = ""
+        if len(self.vms) > _MAX_GRAPHED_VMS:
+            note = tr("Only the first {count} VMs are counted.", count=_MAX_GRAPHED_VMS)
+        views = [GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)]
+        for disk in self.vm.disks[:1]:
+            views += storage_views(self, StoragePlace.of(disk))
+        return views
+
+    def _space_curves(self) -> list[Curve]:
+        measured = self._space_readings.line(self.now_seconds)
+        # The files keep growing after the job, so its forecast stays.
+        return [plain_curve(measured, self.forecast.line(self._space))]
+
+    # The answer
+
+    @property
+    def _files_forecast(self) -> SnapshotForecast:
+        preview = self.forecast.preview
+        if preview is None or preview.snapshots is None or not self.forecast.is_current:
+            return SnapshotForecast()
+        return preview.snapshots
+
+    def remarks(self) -> Iterator[Remark]:
+        if interrupts := self._files_forecast.interrupts:
+            yield Remark(Rating.WARNING, interrupts)
+
+    def notes(self) -> Iterator[str]:
+        forecast = replace(self._files_forecast, interrupts="")
+        if self.time_range is not None and forecast.merge_bytes:
+            yield tr("Merging will take {time}.", time=self.time_range.text)
+            forecast = replace(forecast, merge_bytes=0)
+        warnings = " ".join(map(str, self.draft.problems))
+        yield from (sentence for sentence in sentences_of(snapshot_forecast_text(forecast)) if sentence not in warnings)
+
+
+def _chain_of(vm: VirtualMachine, request: Request | None) -> list[ChainStep]:
+    known = by_id(vm.snapshots)
+    match request:
+        case TakeSnapshot():
+            return chain_of_taking(vm, request.name)
+        case RevertVm() if vm.current_snapshot in known:
+            return chain_of_applying(vm, vm.current_snapshot, takes_first=False)
+        case ApplySnapshot() if request.snapshot in known:
+            return chain_of_applying(vm, request.snapshot, takes_first=request.takes_first)
+        case DeleteSnapshot() if request.snapshot in known:
+            return chain_of_deleting(vm, request.snapshot, subtree=request.subtree)
+    return present_chain(vm)
+
+
+class TakeCheckpointJob(CheckpointJob):
+    """Takes a checkpoint of each of its VMs."""
+
+    task_kinds = (TaskKind.SNAPSHOT,)
+    operation_requests = ("take-snapshot",)
+    send_text = "&Take snapshot"
+    again_text = "&Take another"
+    has_real_step = True
+
+    def views(self) -> list[GraphView]:
+        return [*work_views(self, tr("Left to save"), memory_to_keep(self.vm, self.cluster)), *self._space_views()]
+
+    def promise(self, time: str) -> str:
+        count = len(self.draft.requests)
+        if not time:
+            words = ("The snapshot of {vm} will be taken immediately.", "{count} snapshots will be taken immediately.")
+        else:
+            words = ("The snapshot of {vm} will be ready in {time}.", "The {count} snapshots will be ready in {time}.")
+        return counted(count, *words, vm=self.vm.name, time=time)
+
+    def notes(self) -> Iterator[str]:
+        vm = self.vm
+        if len(self.vms) > 1:
+            return
+        if takes_disks_alone(self.cluster, vm):
+            yield tr("This is a production checkpoint without memory. If you apply it, {vm} will be off.", vm=vm.name)
+        elif vm.state.holds_memory:
+            yield tr("Its memory ({size}) is saved while it keeps running.", size=format_bytes(vm.assigned_bytes))
+        if self._files_forecast.place:
+            free = format_bytes(self._files_forecast.free_bytes)
+            yield tr("{place} will have {size} of free space.", place=self._files_forecast.place, size=free)
+
+
+class ApplyCheckpointJob(CheckpointJob):
+    """Returns a VM to a checkpoint."""
+
+    task_kinds = (TaskKind.APPLY_SNAPSHOT,)
+    operation_requests = ("apply-snapshot", "revert")
+    send_text = "&Apply"
+    again_text = "&Apply another"
+    is_revert = False
+    """Whether it was opened as Revert, which returns to the VM's current checkpoint."""
+
+    @property
+    def verb(self) -> str:
+        if self.is_revert:
+            return tr("&Revert")
+        return super().verb
+
+    def views(self) -> list[GraphView]:
+        takes_first = any(isinstance(request, ApplySnapshot) and request.takes_first for request in self.draft.wanted)
+        views = work_views(self, tr("Left to save"), takes_first * memory_to_keep(self.vm, self.cluster))
+        # A VM that has stopped for this job keeps the graph in which that shows.
+        if self.vm.state.holds_memory or self.phase is not JobPhase.DRAFTING:
+            title = tr("Memory of {vm}", vm=self.vm.name)
+            views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", self.vm.id)))
+        return [*views, *self._space_views()][:3]
+
+    def promise(self, time: str) -> str:
+        (request,) = self.draft.requests
+        checkpoint = by_id(self.vm.snapshots).get(getattr(request, "snapshot", self.vm.current_snapshot))
+        if checkpoint is None:
+            return tr("Checking...")
+        words = "{vm} will return to its state in '{name}', taken at {moment}."
+        if time:
+            words = "In {time}, {vm} will return to its state in '{name}', taken at {moment}."
+        return tr(words, vm=self.vm.name, name=checkpoint.name, moment=taken_text(checkpoint), time=time)
+
+
+class DeleteCheckpointJob(CheckpointJob):
+    """Deletes checkpoints, and merges their files. Each merge is a task of its own."""
+
+    task_kinds = (TaskKind.MERGE,)
+    operation_requests = ("delete-snapshot",)
+    send_text = "&Delete"
+    cancel_text = "Ca&ncel merging"
+    again_text = "&Delete another"
+    with_subtree = False
+    """What the form begins with."""
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), checkpoint: int = 0) -> None:
+        super().__init__(bridge, vms, checkpoint)
+        self._merge: Task | None = None
+        """The latest of its merges."""
+
+    @property
+    def verb(self) -> str:
+        if any(not isinstance(request, DeleteSnapshot) for request in self.draft.wanted):
+            return tr("&Merge")
+        return super().verb
+
+    @property
+    def chip_title(self) -> str:
+        return tr("Merge snapshots {vm}", vm=self.parts[0].vm_name)
+
+    def phase_of_parts(self) -> JobPhase:
+        phase = super().phase_of_parts()
+        if phase is JobPhase.DRAFTING:
+            self._merge = None
+        elif not self.bridge.is_in_past and not self.phase.is_over:
+            merge = self.bridge.task_log.latest(self.vms[0], self.task_kinds)
+            if merge is not None and (merge.ended_ns is None or merge.ended_ns > (self.began_ns or 0)):
+                self._merge = merge
+        if self._merge is not None and phase is JobPhase.DONE:
+            return phase_of_task(self._merge)
+        return phase
+
+    def later_tasks(self) -> list[Task]:
+        if self._merge is None:
+            return []
+        return [self._merge]
+
+    def views(self) -> list[GraphView]:
+        return [*work_views(self, tr("Left to merge"), 0), *self._space_views()]
+
+    def promise(self, time: str) -> str:
+        (request,) = self.draft.requests
+        checkpoint = by_id(self.vm.snapshots).get(getattr(request, "snapshot", 0))
+        if checkpoint is None:
+            return tr("Merging the files of {vm} will take {time}.", vm=self.vm.name, time=time or tr("no time"))
+        words = "{vm} keeps its current state, but can't return to '{name}' anymore."
+        return tr(words, vm=self.vm.name, name=checkpoint.name)
+
+    def activity(self) -> str:
+        if not self.running_tasks():
+            return tr("The files will be merged as soon as that is possible.")
+        return tr("The files of {vm} are being merged.", vm=self.vm.name)
+
+    def result(self) -> Brief:
+        if any(checkpoint.is_deleted for checkpoint in self.vm.snapshots):
+            return Brief(
+                tr("The snapshot was deleted, but files of {vm} still have to be merged.", vm=self.vm.name),
+                Rating.WARNING,
+            )
+        return Brief(tr("The snapshot was deleted, and {vm} has nothing left to merge.", vm=self.vm.name), Rating.GOOD)

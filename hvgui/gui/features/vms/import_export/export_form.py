@@ -1,0 +1,216 @@
+"""The form of Export: the folder and the options, and whether the files fit there."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import shutil
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import by_id
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.export.plan import ExportPlan, export_folder
+from hvgui.exchange.export.writing import keeps_holes
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_export.export_work import PlannedExport, cluster_as_of, planned_export
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.style.settings import remembered_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.forms.fields import check_box
+from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.import_and_clone import RecordExport
+
+FOLDER_SETTING = "export/folder"
+
+
+@dataclass(frozen=True, kw_only=True)
+class ExportDraft(Draft):
+    """Its requests only record the exports, once their files are written."""
+
+    exports: tuple[PlannedExport, ...] = ()
+    """Those that aren't possible too."""
+    folder: Path = Path()
+    has_holes: bool = True
+    """Whether the folder can store sparse files."""
+
+    @property
+    def plans(self) -> list[ExportPlan]:
+        """The exports that are possible."""
+        return [export.plan for export in self.exports if export.plan is not None]
+
+    @property
+    def needed_bytes(self) -> int:
+        """What they take on the disk."""
+        return sum(plan.needed_bytes(has_holes=self.has_holes) for plan in self.plans)
+
+
+class ExportForm(JobForm):
+    """VMs that can't be exported are skipped."""
+
+    def __init__(self, context: CommandContext, vms: tuple[VmId, ...], snapshot: int) -> None:
+        """`snapshot`: the checkpoint to export, or 0 for the VM's current state."""
+        self._vms = vms
+        self._snapshot = snapshot
+        self._exported_cluster = self._cluster_to_export(context.cluster)
+        self._exports: list[PlannedExport] = []
+        self._holes_by_folder: dict[Path, bool] = {}
+        folder = remembered_text(FOLDER_SETTING, str(Path.home()))
+        self.folder = path_field("export folder", tr("&Folder"), folder, asks=PathKind.FOLDER)
+        self.configuration_only = check_box("configuration only", tr("&Configuration only, no disks or memory"), False)
+        self.dynamic_disks = check_box(
+            "dynamic disks",
+            tr("Empty &dynamic disks, no simulated data"),
+            False,
+            shown=lambda: not self._has_holes() and not self.configuration_only.value,
+        )
+        self._about = WrappedLabel(role="muted", name="export about")
+        name = self._exported_cluster.vms[vms[0]].name
+        title = counted(len(vms), "Export {vm}", "Export {count} virtual machines", vm=name)
+        rows = (self.folder, self.configuration_only, self.dynamic_disks, self._about)
+        super().__init__(context, title, "export vm", rows)
+
+    def _cluster_to_export(self, cluster: Cluster) -> Cluster:
+        vm = cluster.vms.get(self._vms[0])
+        if vm is None or self._snapshot not in by_id(vm.snapshots):
+            return cluster
+        return cluster_as_of(cluster, vm.id, self._snapshot)
+
+    def _has_holes(self) -> bool:
+        """Each folder is tried once, because that creates a file."""
+        into = self.folder.value
+        if into is None or not os.path.isdir(into):  # noqa: PTH112  Path's raises for names that are too long
+            return True
+        if into not in self._holes_by_folder:
+            self._holes_by_folder[into] = keeps_holes(into)
+        return self._holes_by_folder[into]
+
+    def requests(self) -> list[RecordExport]:
+        into = self.folder.value or Path("?")
+        if not into.is_dir():
+            raise ValueError(tr("the folder {folder} doesn't exist", folder=str(into)))
+        self._exports = []
+        self._exported_cluster = self._cluster_to_export(self.cluster)
+        vms = [vm for vm in self._vms if vm in self.cluster.vms]
+        snapshot_name = ""
+        if self._snapshot:
+            if self._exported_cluster is self.cluster:
+                raise ValueError(tr("the snapshot no longer exists"))
+            snapshot_name = by_id(self.cluster.vms[vms[0]].snapshots)[self._snapshot].name
+        return [RecordExport(vm, str(into), snapshot_name) for vm in vms]
+
+    def problems_of(self, request: Request) -> tuple[Problem, ...]:
+        """Plan the files of one VM too, which is the slow part of the check."""
+        if not isinstance(request, RecordExport) or request.vm not in self._exported_cluster.vms:
+            return ()
+        export = planned_export(
+            self._exported_cluster,
+            request.vm,
+            Path(request.folder),
+            configuration_only=self.configuration_only.value,
+            dynamic_disks=self.dynamic_disks.value and not self._has_holes(),
+        )
+        self._exports.append(export)
+        if export.plan is None:
+            return ()
+        return request.check(self.cluster)
+
+    def completed(self, draft: Draft) -> Draft:
+        draft = self._with_plans(draft)
+        about = ""
+        if isinstance(draft, ExportDraft) and draft.requests:
+            about = " ".join(self._description(draft))
+        self._about.setText(about)
+        return draft
+
+    def _with_plans(self, draft: Draft) -> Draft:
+        into = self.folder.value
+        if draft.obstacle or into is None:
+            return draft
+        planned = ExportDraft(exports=tuple(self._exports), folder=into, has_holes=self._has_holes())
+        if reason := _why_not(planned):
+            return dataclasses.replace(planned, obstacle=solve_first(), input_error=reason)
+        ready = {export.vm for export in planned.exports if export.plan is not None}
+        checks = tuple(check for check in draft.checks if getattr(check.request, "vm", None) in ready)
+        remarks = []
+        if left_out := len(planned.exports) - len(ready):
+            words = (
+                "{count} virtual machine can't be exported now.",
+                "{count} virtual machines can't be exported now.",
+            )
+            remarks.append(Remark(Rating.WARNING, counted(left_out, *words)))
+        requests = tuple(check.request for check in checks)
+        return dataclasses.replace(planned, requests=requests, checks=checks, remarks=tuple(remarks))
+
+    def _description(self, draft: ExportDraft) -> Iterator[str]:
+        plans = draft.plans
+        folder = tr("a subfolder for each VM")
+        if len(plans) == 1:
+            folder = tr("the subfolder {name}", name=export_folder(plans[0], draft.folder).name)
+        file_count = sum(len(plan.disks) for plan in plans)
+        if not file_count:
+            yield tr("Exports the configuration to {folder}, without disks and memory.", folder=folder)
+        else:
+            words = ("Exports {count} disk file to {folder}.", "Exports {count} disk files to {folder}.")
+            yield counted(file_count, *words, folder=folder)
+            yield _size_text(draft)
+            if any(plan.vm.is_running for plan in plans):
+                yield tr("Running VMs keep running. Their memory isn't exported.")
+        if (free := free_bytes(draft.folder)) is not None:
+            yield tr("{free} is available there.", free=format_bytes(free))
+
+
+def _size_text(draft: ExportDraft) -> str:
+    if not draft.has_holes:
+        takes = tr("The export takes about {needed}.", needed=format_bytes(draft.needed_bytes))
+        return f"{takes} {_why_so_large(draft.plans)}".strip()
+    return tr(
+        "The export appears as {shown}, but uses only about {written}, because simulated disks are mostly empty.",
+        shown=format_bytes(sum(plan.shown_bytes for plan in draft.plans)),
+        written=format_bytes(sum(plan.written_bytes for plan in draft.plans)),
+    )
+
+
+def _why_so_large(plans: Sequence[ExportPlan]) -> str:
+    """Return what a drive without sparse files means for the export, and what makes it smaller."""
+    large = [plan for plan in plans if plan.shown_bytes]
+    if any(plan.has_disk_data for plan in large):
+        return tr("This drive can't store sparse files. To save space, select Empty dynamic disks.")
+    if large:
+        return tr("This drive can't store sparse files, so saved memory takes its full size.")
+    return ""
+
+
+def _why_not(draft: ExportDraft) -> str:
+    if not draft.plans:
+        return next((export.reason for export in draft.exports), tr("None of the virtual machines can be exported."))
+    free = free_bytes(draft.folder)
+    if free is None or draft.needed_bytes <= free:
+        return ""
+    reason = tr(
+        "There isn't enough space in {folder}: {free} is available, and about {needed} is needed.",
+        folder=str(draft.folder),
+        free=format_bytes(free),
+        needed=format_bytes(draft.needed_bytes),
+    )
+    if draft.has_holes:
+        return reason
+    return f"{reason} {_why_so_large(draft.plans)}".strip()
+
+
+def free_bytes(folder: Path) -> int | None:
+    """Return the free space on the disk, or None if unknown."""
+    try:
+        return shutil.disk_usage(folder).free
+    except OSError:
+        return None

@@ -1,0 +1,254 @@
+"""The job of exporting VMs. It writes files on this computer, so it runs in real time and not on the lab's clock."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+import numpy as np
+
+from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, ExportDraft
+from hvgui.gui.features.vms.import_export.export_work import ExportResults, work_of
+from hvgui.gui.features.vms.import_export.recent_sources import remember_export
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.jobs.answers import problem_remarks
+from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.venue import Offer, Venue
+from hvgui.gui.jobs.views import GraphView, Span, plain_curve
+from hvgui.gui.model.bridge import Bridge, WantedRehearsal
+from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.style.settings import remember
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.worker_thread import FileWork
+
+_MIN_SHARE_FOR_ESTIMATE = 0.02
+"""Share that must have been written before the remaining time is estimated."""
+_FAST_RATE, _USUAL_RATE, _SLOW_RATE = 500 * MIB, 60 * MIB, 10 * MIB
+"""Our own assumptions, in bytes per second: an SSD, a hard disk, and a USB stick."""
+_MARGIN_SHARE = 0.06
+_MIN_SECONDS = 0.5
+
+
+class ExportJob(RequestJob):
+    """Exports one VM after the other. A failure doesn't stop the others."""
+
+    send_text = "&Export"
+    cancel_text = "Ca&ncel export"
+    again_text = "&Export again"
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), snapshot: int = 0) -> None:
+        super().__init__(bridge, vms)
+        self.snapshot = snapshot
+        self.results = ExportResults()
+        self._summary = ""
+        self._done_share = 0.0
+        self._left = NotedLine()
+        self._began_seconds = 0.0
+        self._spent_seconds = 0.0
+        self._work = FileWork(self)
+        self._work.progressed.connect(self._on_progress)
+        self._work.ended.connect(self._on_end)
+        bridge.destroyed.connect(self._work.close)
+
+    def new_venue(self) -> Venue:
+        if self.bridge.following is None:
+            return _ThisComputer(self)
+        return super().new_venue()
+
+    @property
+    def plan(self) -> ExportDraft:
+        """Its draft, or an empty one while the form has nothing to export."""
+        if isinstance(self.draft, ExportDraft):
+            return self.draft
+        return ExportDraft()
+
+    @property
+    def exported_folder(self) -> Path | None:
+        """The folder of the only export, or the one that contains all of them."""
+        folders = list(self.results.folders.values())
+        if len(folders) > 1:
+            return folders[0].parent
+        return next(iter(folders), None)
+
+    # Writing
+
+    def why_frozen(self) -> str:
+        """A VM of the past can be exported too."""
+        return ""
+
+    def send(self) -> None:
+        if self.why_not_send():
+            return
+        # The requests would claim an export whose files were never written.
+        if self.bridge.hand_to_lab(WantedRehearsal()):
+            return
+        plan = self.plan
+        remember(FOLDER_SETTING, str(plan.folder))
+        self.results = ExportResults()
+        self._left = NotedLine()
+        self._left.add(0.0, plan.needed_bytes)
+        self._done_share = 0.0
+        self._began_seconds = time.monotonic()
+        self.begin(plan)
+        self._work.begin(work_of(plan.exports, plan.folder, self.results))
+        self._on_progress(0.0)
+
+    def _on_progress(self, share: float) -> None:
+        self._done_share = share
+        self._spent_seconds = time.monotonic() - self._began_seconds
+        self._left.add(self._spent_seconds, (1.0 - share) * self.plan.needed_bytes)
+        self._update_parts(JobPhase.SENT)
+        writing = next((part for part in self.parts if part.phase.is_active), None)
+        if writing is not None:
+            writing.phase = JobPhase.RUNNING
+            # Roughly, as if all VMs had the same size.
+            writing.own_share = min(1.0, max(0.0, share * len(self.parts) - self.parts.index(writing)))
+        self._announce()
+
+    def _on_end(self, summary: str, has_succeeded: bool) -> None:
+        self._summary = summary
+        self._spent_seconds = time.monotonic() - self._began_seconds
+        if has_succeeded:
+            self._left.add(self._spent_seconds, 0.0)
+        self._update_parts(JobPhase.CANCELED if self.results.canceled else JobPhase.FAILED)
+        for folder in filter(None, (*self.results.folders.values(), self.exported_folder)):
+            remember_export(folder)
+        done = [part.request for part in self.parts if part.request is not None and part.phase is JobPhase.DONE]
+        if done and not self.bridge.is_in_past:
+            self.bridge.submit_all(done)
+        self._announce()
+
+    def _update_parts(self, phase_of_unfinished: JobPhase) -> None:
+        results = self.results
+        for part in self.parts:
+            if part.vm in results.folders:
+                part.phase = JobPhase.DONE
+            elif part.vm in results.failed and part.vm not in results.canceled:
+                part.give_up(JobPhase.FAILED, results.sentences[part.vm])
+            else:
+                part.phase = phase_of_unfinished
+        # The thread has the last word, so that the job doesn't end before its exports are recorded.
+        if self._work.is_busy and all(part.phase.is_over for part in self.parts):
+            self.parts[-1].phase = JobPhase.RUNNING
+
+    def _announce(self) -> None:
+        self.update()
+        # While the lab's clock is paused, nothing else would bring its chip up to date.
+        job_clock_of(self.bridge).changed.emit()
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        del parts
+        return ""
+
+    def cancel(self, parts: Iterable[JobPart]) -> None:
+        del parts
+        self._work.stop()
+
+    def has_task(self, task: Task | Operation) -> bool:
+        if not isinstance(task, Operation) or task.request != "record-export" or self.began_ns is None:
+            return False
+        return task.vm in self.results.folders and task.asked_ns >= self.began_ns
+
+    # The answer
+
+    @property
+    def chip_title(self) -> str:
+        return counted(len(self.parts), "Export {vm}", "Export {count} VMs", vm=self.parts[0].vm_name)
+
+    def question(self) -> None:
+        return None
+
+    @property
+    def _seconds_left(self) -> float | None:
+        if not self.phase.is_active or self._done_share < _MIN_SHARE_FOR_ESTIMATE:
+            return None
+        return self._spent_seconds * (1.0 - self._done_share) / self._done_share
+
+    def answer(self) -> Brief:
+        if self.phase.is_active:
+            left = ""
+            if self._seconds_left is not None:
+                left = tr("About {time} left.", time=format_time_left(self._seconds_left))
+            return Brief(tr("Exporting..."), Rating.IN_PROGRESS, outcome=left)
+        if self.phase is JobPhase.CANCELED:
+            return Brief(tr("Canceled. The unfinished export was deleted."), Rating.WARNING)
+        if self.phase.is_over:
+            return Brief(self._summary, Rating.GOOD if self.phase is JobPhase.DONE else Rating.BAD)
+        if not self.draft.requests:
+            return super().answer()
+        return self.promising("", (*problem_remarks(self.draft), *self.draft.remarks), ())
+
+    def promise(self, time: str) -> str:
+        del time
+        plans = self.plan.plans
+        vms = counted(len(plans), "{vm}", "{count} virtual machines", vm=plans[0].vm.name)
+        size_bytes = self.plan.needed_bytes
+        if not self.venue.is_simulated:
+            size_bytes = sum(plan.shown_bytes for plan in plans)
+        return tr("The export of {vms} will take about {size} on disk.", vms=vms, size=format_bytes(size_bytes))
+
+    # The graph
+
+    @property
+    def own_clock_seconds(self) -> float:
+        if self.phase is JobPhase.DRAFTING:
+            return 0.0
+        return self._spent_seconds
+
+    def views(self) -> list[GraphView]:
+        note = ""
+        if self.phase is JobPhase.DRAFTING:
+            note = tr("The speed of the drive is assumed. It's measured once the export has begun.")
+        return [GraphView("work", tr("Left to write"), Quantity.BYTES, self._curves, span=self._span, note=note)]
+
+    def _assumed_line(self, bytes_per_second: float) -> Line:
+        size_bytes = float(self.plan.needed_bytes)
+        return np.array([0.0, size_bytes / bytes_per_second + _MIN_SECONDS]), np.array([size_bytes, 0.0])
+
+    def _curves(self) -> list[Curve]:
+        if self.phase is JobPhase.DRAFTING:
+            edges = (self._assumed_line(_FAST_RATE), self._assumed_line(_SLOW_RATE))
+            curve = plain_curve(EMPTY_LINE, self._assumed_line(_USUAL_RATE))
+            return [replace(curve, edges=edges, edge_labels=(tr("fast drive"), tr("slow drive")))]
+        forecast = EMPTY_LINE
+        if self._seconds_left is not None:
+            times = np.array([self._spent_seconds, self._spent_seconds + self._seconds_left])
+            forecast = times, np.array([self._left.last_value, 0.0])
+        return [plain_curve(self._left.line(self._spent_seconds), forecast)]
+
+    def _span(self) -> Span:
+        seconds = max(_MIN_SECONDS, self._spent_seconds + (self._seconds_left or 0.0))
+        if self.phase is JobPhase.DRAFTING:
+            seconds = float(self._assumed_line(_SLOW_RATE)[0][-1])
+        return -_MARGIN_SHARE * seconds, (1 + _MARGIN_SHARE) * seconds
+
+
+class _ThisComputer(Venue):
+    """The job does all the work itself."""
+
+    is_simulated = True
+
+    def update_parts(self) -> None:
+        pass
+
+    def forget(self) -> None:
+        pass
+
+    def lab_offer(self) -> Offer:
+        return Offer(self._job.verb, self._job.why_not_send())
+
+    def hint(self) -> str:
+        return ""

@@ -1,0 +1,277 @@
+"""The form of New VM."""
+
+from __future__ import annotations
+
+import dataclasses
+import uuid
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.guests import starts_with_uefi
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.units import GIB, format_percent, format_rate
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.model.migration import cpu_shares
+from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label
+from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
+from hvgui.gui.widgets.forms.form_page import FieldRow
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
+from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.host_rating import TargetList, target_row
+from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
+from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
+
+SYSTEMS = (
+    "Windows Server 2025",
+    "Windows Server 2022",
+    "Windows Server 2019",
+    "Windows Server 2016",
+    "Windows Server 2012 R2",
+    "Windows Server 2008 R2",
+    "Windows Server 2008",
+    "Windows Server 2003",
+    "Windows 11",
+    "Windows 7",
+    "Linux",
+)
+_WORKLOAD_TITLES = {
+    "file server": "File server",
+    "database server": "Database",
+    "web server": "Web server",
+    "desktop": "Desktop",
+    "test server": "Idle",
+}
+_LOCAL_DISK = StoragePlace()
+_FIRST_WORKLOAD = "web server"
+
+
+class NewVmForm(JobForm):
+    """The default values create a typical server on the best node."""
+
+    def __init__(self, context: CommandContext, target: NodeId | None = None) -> None:
+        self._target = target
+        self._guid = str(uuid.uuid4())
+        self._make_fields(context.cluster)
+        self.targets = TargetList()
+        rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
+        self.more = Section(tr("More options"), "new vm more", rare_fields)
+        rows = (
+            self.name,
+            self.workload,
+            FieldRow(self.memory, self.is_dynamic),
+            FieldRow(self.disk, self.vcpus),
+            self.place,
+            Label(tr("Node, best first"), role="section"),
+            self.targets,
+            self.more,
+        )
+        super().__init__(context, tr("New virtual machine"), "new vm", rows)
+        self._proposed_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
+        self.workload.changed.connect(self._propose_memory)
+        self._proposed_generation = self.generation.value
+        self.system.changed.connect(self._propose_generation)
+        self.targets.target_chosen.connect(self._choose_target)
+        for field in (self.memory, self.disk):
+            field.control.setMinimumWidth(12 * self.fontMetrics().averageCharWidth())
+
+    def _make_fields(self, cluster: Cluster) -> None:
+        self.name = text(
+            "new vm name", tr("&Name"), free_name(cluster), most=100, codes=("name", "name-taken", "file-exists")
+        )
+        self.workload = choice(
+            "new vm workload",
+            tr("W&hat it does"),
+            _FIRST_WORKLOAD,
+            {name: tr(title) for name, title in _WORKLOAD_TITLES.items()},
+            tip=tr("Gives the virtual machine its load and its clients. Change load adjusts the load later."),
+        )
+        self.is_dynamic = check_box(
+            "new vm dynamic",
+            tr("D&ynamic Memory"),
+            cluster.profile.features.dynamic_memory,
+            tip=tr("Lets the memory follow the guest's demand, up to twice this size."),
+            disabled_reason=lambda: _why_no_dynamic_memory(cluster),
+        )
+        self.system = choice(
+            "new vm system", tr("&Guest operating system"), _system_of(cluster), {system: system for system in SYSTEMS}
+        )
+        self.generation = choice(
+            "new vm generation",
+            tr("G&eneration"),
+            _generation_for(cluster, self.system.value),
+            {1: tr("Generation 1: supported by all platforms"), 2: tr("Generation 2: UEFI, starts from SCSI")},
+            shown=lambda: has_generation_2(cluster.profile),
+        )
+        limits = cluster.profile.limits
+        self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
+        memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
+        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
+        self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
+        self.volumes = VolumeChooser(max_rows=2)
+        self.volumes.offer(_storage_options(cluster, 0, self._target))
+        self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
+        self.is_fixed = check_box(
+            "new vm fixed", tr("&Fixed size (allocates all space first)"), False, disabled_reason=self._no_disk
+        )
+        switches = {switch.name: switch.name for switch in every_switch(cluster)}
+        self.network = choice(
+            "new vm network",
+            tr("Net&work"),
+            next(iter(switches), ""),
+            {**switches, "": tr("Not connected")},
+            tip=tr("The virtual switch for the network adapter."),
+            codes=("no-switch",),
+        )
+        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
+        self.disc = text("new vm disc", tr("&Install from"), "", example=example, codes=("path",))
+        self.then_start = check_box("new vm start", tr("&Start the virtual machine when it is ready"), True)
+
+    def _propose_generation(self) -> None:
+        """Follow the operating system, unless the user has selected another generation."""
+        if self.generation.value == self._proposed_generation:
+            self._proposed_generation = _generation_for(self.cluster, self.system.value)
+            self.generation.value = self._proposed_generation
+
+    def _propose_memory(self) -> None:
+        """Follow the workload, unless the user has entered another size."""
+        if not self.memory.why_unread() and self.memory.value == self._proposed_bytes:
+            self._proposed_bytes = _usual_memory_bytes(self.workload.value)
+            self.memory.value = self._proposed_bytes
+
+    def propose_another(self) -> None:
+        self._guid = str(uuid.uuid4())
+        self.name.value = free_name(self.cluster)
+
+    def request(self) -> NewVm:
+        """Return the request for the values in the dialog."""
+        home = self.place.value if self.disk.value else _LOCAL_DISK
+        return NewVm(
+            name=self.name.value,
+            guid=self._guid,
+            node=self._target if self._target is not None else next(iter(self.cluster.nodes)),
+            memory_bytes=int(self.memory.value),
+            vcpus=self.vcpus.value,
+            generation=self.generation.value,
+            system=self.system.value,
+            switch=self.network.value,
+            size_bytes=int(self.disk.value),
+            is_fixed=self.is_fixed.value and bool(self.disk.value),
+            volume=home.volume,
+            lun=home.lun,
+            then_start=self.then_start.value,
+            iso=self.disc.value,
+            workload=self.workload.value,
+            dynamic_memory=self.is_dynamic.value,
+        )
+
+    def requests(self) -> list[NewVm]:
+        self._rate_volumes()
+        self._rate_nodes()
+        return [self.request()]
+
+    def _rate_volumes(self) -> None:
+        needed_bytes = written_bytes(new_machine(self.cluster, replace(self.request(), volume=None, lun=None)))
+        self.volumes.offer(_storage_options(self.cluster, needed_bytes, self._target))
+
+    def _rate_nodes(self) -> None:
+        """If no node is selected, the best one hosts it."""
+        cluster = self.cluster
+        shares = None
+        if self.context.bridge is not None and self.context.bridge.latest is not None:
+            shares = cpu_shares(self.context.bridge.latest)
+        targets = HostRatings(cluster, shares).for_new(new_machine(cluster, self.request()))
+        if self._target is None or self._target not in cluster.nodes:
+            self._target = next((target.node for target in targets), None)
+        self.targets.show_rows([target_row(cluster, target) for target in targets], self._target)
+
+    def completed(self, draft: Draft) -> Draft:
+        if draft.obstacle:
+            return draft
+        request = self.request()
+        remarks = []
+        if not request.is_clustered:
+            remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
+        volume = self.volumes.chosen_option
+        if request.size_bytes and volume.concern:
+            remarks.append(Remark(volume.rating, volume.concern))
+        elif request.size_bytes and volume.rating is Rating.UNKNOWN:
+            remarks.append(Remark(Rating.UNKNOWN, tr("The free space of {volume} isn't known.", volume=volume.name)))
+        load = Detail("Its usual load", (_load_text(new_machine(self.cluster, request)),))
+        return dataclasses.replace(draft, remarks=tuple(remarks), details=(load,))
+
+    def _choose_target(self, node: NodeId | None) -> None:
+        self._target = node
+        self.recheck()
+
+    def _no_disk(self) -> str:
+        try:
+            return "" if self.disk.value else tr("The virtual machine has no disk.")
+        except ValueError:
+            return ""
+
+
+def _storage_options(cluster: Cluster, needed_bytes: int, node: NodeId | None) -> list[VolumeOption]:
+    """Return where the disk can go. The LUNs of other VMs come last, because sharing one keeps both from migrating."""
+    volumes = [StoragePlace(volume) for volume in cluster.volumes]
+    free_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.AVAILABLE]
+    used_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.VM]
+    preferred = volume_options(cluster, needed_bytes, node, places=(*volumes, *free_luns, _LOCAL_DISK))
+    return preferred + volume_options(cluster, needed_bytes, node, places=used_luns)
+
+
+def written_bytes(vm: VirtualMachine) -> int:
+    """Return the size of a new VM's files."""
+    return sum(disk.file_bytes for disk in vm.disks)
+
+
+def _load_text(vm: VirtualMachine) -> str:
+    return tr(
+        "{cpu} of its processors, {iops} IOPS, and {network} on the network. It changes {memory} of its memory, "
+        "which a live migration has to catch up with.",
+        cpu=format_percent(vm.load.cpu.usual),
+        iops=f"{vm.load.disk_iops.usual:,.0f}",
+        network=format_rate(vm.load.network_bytes_per_second.usual),
+        memory=format_rate(sum(region.write_bytes_per_second for region in vm.memory.regions)),
+    )
+
+
+def _usual_memory_bytes(workload: str) -> int:
+    return WORKLOADS[workload].memory_gib[0] * GIB
+
+
+def _why_no_dynamic_memory(cluster: Cluster) -> str:
+    if cluster.profile.features.dynamic_memory:
+        return ""
+    return tr("Windows Server {release} doesn't support Dynamic Memory.", release=cluster.profile.title)
+
+
+def _generation_for(cluster: Cluster, system: str) -> int:
+    """Return 2 if the release supports generation 2 and the guest can boot in it."""
+    return 2 if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)) else 1
+
+
+def free_name(cluster: Cluster) -> str:
+    """Return the first free name of VM01, VM02 and so on."""
+    taken = {vm.name.casefold() for vm in cluster.vms.values()}
+    return unique_name(lambda number: f"VM{number:02}", lambda name: name.casefold() in taken)
+
+
+def _system_of(cluster: Cluster) -> str:
+    """Return the guest operating system of the platform's own release."""
+    own = f"Windows Server {cluster.profile.title}"
+    return own if own in SYSTEMS else "Windows Server 2008 R2"

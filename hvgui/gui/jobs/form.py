@@ -1,0 +1,142 @@
+"""The left side of a `RequestDialog`: fields that give requests, and the job's steps once they are sent."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterator, Sequence
+
+from PySide6.QtWidgets import QComboBox, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.forms.fields import sentence
+from hvgui.gui.widgets.forms.form_page import FormPage, form_of
+from hvgui.gui.widgets.step_list import StepList
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+
+_MIN_LIST_LETTERS = 8
+
+
+class JobForm(FormPage):
+    """Checks its requests whenever a field or the cluster changes, and emits `changed` when `draft` is new."""
+
+    def __init__(self, context: CommandContext, title: str, name: str, rows: Sequence[QWidget]) -> None:
+        self.context = context
+        self.draft = Draft(is_checking=True)
+        self._is_drafting = False
+        self._field_rows = form_of(rows)
+        super().__init__(title, "", name, (self._field_rows,))
+        for field in self.fields:
+            if isinstance(field.control, QComboBox):
+                field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
+        self.heading = WrappedLabel(title, self, role="section")
+        self.steps = StepList(self)
+        self.column.addWidget(self.heading)
+        self.column.addWidget(self.steps)
+        self.column.addStretch(1)
+        self._checking = Slices("check a draft", self)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._on_refresh)
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster at the moment that is shown."""
+        return self.context.cluster
+
+    # What each form adds
+
+    def requests(self) -> Sequence[Request]:
+        """Return what the fields ask for. Raise ValueError with the reason if they ask for nothing."""
+        raise NotImplementedError
+
+    def problems_of(self, request: Request) -> tuple[Problem, ...]:
+        """Return the result of checking one of the requests."""
+        return request.check(self.cluster)
+
+    def completed(self, draft: Draft) -> Draft:
+        """Return the checked draft with what else the form knows."""
+        return draft
+
+    def propose_another(self) -> None:
+        """Fill in other values, because those of the last job are taken."""
+
+    def renew_choices(self) -> None:
+        """Offer what the cluster has now, because a job or its undo has changed that."""
+
+    def replace_fields(self, rows: Sequence[QWidget]) -> None:
+        """Show other fields."""
+        self._field_rows = form_of(rows)
+        self.replace_rows((self._field_rows,))
+
+    # Checking
+
+    def show_fields(self, is_drafting: bool) -> None:
+        """Show the fields, or the steps in their place."""
+        self._field_rows.setVisible(is_drafting)
+        self.heading.setVisible(not is_drafting)
+        self.steps.setVisible(not is_drafting)
+        self._is_drafting = is_drafting
+        self.rest()
+        self.recheck()
+
+    def recheck(self) -> None:
+        # A field completes its unit when it loses the focus, which it also does when the lab is closed.
+        if not self._is_drafting or not self.context.has_lab:
+            return
+        self.refresh()
+        self._checking.begin(self._check())
+        if self._checking.is_busy:
+            self._publish(dataclasses.replace(self.draft, is_checking=True))
+
+    def _on_refresh(self, refresh: Refresh) -> None:
+        """The main button stays enabled meanwhile, because in a large lab some VM changes every second."""
+        has_changed = refresh.vms or refresh.nodes or refresh.things
+        if refresh.replaced:
+            self.recheck()
+        elif has_changed and self._is_drafting and not self._checking.is_busy:
+            self._checking.begin(self._check(), at_once=False)
+
+    def _check(self) -> Iterator[None]:
+        """Check one request in each step."""
+        try:
+            self._require_readable_fields()
+            requests = tuple(self.requests())
+        except ValueError as error:
+            self._publish(self.completed(Draft(obstacle=solve_first(), input_error=sentence(error))))
+            return
+        checks = []
+        for request in requests:
+            checks.append(CheckedRequest(request, self.problems_of(request)))
+            if len(requests) > 1:
+                yield
+        draft = Draft(requests=requests, checks=tuple(checks))
+        refusals = blockers(draft.problems)
+        for field in self.fields:
+            codes = field.details.get("codes", ())
+            field.show_message(" ".join(str(problem) for problem in refusals if problem.code in codes))
+        if refusals:
+            draft = Draft(checks=draft.checks, obstacle=solve_first())
+        self._publish(self.completed(draft))
+
+    def _require_readable_fields(self) -> None:
+        unreadable = [field for field in self.fields if field.why_unread()]
+        if not unreadable:
+            return
+        for field in self.fields:
+            field.show_message(field.why_unread())
+        raise ValueError(f"{without_mnemonic(unreadable[0].caption)}: {unreadable[0].why_unread()}")
+
+    def _publish(self, draft: Draft) -> None:
+        if draft != self.draft:
+            self.draft = draft
+            self.changed.emit()
+
+    def rest(self) -> None:
+        self._checking.stop()

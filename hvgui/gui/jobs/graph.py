@@ -1,0 +1,145 @@
+"""The one large graph of a job, below a button for each of its views."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from typing import Any
+
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtGui import QResizeEvent
+from PySide6.QtWidgets import QPushButton, QWidget
+
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.live_chart import LiveChart
+from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.space_parts import SpaceChange
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox
+
+_BUTTON_PADDING = 36
+_NO_TITLE = QSize(1, 1)
+"""The selected button is the graph's title."""
+
+
+class JobGraph(QWidget):
+    """It shows the first view, in which the job makes the most visible difference, until the user selects another."""
+
+    view_selected = Signal()
+
+    def __init__(self, job: Job[Any], parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self._job = job
+        self._selected = ""
+        self._views: Sequence[GraphView] = ()
+        self.view: GraphView | None = None
+        self.buttons: dict[str, QPushButton] = {}
+        """By the name of their view."""
+        self._button_row = hbox(spacing=6)
+        has_readings = not job.venue.is_simulated
+        self.chart = LiveChart("", Quantity.BYTES, self, seconds_before=SECONDS_BEFORE, has_readings=has_readings)
+        self.note = WrappedLabel(parent=self, role="muted", name="graph note")
+        self.space = SpaceBar(self, bar_lines=2.2)
+        self.space.hide()
+        buttons = hbox(self._button_row, spring())
+        self.setLayout(vbox(buttons, self.space, (self.chart, 1), self.note, margins=0, spacing=4))
+
+    def show_space(self, place: StoragePlace | None, change: SpaceChange, focus: Collection[VmId]) -> None:
+        """Let the view of a volume's free space also show what takes that space."""
+        is_shown = self.view is not None and self.view.name == "volume_free_bytes"
+        self.space.setVisible(is_shown)
+        if place is not None and is_shown:
+            self.space.show_place(self._job.cluster, place, change, focus)
+
+    def show_views(
+        self, views: Sequence[GraphView], bands: Sequence[ShadedBand] = (), now_seconds: float | None = None
+    ) -> None:
+        """Offer these views, and draw one. `now_seconds`: for a job that doesn't run on the lab's clock."""
+        job = self._job
+        by_name = {view.name: view for view in views}
+        view = self.view = by_name.get(self._selected) or next(iter(views), None)
+        self._views = views
+        self._offer(views)
+        self.chart.setVisible(view is not None)
+        self.note.setVisible(view is not None and bool(view.note))
+        if view is None:
+            return
+        self.note.setText(view.note)
+        if view.quantity is not self.chart.style_of_chart.quantity:
+            self.chart.restyle(replace(self.chart.style_of_chart, quantity=view.quantity))
+        began_seconds: float | None = 0.0
+        if now_seconds is None:
+            now_seconds = job.now_seconds
+            began_seconds = job.began_seconds
+        span = self._span_of_finished() if view.span is None else view.span()
+        curves = view.curves()
+        self.chart.show_curves(
+            curves, now_seconds, began_seconds=began_seconds, bands=bands, title=view.title, span=span
+        )
+
+    def _span_of_finished(self) -> Span | None:
+        """Return a time axis that keeps the whole job in view, once it would scroll away."""
+        job = self._job
+        if job.began_seconds is None or job.ended_ns is None:
+            return None
+        ended_seconds = in_seconds(job.ended_ns)
+        margin_seconds = max(SECONDS_BEFORE, 0.1 * (ended_seconds - job.began_seconds))
+        if job.now_seconds <= ended_seconds + margin_seconds:
+            return None
+        return job.began_seconds - SECONDS_BEFORE / 4, ended_seconds + margin_seconds
+
+    def _offer(self, views: Sequence[GraphView]) -> None:
+        """A single view needs no button, and has the graph's own title."""
+        self.chart.replace_title(_NO_TITLE if len(views) > 1 else QSize(0, 0))
+        metrics = self.fontMetrics()
+        title_width = _title_width([metrics.horizontalAdvance(view.title) for view in views], self.width())
+        for place, view in enumerate(views):
+            button = self.buttons.get(view.name) or self._new_button(view.name)
+            if self._button_row.indexOf(button) != place:
+                self._button_row.removeWidget(button)
+                self._button_row.insertWidget(place, button)
+            text = metrics.elidedText(view.title, Qt.TextElideMode.ElideMiddle, title_width)
+            button.setText(escape_mnemonic(text))
+            button.setAccessibleName(view.title)
+            button.setToolTip(view.title if text != view.title else "")
+            if view is self.view:
+                button.setChecked(True)
+        offered = {view.name for view in views}
+        for name, button in self.buttons.items():
+            button.setVisible(name in offered and len(views) > 1)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Fit the titles to the new width."""
+        super().resizeEvent(event)
+        if event.size().width() != event.oldSize().width():
+            self._offer(self._views)
+
+    def _new_button(self, name: str) -> QPushButton:
+        button = self.buttons[name] = push_button("", f"view {name}", self._on_click, self)
+        button.setCheckable(True)
+        button.setAutoExclusive(True)
+        button.setMinimumWidth(_BUTTON_PADDING)
+        # A new widget would come last, after the dialog's own buttons.
+        self.setTabOrder(self.chart.previousInFocusChain() or self, button)
+        return button
+
+    def _on_click(self) -> None:
+        self._selected = next(name for name, button in self.buttons.items() if button.isChecked())
+        self.view_selected.emit()
+
+
+def _title_width(widths: Sequence[int], row_width: int) -> int:
+    """Return how wide a title may be so that all buttons fit into their row. The longest ones give way."""
+    room = row_width - _BUTTON_PADDING * len(widths)
+    for place, width in enumerate(sorted(widths)):
+        share = room // (len(widths) - place)
+        if width > share:
+            return share
+        room -= width
+    return row_width

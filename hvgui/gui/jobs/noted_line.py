@@ -1,0 +1,37 @@
+"""A quantity that a job notes itself, because the history of the graphs doesn't have it."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from hvgui.gui.graphs.plot import Line
+
+_MAX_POINTS = 1_200
+
+
+class NotedLine:
+    """A long job keeps every second point of what it has, then every fourth."""
+
+    def __init__(self) -> None:
+        self._points: list[tuple[float, float]] = []
+
+    @property
+    def last_value(self) -> float:
+        """The latest reading, or 0 if there is none."""
+        if not self._points:
+            return 0.0
+        return self._points[-1][1]
+
+    def add(self, time_seconds: float, value: float) -> None:
+        """Note a reading. Those after it are dropped, because an undo has taken their time back."""
+        while self._points and self._points[-1][0] >= time_seconds:
+            self._points.pop()
+        if len(self._points) >= _MAX_POINTS:
+            self._points = self._points[::2]
+        self._points.append((time_seconds, value))
+
+    def line(self, until_seconds: float) -> Line:
+        """Return the readings up to a moment."""
+        times, values = np.array(self._points).reshape(-1, 2).T
+        is_past = times <= until_seconds
+        return times[is_past], values[is_past]

@@ -1,0 +1,86 @@
+"""The dialog of a `RequestJob`: its form at the left, and its answer, one picture and one graph at the right."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, PictureArea
+
+
+def bridge_of(context: CommandContext) -> Bridge:
+    """Return the open lab, which the command of a job has made sure of."""
+    if context.bridge is None:
+        raise RuntimeError("no lab is open")
+    return context.bridge
+
+
+class RequestDialog(JobDialog[RequestJob]):
+    """`draw_picture` brings the picture up to date with the job."""
+
+    def __init__(
+        self,
+        job: RequestJob,
+        form: JobForm,
+        picture: QWidget,
+        draw_picture: Callable[[], None],
+        form_width: int = FORM_WIDTH,
+    ) -> None:
+        area = PictureArea()
+        super().__init__(form.context, job, form, area, form_width)
+        self.form = form
+        self.picture = picture
+        self._draw_picture = draw_picture
+        self._is_to_select = False
+        """Only the dialog that has sent the job selects what it creates, and only once."""
+        right_side = QWidget(area.viewport())
+        picture.setParent(right_side)
+        self.graph = JobGraph(job, right_side)
+        right_side.setLayout(vbox(picture, (self.graph, 1), margins=0, spacing=8))
+        area.show_picture(right_side)
+        self.graph.view_selected.connect(self.redraw)
+        for bar in right_side.findChildren(SpaceBar):
+            bar.menu_wanted.connect(form.context.window.open_menu_of)
+
+    def read_draft(self) -> Draft:
+        return self.form.draft
+
+    def brief(self) -> Brief:
+        return self.job.answer()
+
+    def draw(self) -> None:
+        self._select_created()
+        self._draw_picture()
+        self.graph.show_views(self.job.views(), now_seconds=self.job.own_clock_seconds)
+        if self.job.phase is not JobPhase.DRAFTING:
+            self.form.steps.show_steps(self.job.steps())
+
+    def _select_created(self) -> None:
+        created = self.job.created
+        if self.job.phase is JobPhase.DRAFTING:
+            self._is_to_select = True
+        elif self._is_to_select and created is not None and self.context.cluster_view is not None:
+            self._is_to_select = False
+            self.context.cluster_view.flush()  # The tree may be a few moments behind the cluster.
+            self.context.window.reveal(created)
+
+    def show_phase(self) -> None:
+        self.form.show_fields(self.job.phase is JobPhase.DRAFTING)
+
+    def reset_form(self, *, was_done: bool) -> None:
+        self.form.renew_choices()
+        if was_done:
+            self.form.propose_another()
+        self.form.recheck()

@@ -1,0 +1,210 @@
+"""A job that sends its form's requests. A kind of it only adds its sentences and the views of its graph."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import Operation, Task, TaskState
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, forecast_remarks, rests_on
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.jobs.answers import (
+    end_text,
+    forecast_seconds,
+    problem_remarks,
+    progress_answer,
+    ready_time_text,
+    unfinished_answer,
+    without_duration,
+)
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.jobs.views import GraphView
+from hvgui.gui.model.cancellations import cancellation_of
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.running_jobs import job_name
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.step_list import ListedStep, StepState
+from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion
+from hvgui.requests.core.request import Request
+
+_AT_ONCE_SECONDS = 0.05
+_MAX_STEPS = 9
+_STEP_STATES = {JobPhase.SENT: StepState.PENDING, JobPhase.RUNNING: StepState.CURRENT, JobPhase.DONE: StepState.DONE}
+_STATE_WORDS = {StepState.PENDING: "Waiting", StepState.CURRENT: "In progress", StepState.DONE: "Succeeded"}
+
+
+class RequestJob(Job[Draft]):
+    """`gui/features/storage/extend_dialog.py` is a small example."""
+
+    empty_draft = Draft()
+    cancel_text = "Ca&ncel"
+    has_real_step = False
+
+    # What each kind adds
+
+    def promise(self, time: str) -> str:
+        """Return what the draft will do. `time` is `about 8 s` or a range, and empty if it takes no time."""
+        raise NotImplementedError
+
+    def views(self) -> list[GraphView]:
+        """Return the views of its graph, beginning with the one in which it makes the most visible difference."""
+        raise NotImplementedError
+
+    def remarks(self) -> Iterable[Remark]:
+        """Return what else there is to say about the draft. Its forecast may not have arrived."""
+        return ()
+
+    def notes(self) -> Iterable[str]:
+        """Return the sentences of the gray line below the draft's answer, once its forecast has arrived."""
+        return ()
+
+    def activity(self) -> str:
+        """Return what it's doing, for when no single task tells that."""
+        done_count = sum(part.phase.is_over for part in self.parts)
+        if len(self.parts) == 1:
+            return tr("In progress...")
+        return tr("{done} of {count} have finished.", done=done_count, count=len(self.parts))
+
+    def result(self) -> Brief:
+        """Return the answer once it has succeeded."""
+        if len(self.parts) == 1:
+            return Brief(end_text(self.parts[0]), Rating.GOOD)
+        return Brief(tr("All {count} have succeeded.", count=len(self.parts)), Rating.GOOD)
+
+    def later_tasks(self) -> list[Task]:
+        """Return the tasks that follow its requests and belong to it, such as the start of a new VM."""
+        return []
+
+    @property
+    def created(self) -> Ref | None:
+        """The object that it has added to the cluster. The window selects it."""
+        return None
+
+    @property
+    def own_clock_seconds(self) -> float | None:
+        """The time since its start, for a job that doesn't run on the lab's clock."""
+        return None
+
+    # Its tasks
+
+    def running_tasks(self) -> list[Task]:
+        tasks = [*super().running_tasks(), *(task for task in self.later_tasks() if not task.state.has_ended)]
+        return list({task.id: task for task in tasks}.values())
+
+    def update(self) -> None:
+        super().update()
+        for task in self.later_tasks():
+            if self.ended_ns is not None and task.ended_ns is not None:
+                self.ended_ns = max(self.ended_ns, task.ended_ns)
+
+    def has_task(self, task: Task | Operation) -> bool:
+        return super().has_task(task) or any(task.id == later.id for later in self.later_tasks())
+
+    def cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+        del parts
+        return filter(None, map(cancellation_of, self.running_tasks()))
+
+    # The forecast
+
+    def question(self) -> PreviewQuestion | None:
+        metrics = tuple(dict.fromkeys((BytesLeft(), *(metric for view in self.views() for metric in view.metrics))))
+        if self.phase is JobPhase.DRAFTING:
+            return PreviewQuestion(self.draft.requests, metrics, self.vms, assesses=bool(self.draft.requests))
+        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+            works = (*(part.work for part in self.parts), *self.later_tasks())
+            awaited = tuple(work.id for work in works if work is not None)
+            return PreviewQuestion((), metrics, self.vms, awaited=awaited)
+        return None
+
+    # The answer
+
+    def answer(self) -> Brief:
+        """Return the answer for its phase."""
+        if self.phase is JobPhase.DRAFTING:
+            return self._draft_answer()
+        if self.phase.is_active:
+            return progress_answer(self, self.activity())
+        if self.phase is not JobPhase.DONE:
+            return unfinished_answer(self, self.later_tasks())
+        result = self.result()
+        seconds = in_seconds((self.ended_ns or 0) - (self.began_ns or 0))
+        if seconds < 1.0 or all(part.work is None for part in self.parts):
+            return result
+        took = tr("It took {time}.", time=format_time_left(seconds))
+        return replace(result, outcome=f"{result.outcome} {took}".strip())
+
+    def _draft_answer(self) -> Brief:
+        draft = self.draft
+        if draft.input_error:
+            return Brief(draft.input_error, Rating.BAD)
+        if draft.obstacle:
+            return brief_of("", Rating.UNKNOWN, problem_remarks(draft))
+        if not draft.requests:
+            return Brief(tr("Checking..."))
+        remarks = [*problem_remarks(draft), *draft.remarks, *self.remarks()]
+        seconds = forecast_seconds(self.forecast)
+        preview = self.forecast.preview
+        if seconds is None or preview is None:
+            return extended(without_duration(self.forecast), remarks, draft.details)
+        time = ""
+        if seconds >= _AT_ONCE_SECONDS:
+            time = ready_time_text(self, seconds)
+        remarks = [*forecast_remarks(preview.consequences), *remarks]
+        return self.promising(time, remarks, (*draft.details, rests_on(preview.consequences)))
+
+    def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
+        """Return the answer for a draft that can be sent. If a remark leads, the promise moves to the gray line."""
+        answer = brief_of(self.promise(time), Rating.GOOD, remarks, details)
+        return replace(answer, outcome=" ".join(filter(None, (answer.outcome, *self.notes()))))
+
+    # The left side
+
+    def steps(self) -> tuple[ListedStep, ...]:
+        """Return a step for each part. Of many, those that have finished give way to the others."""
+        parts = self.parts
+        if len(parts) <= _MAX_STEPS:
+            return tuple(map(self.step_of, parts))
+        parts = tuple(sorted(parts, key=lambda part: part.phase is JobPhase.DONE))
+        rest = parts[_MAX_STEPS - 1 :]
+        state = StepState.PENDING
+        if all(part.phase is JobPhase.DONE for part in rest):
+            state = StepState.DONE
+        others = ListedStep(tr("{count} more", count=len(rest)), "", state=state)
+        return (*map(self.step_of, parts[: _MAX_STEPS - 1]), others)
+
+    def step_title(self, part: JobPart) -> str:
+        """Return what a part does."""
+        if len(self.parts) > 1 and part.vm_name:
+            return part.vm_name
+        if part.work is not None:
+            return job_name(self.bridge, part.work)
+        return without_mnemonic(self.verb)
+
+    def step_of(self, part: JobPart) -> ListedStep:
+        """Return the step of one part."""
+        title = self.step_title(part)
+        if part.work is not None:
+            return step_of_task(title, part.work, part.done_share)
+        state = _STEP_STATES.get(part.phase, StepState.STOPPED)
+        return ListedStep(title, part.refusal, state=state, done_share=part.done_share)
+
+
+def step_of_task(title: str, task: Task | Operation, done_share: float = 0.0) -> ListedStep:
+    """Return a step that is as far as a task or an operation."""
+    state = _STEP_STATES.get(phase_of_task(task), StepState.STOPPED)
+    if task.state is TaskState.QUEUED:
+        state = StepState.PENDING
+    seconds = None
+    if task.ended_ns is not None:
+        seconds = in_seconds(task.ended_ns - task.asked_ns)
+    explanation = task.message.removesuffix(".")
+    if task.state is TaskState.SUCCEEDED or not explanation:
+        explanation = tr(_STATE_WORDS.get(state, ""))
+    return ListedStep(title, explanation, seconds, state, done_share)

@@ -1,0 +1,198 @@
+"""What a job's graph can show. A view names its curves, and what a forecast has to record for them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+import msgspec
+import numpy as np
+
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.volume_facts import is_speed_known
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.space.volume_effect import free_space_metric, latency_metric, without_outages
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import BytesLeft, Metric
+
+SECONDS_BEFORE = 120.0
+_MARGIN_SHARE = 0.06
+_MIN_SPAN_SECONDS = 2.0
+_UNKNOWN_SPAN_SECONDS = 60.0
+"""The time axis until the forecast has arrived."""
+
+Span = tuple[float, float]
+
+
+@dataclass(frozen=True, eq=False)
+class GraphView:
+    """One button above a job's graph. Its curves are only worked out while it's shown."""
+
+    name: str
+    """It stays the same when the title changes, such as with another volume."""
+    title: str
+    quantity: Quantity
+    curves: Callable[[], Sequence[Curve]]
+    metrics: tuple[Metric, ...] = ()
+    span: Callable[[], Span] | None = None
+    """Its own time axis. Most views have the last two minutes and the forecast."""
+    note: str = ""
+    """What is assumed or not known."""
+
+
+def forecast_line(job: Job[Any], metric: Metric) -> Line:
+    """Return the dashed line, unless the job has ended."""
+    if job.phase.is_over:
+        return EMPTY_LINE
+    return job.forecast.line(metric)
+
+
+def plain_curve(measured: Line, forecast: Line, role: ColorRole = ColorRole.MAIN, name: str = "So far") -> Curve:
+    """Return the only curve of a graph."""
+    return Curve(tr(name), role, measured, forecast, tr("Forecast"), filled=True)
+
+
+def _measured_line(job: Job[Any], metric: tuple[str, int]) -> Line:
+    return history_of(job.bridge).line_of(*metric, (job.began_seconds or job.now_seconds) - SECONDS_BEFORE)
+
+
+def metric_view(
+    job: Job[Any], title: str, quantity: Quantity, metric: tuple[str, int], name: str = "So far"
+) -> GraphView:
+    """Return the view of one column of the samples, for one object."""
+
+    def curves() -> list[Curve]:
+        return [plain_curve(_measured_line(job, metric), forecast_line(job, metric), name=name)]
+
+    return GraphView(metric[0], title, quantity, curves, (metric,))
+
+
+def step_view(job: Job[Any], title: str, before_bytes: float, after_bytes: float) -> GraphView:
+    """Return the view of a size that changes once, when the job succeeds."""
+    return GraphView("step", title, Quantity.BYTES, partial(_step_curves, job, before_bytes, after_bytes))
+
+
+def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list[Curve]:
+    now = job.now_seconds
+    times = [max(0.0, (job.began_seconds or now) - SECONDS_BEFORE), now]
+    values = [before_bytes, before_bytes]
+    if job.phase is JobPhase.DONE and job.ended_ns is not None and in_seconds(job.ended_ns) <= now:
+        times[1:1] = [in_seconds(job.ended_ns)] * 2
+        values[1:] = [before_bytes, after_bytes, after_bytes]
+    forecast = EMPTY_LINE
+    preview = job.forecast.preview
+    if not job.phase.is_over and preview is not None and preview.duration_seconds is not None:
+        end = now + preview.duration_seconds
+        if job.phase.is_active:
+            end = max(now, in_seconds(job.expected_end_ns() or 0))
+        sizes = [before_bytes, before_bytes, after_bytes, after_bytes]
+        forecast = np.array([now, end, end, end + _UNKNOWN_SPAN_SECONDS]), np.array(sizes, dtype=float)
+    return [plain_curve((np.array(times), np.array(values, dtype=float)), forecast)]
+
+
+# Storage
+
+
+def storage_views(job: Job[Any], place: StoragePlace | None) -> list[GraphView]:
+    """Return the free space and the latency of a place, as far as they are known."""
+    cluster = job.cluster
+    views: list[GraphView] = []
+    if place is None or not place.exists_in(cluster):
+        return views
+    if metric := free_space_metric(cluster, place):
+        title = tr("Space on {place}", place=place.name_in(cluster))
+        views.append(metric_view(job, title, Quantity.BYTES, metric, "Free"))
+    if metric := latency_metric(place):
+        curves = partial(_latency_curves, job, metric)
+        note = _latency_note(job, place)
+        views.append(GraphView("latency", tr("Other VMs' latency"), Quantity.LATENCY, curves, (metric,), note=note))
+    return views
+
+
+def _latency_curves(job: Job[Any], metric: tuple[str, int]) -> list[Curve]:
+    measured = without_outages(_measured_line(job, metric))
+    return [plain_curve(measured, without_outages(forecast_line(job, metric)), ColorRole.SECOND)]
+
+
+def _latency_note(job: Job[Any], place: StoragePlace) -> str:
+    cluster = job.cluster
+    if not job.venue.is_simulated:
+        return tr("Latency isn't measured on a followed cluster.")
+    if place.volume is not None and not is_speed_known(cluster, cluster.volumes[place.volume].lun):
+        return tr("The latency is simulated, with an assumed speed of the storage.")
+    return ""
+
+
+# What is left
+
+
+def work_views(job: Job[Any], title: str, size_bytes: float) -> list[GraphView]:
+    """Return the view of what the job has left to write, unless it writes nothing.
+
+    `size_bytes` is drawn until the forecast has arrived.
+    """
+    has_readings = len(job.bytes_left.line(job.now_seconds)[0]) > 0
+    is_to_come = not job.phase.is_over and (size_bytes > 0 or job.forecast.line(BytesLeft())[1].any())
+    if not has_readings and not is_to_come:
+        return []
+    curves = partial(_work_curves, job, size_bytes)
+    return [GraphView("work", title, Quantity.BYTES, curves, (BytesLeft(),), partial(_work_span, job))]
+
+
+def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
+    forecast = forecast_line(job, BytesLeft())
+    times, values = job.bytes_left.line(job.now_seconds)
+    if job.draft is not job.empty_draft:
+        # All of it was left until the job began. Of one that was begun elsewhere, that isn't known.
+        whole_bytes = max(forecast[1].max(initial=0.0), values.max(initial=0.0)) or size_bytes
+        began_seconds = job.now_seconds if job.began_seconds is None else job.began_seconds
+        times = np.append([_work_span(job)[0], began_seconds], times)
+        values = np.append([whole_bytes, whole_bytes], values)
+    curve = plain_curve((times, values), forecast)
+    if job.drawn_range is not None:
+        curve = _with_band(curve, job.now_seconds, job.drawn_range)
+    return [curve]
+
+
+def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve:
+    """Only the writing is faster or slower. What follows it, such as a VM's start, takes the same time."""
+    times, values = curve.forecast
+    if not values.any():
+        return curve
+    written_at = times[min(len(times) - 1, np.flatnonzero(values)[-1] + 1)]
+    after_seconds = max(0.0, time_range.seconds - (written_at - now_seconds))
+    writing = msgspec.structs.replace(
+        time_range,
+        seconds=time_range.seconds - after_seconds,
+        low_seconds=max(0.0, time_range.low_seconds - after_seconds),
+        high_seconds=time_range.high_seconds - after_seconds,
+    )
+    return curve.with_range(now_seconds, writing)
+
+
+def _work_span(job: Job[Any]) -> Span:
+    """Return an axis that the job fills."""
+    began_seconds = job.now_seconds if job.began_seconds is None else job.began_seconds
+    preview = job.forecast.preview
+    if job.ended_ns is not None:
+        seconds = in_seconds(job.ended_ns) - began_seconds
+    elif job.drawn_range is not None:
+        seconds = job.drawn_range.high_seconds
+    elif job.phase is not JobPhase.DRAFTING and (end_ns := job.expected_end_ns()) is not None:
+        seconds = max(in_seconds(end_ns), job.now_seconds) - began_seconds
+    elif preview is not None and len(preview.seconds):
+        seconds = max(preview.duration_seconds or float(preview.seconds[-1]), job.now_seconds - began_seconds)
+    else:
+        seconds = max(_UNKNOWN_SPAN_SECONDS, job.now_seconds - began_seconds)
+    seconds = max(_MIN_SPAN_SECONDS, seconds)
+    return began_seconds - _MARGIN_SHARE * seconds, began_seconds + (1 + _MARGIN_SHARE) * seconds
