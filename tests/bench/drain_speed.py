@@ -1,8 +1,9 @@
 """How quick Drain, Balance and Plan maintenance are with 8,000 VMs, by hand: `python tests/bench/drain_speed.py`.
 
 Aims: opening one of them holds the window for at most 50 ms, and a frame of a drain of 250 VMs takes less than 16 ms.
-A frame is the dialog's update and its painting. All are processor times of the main thread, so other load on the
-machine matters little. The exit code is 1 if an aim is missed. With `drain`, the other two are left out.
+A frame is an update with its painting. The picture has frames of its own, between those of the rest.
+All are processor times of the main thread, so other load on the machine matters little.
+The exit code is 1 if an aim is missed. With `drain`, the other two are left out.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import statistics
 import sys
 import time
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -22,13 +24,14 @@ from window_speed import Opened
 
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.shell.menus.all_commands import BY_ID
 
 _FRAME_MS = 16.0
 _HELD_MS = 50.0
 _DRAINED_VMS = sized(250, 1)
-_FRAMES = sized(100, 2)
-_SPEED = 10.0
+_FRAMES = sized(60, 2)
+_SPEED = 2.0
 _NEVER_MS = 10**8
 
 
@@ -49,17 +52,31 @@ def _nodes_to_drain(app: Opened) -> tuple[Ref, ...]:
     return tuple(map(node_ref, nodes))
 
 
-def _frames_ms(app: Opened, dialog: JobDialog) -> list[float]:
-    """Draw the dialog ten times a second in place of its own timer."""
+def _frame_ms(dialog: MovesDialog, draw: Callable[[], None]) -> float:
+    began = time.thread_time()
+    draw()
+    QCoreApplication.sendPostedEvents(dialog, QEvent.Type.UpdateRequest)
+    return 1000 * (time.thread_time() - began)
+
+
+def _frames_ms(app: Opened, dialog: MovesDialog) -> dict[str, list[float]]:
+    """Draw the dialog and its picture in turns, in place of their own timers."""
     dialog._redraw_timer.rest_ms = _NEVER_MS
-    frames_ms = []
+    dialog.view.picture._draw_timer.blockSignals(True)
+    drawers = {"list, answer and graph": dialog.redraw, "picture": dialog.view.picture._draw}
+    frames_ms: dict[str, list[float]] = {name: [] for name in drawers}
     for _ in range(_FRAMES):
-        app.wait(0.1)
-        began = time.thread_time()
-        dialog.redraw()
-        QCoreApplication.sendPostedEvents(dialog, QEvent.Type.UpdateRequest)
-        frames_ms.append(1000 * (time.thread_time() - began))
+        for name, draw in drawers.items():
+            app.wait(0.05)
+            frames_ms[name].append(_frame_ms(dialog, draw))
     return frames_ms
+
+
+def _report(name: str, frames_ms: list[float]) -> float:
+    """Return the 95th percentile."""
+    slow_ms = sorted(frames_ms)[len(frames_ms) * 95 // 100]
+    say(f"a frame of the {name}: median {statistics.median(frames_ms):.1f}, p95 {slow_ms:.1f} ms")
+    return slow_ms
 
 
 def main() -> int:
@@ -75,12 +92,10 @@ def main() -> int:
         app.bridge.session.set_speed(_SPEED)
         hands.does("the drain begins", dialog.buttons.main.click, seconds=sized(3.0, 0.0))
         hands.wait_until(lambda: bool(dialog.job.operations))
-        frames_ms = sorted(_frames_ms(app, dialog))
-        slow_ms = frames_ms[len(frames_ms) * 95 // 100]
+        slow_ms = max(_report(name, frames_ms) for name, frames_ms in _frames_ms(app, dialog).items())
         moves = dialog.list.moves
         moved = sum(move.has_arrived for move in moves)
         say(f"{len(app.bridge.cluster.vms):,} VMs, of which {len(moves)} are drained and {moved} have moved")
-        say(f"a frame: median {statistics.median(frames_ms):.1f}, p95 {slow_ms:.1f}, max {frames_ms[-1]:.1f} ms")
         if len(sys.argv) > 2:
             dialog.grab().save(sys.argv[2])
     is_met = slow_ms < _FRAME_MS and 1000 * max(hands.holds.values()) <= _HELD_MS

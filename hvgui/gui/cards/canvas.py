@@ -203,7 +203,7 @@ class CardsCanvas(QWidget):
         self._seen = self.placed
         painter = QPainter(self)
         painter.drawPixmap(0, 0, self._ground_picture())
-        self._paint_cards(painter)
+        self._paint_cards(painter, QRectF(event.rect()))
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         share = self._moved_share()
         for moves in self._moves.values():
@@ -218,13 +218,15 @@ class CardsCanvas(QWidget):
         self.paint_notes(painter)
         painter.end()
 
-    def _paint_cards(self, painter: QPainter) -> None:
+    def _paint_cards(self, painter: QPainter, area: QRectF) -> None:
         is_small = self.placed.is_small
         # A frame that redraws the lines has no time left for cards.
         redrawn = _MAX_REDRAWN if len(self.routes) > MAX_BOLD and self._thin_lines is None else 0
         # The card that was drawn longest ago comes first, so that each gets its turn.
         for node in [*self._drawn, *(self.placed.cards.keys() - self._drawn.keys())]:
             placed = self.placed.cards[node]
+            if not placed.rect.intersects(area):
+                continue
             if node in self._moves:
                 painter.save()
                 painter.translate(placed.rect.topLeft())

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 from PySide6.QtCore import QRectF, QSize, QSizeF, Qt, Signal
-from PySide6.QtGui import QColor, QKeyEvent, QMouseEvent
+from PySide6.QtGui import QColor, QKeyEvent, QMouseEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -17,6 +17,7 @@ from hvgui.gui.cards.picture import ClusterPicture, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
@@ -24,6 +25,10 @@ from hvgui.gui.widgets.graph_dialog import PictureArea
 
 _MIN_LINES = 9
 """The height of one row of cards, in lines of text."""
+_MANY_VMS = 1000
+"""The picture of a larger cluster takes a frame's time by itself, so it's drawn in its own turn of the event loop."""
+_LARGE_PICTURE_MS = 150
+_NODES_AT_ONCE = 12
 _CHOOSING_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
@@ -61,6 +66,10 @@ class JobPicture(PictureArea):
         self._view = cluster_view
         self.outlook = Outlook()
         self._maker = PictureMaker(cluster_view)
+        self._draw_timer = DeferredCall("draw cluster picture", self, self._draw_large_cluster)
+        self._node_to_reveal: NodeId | None = None
+        # The cards get their new height in a later turn of the event loop.
+        self._reveal_timer = DeferredCall("scroll to marked node", self, self._reveal_node)
         self.cards = _JobCards(self._maker, self)
         with_name(self.cards, name, tr("Nodes and their virtual machines"))
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
@@ -69,15 +78,41 @@ class JobPicture(PictureArea):
         self.cards.opened.connect(self._on_opened)
         self.cards.cursor_moved.connect(self._scroll_to)
         cluster_view.refreshed.connect(self._on_refresh)
+        cluster_view.destroyed.connect(self._draw_timer.stop)
 
     def show_outlook(self, outlook: Outlook) -> None:
         """Draw the cluster as it is now, with what is still to come."""
         newly_marked = outlook.nodes.keys() - self.outlook.nodes.keys()
         self.outlook = outlook
-        self._maker.landings = outlook.arrivals
-        self.cards.show_picture(self._with_marks(self._maker.picture(with_volumes=False)))
         if newly_marked:
-            self._scroll_to(self.cards.placed.rect_of(node_ref(min(newly_marked))))
+            self._node_to_reveal = min(newly_marked)
+        if len(self._view.cluster.vms) <= _MANY_VMS:
+            self._draw()
+        elif not self._draw_timer.isActive():
+            self._draw_timer.start()
+
+    def _draw_large_cluster(self) -> None:
+        if self._maker.make_first_tiles(_NODES_AT_ONCE):
+            self._draw_timer.start()
+        else:
+            self._draw_timer.rest_ms = _LARGE_PICTURE_MS
+            self._draw()
+
+    def _draw(self) -> None:
+        self._maker.landings = self.outlook.arrivals
+        self.cards.show_picture(self._with_marks(self._maker.picture(with_volumes=False)))
+        if self._node_to_reveal is not None:
+            self._reveal_timer.start()
+
+    def _reveal_node(self) -> None:
+        if self._node_to_reveal is not None and self.isVisible() and self.cards.placed.cards:
+            self._scroll_to(self.cards.placed.rect_of(node_ref(self._node_to_reveal)))
+            self._node_to_reveal = None
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """A node that was marked before the dialog opened has only now got its place."""
+        super().showEvent(event)
+        self._reveal_timer.start()
 
     def select_vm(self, vm: VmId) -> None:
         """Frame a VM's tile, and scroll to it."""

@@ -76,6 +76,13 @@ class PictureMaker:
         if refresh.things or refresh.vms:
             self._shades = None
 
+    def make_first_tiles(self, max_nodes: int) -> bool:
+        """Make the tiles of a few nodes that have none yet. Return whether there were any."""
+        nodes = [node for node in self._view.cluster.nodes.values() if node.id not in self._kept]
+        for node in nodes[:max_nodes]:
+            self._tiles(node)
+        return bool(nodes)
+
     def picture(self, *, with_volumes: bool = True) -> ClusterPicture:
         """Return the picture of the moment that is shown."""
         cluster = self._view.cluster

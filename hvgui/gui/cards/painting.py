@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from itertools import product
 
 import msgspec
+import numpy as np
 from msgspec.structs import replace
+from numpy.typing import NDArray
 from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QFontMetrics, QPainter, QPainterPath, QPainterPathStroker, QPen
 
@@ -449,15 +450,21 @@ def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: CardStyle, 
     near = [one for one in taken if one.left() < bounds.right() + width and one.right() > bounds.left() - width]
     lefts = {wanted.x(), *(one.center().x() - width / 2 for one in near)}
     tops = {wanted.y(), *(y for one in near for y in (one.bottom() + 3, one.top() - height - 3) if y > 0)}
+    xs = np.round(np.maximum(0.0, np.minimum(sorted(lefts), right)))
+    ys = np.round(np.minimum(sorted(tops), bottom))
+    across = _overlaps(xs, width, [(one.left(), one.right()) for one in near])
+    down = _overlaps(ys, height, [(one.top(), one.bottom()) for one in near])
+    covered = np.einsum("xn,yn->xy", across, down)
+    distances = np.hypot.outer(xs - wanted.x(), ys - wanted.y())
+    column, row = divmod(int(np.argmin(covered + distances)), len(ys))
+    return QRectF(xs[column], ys[row], width, height)
 
-    def cost(rect: QRectF) -> float:
-        covered = sum(part.width() * part.height() for part in map(rect.intersected, near))
-        return covered + QLineF(rect.topLeft(), wanted).length()
 
-    places = product(sorted(lefts), sorted(tops))
-    return min(
-        (QRectF(round(max(0.0, min(x, right))), round(min(y, bottom)), width, height) for x, y in places), key=cost
-    )
+def _overlaps(starts: NDArray[np.float64], length: float, spans: list[tuple[float, float]]) -> NDArray[np.float64]:
+    """Return how much of each span (a column) is covered by a line of this length from each start (a row)."""
+    firsts, lasts = np.array(spans).reshape(-1, 2).T
+    overlaps: NDArray[np.float64] = np.minimum.outer(starts + length, lasts) - np.maximum.outer(starts, firsts)
+    return overlaps.clip(min=0.0)
 
 
 def route_at(routes: tuple[Route, ...], point: QPointF) -> Route | None:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+
+import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.brief import Remark
@@ -13,8 +16,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.migration import share_of, steps_in
 
 
-@dataclass(frozen=True, slots=True)
-class MoveCourse:
+class MoveCourse(msgspec.Struct, frozen=True):
     """How a migration goes according to a forecast, or has gone."""
 
     start_ns: int
@@ -31,17 +33,13 @@ class MoveCourse:
     def of_task(cls, task: Task) -> MoveCourse:
         """Return the course of a task that has ended."""
         start_ns = task.asked_ns if task.started_ns is None else task.started_ns
-        course = cls(start_ns, task.ended_ns or start_ns, kind=task.kind)
+        end_ns = task.ended_ns or start_ns
         if task.state is not TaskState.SUCCEEDED:
-            return replace(course, failure=task.message or task.state.value)
+            return cls(start_ns, end_ns, failure=task.message or task.state.value, kind=task.kind)
         if task.result is None:
-            return course
-        return replace(
-            course,
-            blackout_seconds=task.result.blackout_seconds,
-            is_noticed=is_noticed(task),
-            connections_lost=task.result.connections_lost,
-        )
+            return cls(start_ns, end_ns, kind=task.kind)
+        result = task.result
+        return cls(start_ns, end_ns, result.blackout_seconds, is_noticed(task), result.connections_lost, kind=task.kind)
 
     @property
     def seconds(self) -> float:

@@ -61,7 +61,8 @@ class MoveList(QListView):
         with_name(self, "migrations", tr("Migrations"))
         self._model = _MoveModel(bridge, self)
         self.setModel(self._model)
-        self.setItemDelegate(_MoveDelegate(self._model, self))
+        self._delegate = _MoveDelegate(self._model, self)
+        self.setItemDelegate(self._delegate)
         self.setUniformItemSizes(True)
         self.setLayoutMode(QListView.LayoutMode.Batched)
         self.setBatchSize(_ROWS_AT_ONCE)
@@ -93,9 +94,20 @@ class MoveList(QListView):
         self._model.show_moves(moves, is_sent=is_sent)
         if current is not None:
             self.choose(current.vm, scrolls=False)
-        self.viewport().update()
         if is_sent:
             self._follow_running_moves()
+        self._update_changed_rows()
+
+    def _update_changed_rows(self) -> None:
+        """Most rows stay as they are from one frame to the next, and painting takes longer than wording."""
+        for number, painted in list(self._delegate.painted.items()):
+            if number >= len(self.moves) or painted != self._model.row(number):
+                del self._delegate.painted[number]
+                self.update(self._model.index(number))
+            elif not self.visualRect(self._model.index(number)).intersects(self.viewport().rect()):
+                del self._delegate.painted[number]
+        if not self.moves:
+            self.viewport().update()
 
     def choose(self, vm: VmId, *, scrolls: bool = True) -> None:
         """Select the row of a VM, if it has one."""
@@ -202,6 +214,8 @@ class _MoveDelegate(QStyledItemDelegate):
         self._model = model
         self._view = view
         self._style: CardStyle | None = None
+        self.painted: dict[int, MoveRow] = {}
+        """What the rows show, by their numbers."""
 
     def sizeHint(self, _option: QStyleOptionViewItem, _index: Index) -> QSize:
         return QSize(0, _row_height(self._view))
@@ -209,6 +223,7 @@ class _MoveDelegate(QStyledItemDelegate):
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         inks = self._style = current_style(self._style, self._view.font())
         row = self._model.row(index.row())
+        self.painted.setdefault(index.row(), row)
         card = QRectF(option.rect).adjusted(0, 0, -2, -_GAP)
         painter.save()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)

@@ -78,9 +78,9 @@ class DrainDialog(MovesDialog[DrainJob]):
             self.form.nodes.value = (node,)
 
     def brief(self) -> Brief:
-        brief = drain_answer(self.job, self.job.moves())
         if self.job.phase is not JobPhase.DRAFTING:
-            return brief
+            return drain_answer(self.job, self.list.moves)
+        brief = drain_answer(self.job, self.job.moves())
         view = self.context.cluster_view
         if view is not None and view.health.caveat:
             brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])
