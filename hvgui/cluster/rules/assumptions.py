@@ -115,7 +115,7 @@ class SharedDisk(Assumption, frozen=True):
         return replace(disk, volume=self.volume, local_node=None)
 
     def clause(self, cluster: Cluster) -> str:
-        return f"that disk is on {cluster.volumes[self.volume].name}"
+        return f"the disk is on {cluster.volumes[self.volume].name}"
 
 
 class SmallerDisk(Assumption, frozen=True):

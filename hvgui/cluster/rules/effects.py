@@ -63,7 +63,7 @@ def starting(vm: VirtualMachine, node: NodeId) -> Effect:
 
 
 def stopping(vms: Sequence[VirtualMachine]) -> list[Effect]:
-    """Return the effects of a failure that stops VMs, which later start where they were."""
+    """Return the effects of stopping VMs, which later start where they were."""
     if not vms:
         return []
     return [Effect(RequestAction.START, vms, {vm.owner for vm in vms})]

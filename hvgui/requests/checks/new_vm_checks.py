@@ -46,6 +46,8 @@ _MANY = "too-many-vms"
 _OF_ONE = _OF_OWNER | {"name", "name-taken", "id-taken", "file-exists", "no-mac", "no-room", "overcommitted", _MANY}
 _OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised", "not-read"}
 """Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
+_CORE_GROUPS = ("Cluster Group", "Available Storage")
+"""Every cluster has these, and a role can't have their names."""
 
 
 def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
@@ -82,7 +84,7 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
 def taken_roles(cluster: Cluster, besides: VmId | None = None) -> set[str]:
     """Return the names of the cluster's roles, casefolded. On a real cluster, they needn't be the names of VMs."""
     of_vms = (vm.role_name for vm in cluster.vms.values() if vm.highly_available and vm.id != besides)
-    return {name.casefold() for name in (*of_vms, *cluster.gaps.other_roles)}
+    return {name.casefold() for name in (*of_vms, *cluster.gaps.other_roles, *_CORE_GROUPS)}
 
 
 def _role_problems(machine: VirtualMachine, roles: Collection[str]) -> Iterator[Problem]:

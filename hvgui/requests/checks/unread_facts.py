@@ -21,7 +21,8 @@ from hvgui.requests.checks.move_warnings import (
     workgroup_problems,
 )
 from hvgui.requests.checks.numa_checks import numa_problems
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.guesses import UnreadValue
+from hvgui.requests.core.problems import Problem, Severity, warning
 
 _READ_DISKS = "If it has any, read the cluster again."
 _OF_THE_VM = (Topic.NODE, Topic.VM_MEMORY)
@@ -63,7 +64,7 @@ def real_room_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
     if gap := doubt_on_free_memory(cluster, node):
         name = cluster.nodes[node].name
         text = f"It isn't known whether {name} has enough memory, because {gap_clause(cluster, gap)}."
-        yield warning("not-read", text, gap_remedy(cluster, gap))
+        yield UnreadValue("not-read", text, gap_remedy(cluster, gap), Severity.WARNING, refusal_code="memory")
 
 
 def _size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

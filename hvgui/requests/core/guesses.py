@@ -11,10 +11,12 @@ from collections.abc import Callable, Iterable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.assumptions import Assumption, LaterRelease, assume
+from hvgui.cluster.rules.assumptions import Assumption, LaterRelease, RunningVm, assume
+from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.sources import origin_of
-from hvgui.requests.core.problems import TEMPORARY_CODES, Problem, Severity, blockers
+from hvgui.requests.core.problems import TEMPORARY_CODES, Problem, Severity, blockers, warning
 
 NOT_KNOWN = "not-known"
 Check = Callable[[Cluster], tuple[Problem, ...]]
@@ -38,6 +40,13 @@ class NotKnown(Problem, frozen=True, kw_only=True):
     refusal: GuessedRefusal
 
 
+class UnreadValue(Problem, frozen=True, kw_only=True):
+    """The warning that a request only passes by an assumed value."""
+
+    refusal_code: str
+    """The code of the guessed refusal about the same value. One warning is enough."""
+
+
 def unless_guessed(cluster: Cluster, problems: tuple[Problem, ...], check: Check) -> tuple[Problem, ...]:
     """Return the problems that `check` has found, without the refusals that rest on a guess."""
     refusals = blockers(problems)
@@ -49,6 +58,21 @@ def unless_guessed(cluster: Cluster, problems: tuple[Problem, ...], check: Check
     if _may_be_of_release(cluster, refusals):
         return _on_later_release(cluster, refusals[0], check) or problems
     return problems
+
+
+def unread_state_warnings(
+    cluster: Cluster, vm: VirtualMachine, problems: tuple[Problem, ...], check: Check
+) -> tuple[Problem, ...]:
+    """Warn if `check` has only accepted a request because its VM is assumed to be off."""
+    if not cluster.gaps.gaps or not is_assumed_off(cluster, vm) or blockers(problems):
+        return ()
+    if any(problem.code in (NOT_KNOWN, "not-read") for problem in problems):
+        return ()
+    refusals = blockers(check(with_assumptions(cluster, [RunningVm(vm.id)])))
+    if not refusals:
+        return ()
+    text = f"The state of {vm.name} wasn't read. If it's running, this isn't possible."
+    return (warning("not-read", text, _LOOK_IT_UP),)
 
 
 def obstacles(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
@@ -86,7 +110,8 @@ def _assuming(cluster: Cluster, guessed: GuessedRefusal, check: Check) -> tuple[
         guessed.cause or guessed.code,
         refusal=guessed,
     )
-    return (not_known, *problems)
+    repeats = [other for other in problems if isinstance(other, UnreadValue) and other.refusal_code == guessed.code]
+    return (not_known, *(problem for problem in problems if problem not in repeats))
 
 
 def _may_be_of_release(cluster: Cluster, refusals: tuple[Problem, ...]) -> bool:

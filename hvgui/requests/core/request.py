@@ -15,7 +15,7 @@ from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.azure_arc import ArcLimit, arc_problems
-from hvgui.requests.core.guesses import unless_guessed
+from hvgui.requests.core.guesses import unless_guessed, unread_state_warnings
 from hvgui.requests.core.powershell import comment, on_node, quoted
 from hvgui.requests.core.problems import (
     Problem,
@@ -135,7 +135,8 @@ class FreeVmRequest(Request, frozen=True):
         if holder is not None:
             return (busy_problem(cluster, vm, holder),)
         problems = self.with_arc_warning(cluster, vm, self.problems_of(cluster, vm))
-        return unless_guessed(cluster, problems, self._vm_problems)
+        problems = unless_guessed(cluster, problems, self._vm_problems)
+        return problems + unread_state_warnings(cluster, vm, problems, self._vm_problems)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterable[Problem]:
         """Return the problems that only this request has."""

@@ -30,7 +30,7 @@ from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.assumptions import assumed_switch_warnings, unless_space_is_assumed
-from hvgui.requests.checks.disk_plan import NewDisk, folder
+from hvgui.requests.checks.disk_plan import NewDisk, folder, shared_file_name
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
 from hvgui.requests.checks.migration_checks import (
@@ -113,6 +113,9 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             return
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
         yield from self._room(cluster, relocation(cluster, vm, self))
+        if name := shared_file_name(cluster, vm):
+            text = f"{vm.name} has two files named {name}. The move may fail, because it has only one target folder."
+            yield warning("same-file-name", text, "Move them to separate folders by hand.")
         if self.to is not None and self.takes_vm(vm):
             yield from _beside_its_files(cluster, vm, self.to)
         elif vm.highly_available and not self.is_shared:

@@ -44,9 +44,9 @@ from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.azure_arc import ArcLimit
-from hvgui.requests.core.guesses import GuessedRefusal
+from hvgui.requests.core.guesses import GuessedRefusal, UnreadValue
 from hvgui.requests.core.powershell import comment, get_drive, get_vm, in_hyper_v_manager, is_2012, steps, stop_if
-from hvgui.requests.core.problems import Problem, blockers, warning
+from hvgui.requests.core.problems import Problem, Severity, blockers, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.findings.join import with_findings
 from hvgui.requests.storage.disks import HardwareRequest
@@ -208,7 +208,8 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
     if is_guess(cluster, Input.DISK_SIZES, vm):
         text = f"The size of {disk.name} may not have been read, so it isn't known by how much it grows."
-        yield warning("not-read", text, "Look that up first, or read the cluster again.")
+        remedy = "Look that up first, or read the cluster again."
+        yield UnreadValue("not-read", text, remedy, Severity.WARNING, refusal_code="size")
 
 
 def _in_guest(vm: VirtualMachine, contents: DiskContents) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from typing import ClassVar
 
 from msgspec.structs import replace
@@ -11,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -33,6 +35,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, lun_name, san_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.findings.join import with_findings
 from hvgui.requests.storage.sans import LunRequest
 
 MAX_LUN_BYTES = 256 * TIB
@@ -403,7 +406,10 @@ class LeaveRequest(VolumeRequest, frozen=True):
         if not users:
             return ()
         text = f"{vm_names(cluster, users)} will be saved first, and stay saved until you start them again."
-        return (warning("vms-saved", text),)
+        return with_findings(self, cluster, (warning("vms-saved", text),))
+
+    def effects(self, cluster: Cluster) -> Iterable[Effect]:
+        return stopping([cluster.vms[vm] for vm in users_of(cluster, self.volume)])
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The volume stays if a VM that the lab doesn't know still runs on it."""

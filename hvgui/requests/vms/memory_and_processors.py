@@ -20,7 +20,7 @@ from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
-from hvgui.requests.checks.assumptions import with_assumed_memory
+from hvgui.requests.checks.assumptions import with_assumed_memory, with_assumed_state
 from hvgui.requests.checks.host_rules import older_version
 from hvgui.requests.checks.memory_checks import (
     rounded_settings,
@@ -246,7 +246,8 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not vm.is_running:
             text = f"Can't restart {vm.name} with another size because it is {vm_state_words(cluster, vm)}."
-            yield Problem("wrong-state", text, "Change its memory and processors in its settings.")
+            refusal = Problem("wrong-state", text, "Change its memory and processors in its settings.")
+            yield with_assumed_state(cluster, vm, refusal)
             return
         off = replace(vm, state=VmState.OFF, assigned_bytes=0)
         problems = tuple(problem for change in self._changes(vm) for problem in change.problems_of(cluster, off))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Callable, Iterator
 from copy import deepcopy
 from pathlib import Path
@@ -39,7 +40,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from read_in_full import Json, full_inventory, imported, vm_in
 
@@ -203,6 +204,8 @@ DEFAULTS = (
     Default("state", NO_STATE, lambda _: ShutDownVm(WEB), OTHER_VALUE),
     Default("state", NO_STATE, lambda _: QuickMigrate(WEB, YEW), OTHER_VALUE),
     Default("state", NO_STATE, restart, OTHER_VALUE),
+    Default("state", NO_STATE, lambda _: ResizeVm(WEB, 6 * GIB), OTHER_VALUE),
+    Default("state", NO_STATE, lambda _: SetProcessors(IDLE, 4), WARNS, "not-read"),
     Default(Input.NODE_MEMORY, NO_NODE_MEMORY, large_restart, OTHER_VALUE),
     Default(Input.DISK_SIZES, without("vms.HardDrives.Size"), expand(100), WARNS, "not-read"),
     Default(Input.HOST_RESERVE, nearly_full, migrate(WEB, OAK), UNKNOWN, "M1"),
@@ -363,6 +366,51 @@ def test_lab_carries_out_what_a_default_stood_against(row: Default, tmp_path: Pa
         assert origin_of(cluster, Input.NODE_MEMORY, node) != ENTERED
         assert origin_of(cluster, Input.HOST_RESERVE, node) != ENTERED
     assert origin_of(cluster, Input.RELEASE, cluster.profile) != ENTERED
+
+
+def test_runbook_checks_on_the_cluster_what_the_lab_had_to_assume(tmp_path: Path) -> None:
+    inventory = full_inventory()
+    NO_NODE_MEMORY(inventory)
+    lab = imported(inventory, tmp_path)
+    lab.ask(large_restart(lab.world.cluster))
+    lab.run_until_idle()
+    script, _ = lab.save_runbook(tmp_path / "restart.ps1")
+    assert re.search(r"Assert-Memory .*102400", script.read_text(encoding="utf-8-sig"))
+
+
+@pytest.mark.parametrize(
+    ("change", "probe"), [(NO_NODE_MEMORY, migrate(BIG, YEW)), (without("vms.HardDrives.Size"), expand(40))]
+)
+def test_unread_value_is_told_once(change: Change, probe: Probe, tmp_path: Path) -> None:
+    cluster = cluster_of(tmp_path, change)
+    assert [problem.code for problem in probe(cluster).check(cluster)] == [NOT_KNOWN]
+
+
+def test_copy_cannot_have_the_name_of_a_core_group(tmp_path: Path) -> None:
+    request = CloneVm(WEB, "cluster group", "5a5a5a5a-0000-4000-8000-0000000000ff", generalised=True)
+    assert "role named" in blockers(request.check(cluster_of(tmp_path)))[0].message
+
+
+def test_move_of_two_files_with_one_name_warns(tmp_path: Path) -> None:
+    def add_namesake(inventory: Json) -> None:
+        drives = vm_in(inventory, "WEB")["HardDrives"]
+        drives.append(drives[0] | {"ControllerLocation": 5, "Path": r"C:\ClusterStorage\Volume1\Other\WEB.vhdx"})
+
+    problems = MoveStorage(WEB, volume=VolumeId(1)).check(cluster_of(tmp_path, second_volume, add_namesake))
+    assert [problem.code for problem in problems] == ["same-file-name"]
+
+
+def test_move_of_a_file_of_unread_size_names_no_size(tmp_path: Path) -> None:
+    inventory = full_inventory()
+    second_volume(inventory)
+    without("vms.HardDrives.FileSize")(inventory)
+    world, recorder = imported(inventory, tmp_path).world, Recorder()
+    run.apply(world, MoveStorage(WEB, volume=VolumeId(1)), recorder)
+    run.advance_to(world, world.now_ns + 30 * MINUTE_NS, recorder)
+    (task,) = recorder.tasks
+    assert task.state is TaskState.SUCCEEDED
+    assert "wasn't read" in task.message
+    assert "0 B" not in task.message
 
 
 def test_refusal_stays_if_no_assumed_value_could_lift_it(tmp_path: Path) -> None:

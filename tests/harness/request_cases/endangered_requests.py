@@ -35,6 +35,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.pool import EnableStorageMaintenance
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
+from hvgui.requests.storage.shared_volumes import TakeVolumeOffline, TurnOnMaintenance
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, cloned
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
@@ -63,6 +64,7 @@ ACTIONS: dict[type[Request], set[RequestAction]] = {
     RecordExport: {RequestAction.COPY},
     **dict.fromkeys((CrashNode, HangClusterService), _START),
     CrashClusterService: set(),
+    **dict.fromkeys((TakeVolumeOffline, TurnOnMaintenance), _START),
     **dict.fromkeys((PartitionNetwork, CutLink, FailSan, FailLun, FailPath), _START),
     ResumeNode: _LIVE,
     DrainNode: _LIVE | {RequestAction.DRAIN},
@@ -94,7 +96,7 @@ set-load set-load-watch set-memory set-migration set-move-type set-network-role 
 set-node-vote set-notes set-odx set-owners set-path-speed set-preferred-site set-processors set-quorum
 set-repair-speed set-reservations set-resiliency set-san-fault-domain set-san-latency set-san-network
 set-start-order set-switch set-template set-vm-resiliency start-chaos start-cluster start-cluster-service stop-chaos
-take-volume-offline turn-off-maintenance turn-off-redirected-access turn-on-maintenance turn-on-redirected-access
+turn-off-maintenance turn-off-redirected-access turn-on-redirected-access
 restore-later update-functional-level update-vm-version
 """
 WITHOUT_EFFECTS = frozenset(_WITHOUT_EFFECTS.split())
@@ -125,6 +127,9 @@ def requests_in(cluster: Cluster) -> Iterator[tuple[Request, Cluster]]:
         yield ResumeNode(node, failback=True), _with(cluster, drained)
     for request in (PatchNodes(), UpgradeNodes(), ShutDownCluster()):
         yield request, cluster
+    for volume in cluster.volumes:
+        yield TakeVolumeOffline(volume), cluster
+        yield TurnOnMaintenance(volume), cluster
     yield from _failures(cluster)
 
 
