@@ -108,7 +108,7 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
 
     def requests() -> Iterator[Request]:
         if rate.is_edited or iops.is_edited:
-            yield CorrectSanSpeed(san, rate.value, float(iops.or_own(0)))
+            yield CorrectSanSpeed(san, rate.value, float(iops.value) if iops.is_edited else 0.0)
         if odx.is_edited and odx.value is not None and odx.value is not record.odx:
             yield SetOdx(san, odx.value)
         if bool(size.value) != bool(took.value):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPointF, QRectF, QSizeF, Qt
-from PySide6.QtGui import QColor, QFont, QLinearGradient, QPainter, QPainterPath
+from PySide6.QtGui import QColor, QLinearGradient, QPainter, QPainterPath
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -18,13 +18,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 SIZE = QSizeF(960, 540)
-"""The video and the guest's screen are painted at this size, and scaled."""
-_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
-_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
-_LENGTH_SECONDS = 1_800
-"""Length of the video before it repeats."""
+"""The video is painted at this size, and scaled."""
 _RAIL = 440.0
-_CONTROLS = 40.0
 _CAR, _PITCH, _CARS = 110.0, 118.0, 5
 _SPEED = 46.0
 """Speed in pixels per second."""
@@ -34,8 +29,6 @@ _HILLS = (
     (375.0, 34.0, 0.0133, 11.0, "#3a566b"),
 )
 """Height, variation, frequency, speed in pixels per second, and color. Near hills move faster."""
-
-_CENTER_ONE_LINE = int(Qt.AlignmentFlag.AlignCenter)
 
 
 @dataclass(frozen=True)
@@ -70,15 +63,6 @@ def played_video(bridge: Bridge, vm: VmId) -> PlayedVideo | None:
     measured_seconds, buffer_seconds = (float(column[-1]) for column in track.buffer())
     now_seconds = min(in_seconds(bridge.time_ns), measured_seconds + buffer_seconds)
     return PlayedVideo(max(0.0, now_seconds - length), buffer_seconds, stalls, length)
-
-
-def paint_video(painter: QPainter, video: PlayedVideo) -> None:
-    """Paint the picture with the player's controls."""
-    paint_landscape(painter, video)
-    _paint_controls(painter, video)
-    if video.is_stalled:
-        painter.setFont(_video_font(20, bold=True))
-        painter.drawText(QRectF(0, 200, SIZE.width(), 60), _CENTER_ONE_LINE, tr("Buffering..."))
 
 
 def paint_landscape(painter: QPainter, video: PlayedVideo) -> None:
@@ -122,27 +106,3 @@ def _paint_train(painter: QPainter, at: float) -> None:
             painter.drawRoundedRect(QRectF(left + 10 + 19 * window, _RAIL - 37, 13, 12), 2, 2)
         for wheel in (22, _CAR - 22):
             painter.drawEllipse(QPointF(left + wheel, _RAIL - 5), 5, 5)
-
-
-def _paint_controls(painter: QPainter, video: PlayedVideo) -> None:
-    bar = QRectF(0, SIZE.height() - _CONTROLS, SIZE.width(), _CONTROLS)
-    painter.fillRect(bar, QColor(10, 14, 20, 235))
-    white = QColor("#ffffff")
-    for left in (20, 28):
-        painter.fillRect(QRectF(left, bar.top() + 13, 4, 14), white)
-    painter.setFont(_video_font(12))
-    painter.setPen(white)
-    at = int(video.played_seconds) % _LENGTH_SECONDS
-    painter.drawText(QRectF(46, bar.top(), 60, _CONTROLS), _LEFT, f"{at // 60:02}:{at % 60:02}")
-    track = QRectF(106, bar.center().y() - 2, 480, 4)
-    painter.fillRect(track, QColor("#5b6470"))
-    track.setWidth(track.width() * at / _LENGTH_SECONDS)
-    painter.fillRect(track, white)
-    painter.drawText(bar.adjusted(600, 0, -18, 0), _RIGHT, video.words)
-
-
-def _video_font(points: float, *, bold: bool = False) -> QFont:
-    font = QFont()
-    font.setPixelSize(round(points * 4 / 3))
-    font.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
-    return font

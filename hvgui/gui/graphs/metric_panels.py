@@ -16,7 +16,7 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.graph_panel import GraphPanel
 from hvgui.gui.graphs.history import GraphHistory, StoredMetrics
 from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
-from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle
+from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle, ShadedBand
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.style.translate import tr
 
@@ -164,9 +164,15 @@ class VmPanel(MetricsPanel):
         track = self.history.streams.track(self.vm)
         self.stream.setVisible(not self.is_measured and (track is not None or record.clients.video is not None))
         if track is not None:
-            self.stream.draw(draw_stream(track, start, end))
+            self.stream.draw(draw_stream(track, start, end, self._blackouts_since(start)))
         else:
             self.stream.draw(Drawing((EMPTY_LINE,), start, end, words=tr("nothing streamed yet")))
+
+    def _blackouts_since(self, start_seconds: float) -> tuple[ShadedBand, ...]:
+        bands: list[ShadedBand] = []
+        for task in self.history.migrations.ended_of(self.vm):
+            bands += blackout_bands(series_of(self.bridge, task))
+        return tuple(band for band in bands if band.end_seconds > start_seconds)
 
 
 class SummaryGraphs(MetricsPanel):
@@ -197,28 +203,6 @@ class SummaryGraphs(MetricsPanel):
         times, cpu, memory = self._series(self.history, self.span_shown()[0])
         self.draw(self.cpu, times, cpu)
         self.draw(self.memory, times, memory)
-
-
-class StreamPanel(MetricsPanel):
-    """The length of video in a client's buffer, with the pauses of its VM."""
-
-    def __init__(self, bridge: Bridge, vm: VmId, parent: QWidget | None = None) -> None:
-        super().__init__(bridge, tr("Client's video buffer"), parent)
-        self.vm = vm
-        for control in (self.status, self.choice, self.export_button):
-            control.hide()
-        self.stream = self.add_chart(stream_style())
-
-    def refresh(self) -> None:
-        """Update the graph."""
-        start, end = self.span_shown()
-        track = self.history.streams.track(self.vm)
-        if track is not None:
-            pauses = (
-                blackout_bands(series_of(self.bridge, task)) for task in self.history.migrations.ended_of(self.vm)
-            )
-            bands = tuple(band for one in pauses for band in one if band.end_seconds > start)
-            self.stream.draw(draw_stream(track, start, end, bands))
 
 
 class StoragePanel(MetricsPanel):

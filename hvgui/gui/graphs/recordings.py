@@ -13,7 +13,6 @@ from hvgui.cluster.results.metrics import MigrationProgress, StreamProgress
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.ring_buffers import RowRing, Series, ThinningRing
-from hvgui.lab.messages.frames import Forecast
 
 RECORDED_AT_ONCE = 64
 """If more migrations are running, only watched VMs are recorded. The others are drawn from their results."""
@@ -115,7 +114,6 @@ class MigrationRecordings:
         self._recordings: OrderedDict[TaskId, MigrationRecording] = OrderedDict()
         self._ended: OrderedDict[TaskId, Task] = OrderedDict()
         self._ended_of: dict[VmId, list[TaskId]] = {}
-        self._forecasts: OrderedDict[TaskId, Forecast] = OrderedDict()
         self._marks: OrderedDict[TaskId, dict[str, float]] = OrderedDict()
         self._watched: dict[VmId, int] = {}
 
@@ -219,19 +217,9 @@ class MigrationRecordings:
         """Return the last finished migrations of a VM, oldest first."""
         return tuple(self._ended[task] for task in self._ended_of.get(vm, ()) if task in self._ended)
 
-    def remember_forecast(self, task: TaskId, forecast: Forecast) -> None:
-        """Store the forecast that was shown when the task was requested."""
-        self._forecasts[task] = forecast
-        if len(self._forecasts) > KEPT_RECORDINGS:
-            self._forecasts.popitem(last=False)
-
-    def forecast_of(self, task: TaskId) -> Forecast | None:
-        """Return the forecast for a task, if there was one."""
-        return self._forecasts.get(task)
-
     def clear(self) -> None:
         """Forget everything except the watched VMs."""
-        for kept in (self._recordings, self._ended, self._ended_of, self._forecasts, self._marks):
+        for kept in (self._recordings, self._ended, self._ended_of, self._marks):
             kept.clear()
 
 

@@ -116,7 +116,7 @@ _VM_PAGES = (
     ListedPage(
         "failover",
         "Failover",
-        ("Properties", "priority", "preferred owners", "failback"),
+        ("Properties", "priority", "preferred owners", "failback", "Make highly available"),
         page_class="vm_pages.failover_page:FailoverPage",
         icon="heartbeat",
         group="Cluster",
@@ -131,7 +131,12 @@ _VM_PAGES = (
     _AFFINITY_RULES,
     _START_ORDER,
     ListedPage(
-        "name", "Name and notes", page_class="vm_pages.management_pages:NamePage", icon="list-check", group="Management"
+        "name",
+        "Name and notes",
+        ("Convert to template", "Convert to virtual machine"),
+        page_class="vm_pages.management_pages:NamePage",
+        icon="list-check",
+        group="Management",
     ),
     ListedPage("tags", "Tags", page_class="vm_pages.tags_page:TagsPage", icon="tag", is_only_for_labs=True),
     ListedPage(

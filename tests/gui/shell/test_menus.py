@@ -90,9 +90,9 @@ def test_no_layout_but_file_has_more_than_14_entries_in_any_state() -> None:
             ), one
 
 
-def test_window_has_at_most_180_commands_and_30_shortcuts() -> None:
+def test_window_has_at_most_150_commands_and_30_shortcuts() -> None:
     """A new job is a page or an option of a dialog, or its command replaces another one."""
-    assert len(COMMANDS) - len(_NOT_IN_A_LAB) <= 180
+    assert len(COMMANDS) <= 150
     assert sum(bool(command.shortcut) for command in COMMANDS) <= 30
 
 

@@ -27,7 +27,7 @@ from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from small_cluster import CLIENTS
 from storage_labs import busy_guest, storage_record
-from user_actions import reveal, trigger
+from user_actions import open_settings, press, reveal, trigger
 
 VM, OTHER = VmId(0), VmId(1)
 Furnish = Callable[[ClusterRecord], Application]
@@ -202,9 +202,9 @@ def test_template_is_labeled_and_can_be_searched_for(qtbot: QtBot, furnished: Fu
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
     reveal(panes, vm_ref(VM))
-    action = app.window.registry.actions["vm.template"]
-    qtbot.waitUntil(action.isEnabled)
-    trigger(action)
+    page = open_settings(app, "name", vm_ref(VM))
+    page["template"].value = True
+    press(qtbot, page)
     qtbot.waitUntil(lambda: bridge.cluster.vms[VM].is_template)
     qtbot.waitUntil(lambda: _tree_text(app, VM, 1) == "Template")
     start = app.window.registry.actions["vm.start"]

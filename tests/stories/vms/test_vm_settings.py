@@ -12,9 +12,18 @@ from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.vm_settings import AutomaticActions, NetworkAdapter, Scheduling, StartAction, StartDevice
+from hvgui.cluster.records.vm_settings import (
+    AutomaticActions,
+    DeviceKind,
+    NetworkAdapter,
+    Scheduling,
+    StartAction,
+    StartDevice,
+)
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.versions import on_release
 from hvgui.cluster.values.ids import NetworkId, VmId
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.page import SettingsPage
@@ -22,6 +31,7 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.question import Question
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import RenameVm, SetNotes
@@ -344,3 +354,29 @@ def test_wheel_over_a_field_scrolls_the_page(qtbot: QtBot, furnished: Furnish) -
         QApplication.sendEvent(control, event)
         assert not event.isAccepted(), "it goes on to the page"
     assert window.changes == ()
+
+
+@pytest.mark.thorough
+def test_only_the_vm_without_a_role_is_made_highly_available(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([small_vm(0), _unclustered_vm(1)]))
+    assert _page(_settings(app, 0), "failover")["highly available"].isHidden()
+    page = _page(_settings(app, 0, 1), "failover")
+    page["highly available"].value = True
+    assert list(page.requests()) == [MakeHighlyAvailable(VmId(1))]
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(1)].highly_available)
+
+
+@pytest.mark.thorough
+def test_gpu_is_assigned_and_removed(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(on_release(memory_record([small_vm(0, state=VmState.OFF)]), PROFILES["2025"]))
+    vms = cluster_of(app).vms
+    page = _page(_settings(app, 0), "devices")
+    assert not page["remove devices"].isEnabled()
+    page["add device"].value = DeviceKind.ASSIGNED
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: [device.kind for device in vms[VM].devices] == [DeviceKind.ASSIGNED])
+    page = _page(_settings(app, 0), "devices")
+    page["remove devices"].value = True
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: not vms[VM].devices)

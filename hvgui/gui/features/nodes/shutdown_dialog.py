@@ -19,7 +19,11 @@ def shut_down_cluster(context: CommandContext) -> RequestForm | None:
     if context.cluster_view is None:
         return None
     ways = [
-        Choice(StopAction.SAVE, tr("&Save the virtual machines"), tr("All of their memory is written to the storage.")),
+        Choice(
+            StopAction.SAVE,
+            tr("&Save the virtual machines"),
+            tr("All of their memory is written to the storage first."),
+        ),
         Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("VMs that can't shut down are saved.")),
         Choice(StopAction.TURN_OFF, tr("&Turn them off"), tr("Unsaved data in the guests is lost.")),
     ]

@@ -19,6 +19,7 @@ from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, o
 from hvgui.gui.widgets.forms.lists import node_check_list
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover_rules.limits import default_failures
 
 _PRIORITIES = {Priority.HIGH: "High", Priority.MEDIUM: "Medium", Priority.LOW: "Low"}
@@ -47,6 +48,12 @@ class FailoverPage(VmPage):
         self._lone_of: tuple[object, VirtualMachine | None] = (None, None)
 
     def add_cards(self) -> Iterator[None]:
+        self.makes_clustered = self.setting(
+            check_box("highly available", tr("Make &highly available"), False, shown=lambda: bool(self._lone())),
+            tr("high availability"),
+            lambda _: False,
+            note=tr("Gives the VM a role in the cluster, so that it can migrate and fail over."),
+        )
         for add in (self._general, self._failures, self._failback, self._advanced):
             add()
             yield
@@ -97,6 +104,7 @@ class FailoverPage(VmPage):
         self.card(
             tr("General"),
             Explanation(self._lone, name="not clustered"),
+            self.makes_clustered,
             order,
             self.preferred,
             self.auto_start,
@@ -228,6 +236,8 @@ class FailoverPage(VmPage):
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         """Return the requests. If all nodes are selected as possible owners, nodes added later are included."""
         if not vm.highly_available:
+            if self.makes_clustered.is_changed:
+                yield MakeHighlyAvailable(vm.id)
             return
         if self.preferred.is_changed or self.possible.is_changed:
             possible = vm.possible_owners
@@ -237,7 +247,8 @@ class FailoverPage(VmPage):
             yield SetOwners(vm=vm.id, preferred=self.preferred.of(vm), possible=possible)
         if self.move_type.is_changed:
             yield SetMoveType(vm.id, self.move_type.of(vm))
-        if set(self.changes()) - {self.preferred.called, self.possible.called, self.move_type.called}:
+        with_own_request = (self.makes_clustered, self.preferred, self.possible, self.move_type)
+        if any(setting.is_changed and setting not in with_own_request for setting in self.settings):
             yield SetFailoverPolicy(
                 vm=vm.id,
                 policy=self._policy(vm),

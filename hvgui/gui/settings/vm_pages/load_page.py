@@ -22,7 +22,7 @@ from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal
-from hvgui.gui.widgets.forms.form_page import in_columns, multiple_objects_note
+from hvgui.gui.widgets.forms.form_page import in_columns
 from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.corrections import CorrectMemoryWrites
@@ -191,7 +191,8 @@ class LoadPage(VmPage):
         rows = [row for fields in self.curves.values() for row in fields.rows]
         self.explain(tr("The simulated load of the guest. Its memory writes depend on the processor time it gets."))
         self.card("", in_columns((*rows, (self.writes, Label(), Label(), Label(), source))))
-        self.add_rows(multiple_objects_note(range(len(self.records))))
+        if not self.subject.is_one:
+            self.explain(tr("The fields show the first VM. Values that you don't change stay as they are."))
         first_fields = {quantity.input: self.curves[quantity.id].level for quantity in QUANTITIES}
         self.begins_at = first_fields.get(self.subject.correcting or Input.CPU_LOAD, self.writes)
 

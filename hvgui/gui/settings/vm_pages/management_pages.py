@@ -20,6 +20,7 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, decimal, number, options, text
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME
 from hvgui.requests.core.request import Request
+from hvgui.requests.vms.import_and_clone import SetTemplate
 from hvgui.requests.vms.memory_and_processors import SetClients
 from hvgui.requests.vms.settings import (
     LONGEST_DELAY_SECONDS,
@@ -71,6 +72,8 @@ class NamePage(VmPage):
     def summary(cluster: Cluster, vm: VirtualMachine) -> str:
         """Return the beginning of the notes."""
         del cluster
+        if vm.is_template:
+            return tr("Template")
         return vm.notes.strip().partition("\n")[0] or tr("No notes")
 
     def __init__(self, subject: Subject) -> None:
@@ -102,12 +105,24 @@ class NamePage(VmPage):
             self.now(self.name, self.notes)
         else:
             self.now(self.notes)
+        self.template = self.setting(
+            check_box("template", tr("Use it as a &template"), False, disabled_reason=self._why_not_template),
+            tr("template"),
+            lambda vm: vm.is_template,
+            note=tr("A template can be cloned, but not started."),
+        )
+        self.off(self.template)
+
+    def _why_not_template(self) -> str:
+        return "" if self.first.is_template else self.fixed()
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         if self.name.is_changed:
             yield RenameVm(vm.id, self.name.field.value)
         if self.notes.is_changed and self.notes.field.value != vm.notes:
             yield SetNotes(vm.id, self.notes.field.value)
+        if self.template.changes(vm):
+            yield SetTemplate(vm=vm.id, is_template=self.template.of(vm))
 
 
 class IntegrationPage(VmPage):

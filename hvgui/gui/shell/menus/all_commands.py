@@ -6,7 +6,6 @@ from hvgui.gui.commands.command import Command
 from hvgui.gui.features.analysis import commands as runbook_commands
 from hvgui.gui.features.balancing import commands as tip_commands
 from hvgui.gui.features.capacity import commands as capacity_commands
-from hvgui.gui.features.failover import commands as failover_commands
 from hvgui.gui.features.failover import resiliency_commands
 from hvgui.gui.features.failover.quorum import commands as quorum_commands
 from hvgui.gui.features.failures import commands as failure_commands
@@ -51,7 +50,6 @@ COMMANDS: tuple[Command, ...] = (
     *vm_commands.RELEASE_COMMANDS,
     *vm_commands.DELETE_COMMANDS,
     *capacity_commands.VM_COMMANDS,
-    *failover_commands.COMMANDS,
     *health_commands.COMMANDS,
     *capacity_commands.COMMANDS,
     *runbook_commands.REPORT_COMMANDS,

@@ -45,7 +45,6 @@ _SEVERAL = 3
 OPPOSITES: dict[str, str] = {
     "vm.start": "vm.shut-down",
     "vm.resume": "vm.pause",
-    "vm.no-template": "vm.template",
     "node.resume": "node.drain",
     "node.start-service": "node.stop-service",
     "node.power-on": "node.shut-down",
@@ -60,7 +59,6 @@ _ONLY_WHILE_FOLLOWING = frozenset({"file.allow-changes", "file.steps"})
 _TAKES_BACK: dict[str, Callable[[Cluster, Ref], bool]] = {
     "vm.start": lambda cluster, ref: not cluster.vms[ref.vm].state.holds_memory,
     "vm.resume": lambda cluster, ref: cluster.vms[ref.vm].state is VmState.PAUSED or cluster.vms[ref.vm].lacks_room,
-    "vm.no-template": lambda cluster, ref: cluster.vms[ref.vm].is_template,
     "node.resume": lambda cluster, ref: cluster.nodes[ref.node].state is NodeState.PAUSED,
     "node.start-service": lambda cluster, ref: cluster.nodes[ref.node].state is NodeState.DOWN,
     "node.power-on": lambda cluster, ref: not cluster.nodes[ref.node].has_power,

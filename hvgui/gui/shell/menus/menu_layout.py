@@ -71,7 +71,7 @@ _VM: Layout = (
     _simulate("vm.more-like", "cluster.compare"),
     _manage(
         *("vm.rename", "vm.folder", LINE),
-        *("vm.make-highly-available", "vm.update-version", "vm.generalise", "vm.template", LINE, "vm.delete"),
+        *("vm.update-version", "vm.generalise", LINE, "vm.delete"),
     ),
     *(LINE, "vm.settings"),
 )

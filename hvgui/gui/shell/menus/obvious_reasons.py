@@ -20,7 +20,7 @@ _NEED_A_RUNNING_VM = frozenset(
         "vm.generalise",
     }
 )
-_NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.template", "vm.move", "vm.update-version"})
+_NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.move", "vm.update-version"})
 _FOR_RARE_STATES = frozenset(
     {
         *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),
@@ -56,6 +56,4 @@ def _follows_from_state(command_id: str, vm: VirtualMachine) -> bool:
         return vm.is_running
     if command_id == "vm.revert":
         return not vm.snapshots
-    if command_id == "vm.make-highly-available":
-        return vm.highly_available
     return False

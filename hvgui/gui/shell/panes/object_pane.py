@@ -387,7 +387,6 @@ def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
 _FAIL_OR_RESTORE = _either(("failure.simulate", "Simulate failure"), ("failure.restore", "Restore"))
 BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.VM: (
-        _button("vm.connect", "Connect", goes_last=True),
         _button("vm.live-migrate-ask", "Live migrate"),
         _either(("vm.shut-down", "Shut down"), ("vm.start", "Start")),
         _button("vm.snapshot", "Snapshot"),
@@ -491,6 +490,7 @@ _FOLLOWED = {
         _button("vm.live-migrate-ask", "Live migrate"),
         _button("vm.add-disk", "Add disk"),
         _button("vm.memory", "Dynamic Memory"),
+        _button("vm.settings", "Settings"),
     ),
 }
 """The buttons on a followed cluster. Other objects keep those of theirs that apply to it."""

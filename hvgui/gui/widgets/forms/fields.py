@@ -122,12 +122,8 @@ class Field(QWidget, Generic[T]):
 
     @property
     def is_edited(self) -> bool:
-        """Whether `or_own` returns the field's value."""
+        """Whether the value has changed since the field was created."""
         return self._was_changed
-
-    def or_own(self, own: T) -> T:
-        """Return the value for one of several objects, which keeps its own value until the field is edited."""
-        return self.value if self._was_changed else own
 
     def _emit_changed(self, *_: object) -> None:
         self._was_changed = True

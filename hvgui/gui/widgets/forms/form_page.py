@@ -1,8 +1,8 @@
-"""A page that is a form, and the layout of its rows and tabs."""
+"""A page that is a form, and the layout of its rows."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, TypeGuard, TypeVar
 
@@ -16,13 +16,12 @@ from PySide6.QtWidgets import (
     QLineEdit,
     QScrollArea,
     QSizePolicy,
-    QTabWidget,
     QWidget,
 )
 
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
@@ -35,7 +34,7 @@ _ONE_LINE = 32
 
 
 class FormPage(Page):
-    """The rows are fields, several fields as `FieldRow` or `on_tabs`, an `Explanation`, or any widget.
+    """The rows are fields, several fields as `FieldRow`, an `Explanation`, or any widget.
 
     `changed` is emitted when the user changes a value, not when the form is filled. Fields with `sets` can be filled
     from a record and written back to it.
@@ -124,7 +123,7 @@ class FormPage(Page):
         return replace(record, **values)
 
     def first_field(self) -> QWidget | None:
-        """Return the first field and select its text, so that typing replaces it. Fields on closed tabs don't count."""
+        """Return the first field and select its text, so that typing replaces it."""
         for field in (*filter(None, (self.begins_at,)), *self.fields):
             if field.isEnabled() and field.isVisibleTo(self):
                 if isinstance(field.control, QLineEdit):
@@ -264,26 +263,3 @@ def fit_scrolled(area: QScrollArea) -> None:
     """Make a scroll area at least as wide as its contents."""
     if (widget := area.widget()) is not None:
         area.setMinimumWidth(widget.minimumSizeHint().width() + area.verticalScrollBar().sizeHint().width())
-
-
-def on_tabs(name: str, pages: Mapping[str, Iterable[QWidget]]) -> QTabWidget:
-    """Return tabs with groups of rows."""
-    tabs = with_name(QTabWidget(), name)
-    tabs.setDocumentMode(True)
-    tabs.tabBar().setDrawBase(False)
-    for title, rows in pages.items():
-        page = form_of(rows)
-        page.setContentsMargins(0, 12, 0, 0)
-        tabs.addTab(page, title)
-    return tabs
-
-
-def multiple_objects_note(chosen: Sequence[int]) -> tuple[Explanation, ...]:
-    """Explain that the fields show the first object's values when several are selected.
-
-    The requests then use `Field.or_own`.
-    """
-    words = tr(
-        "The fields show the values of the first selected object. Values that you don't change stay as they are."
-    )
-    return (Explanation(words),) if len(chosen) > 1 else ()

@@ -16,7 +16,6 @@ from hvgui.gui.features.migration.migrate.figures import centered_on
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
 from hvgui.gui.features.migration.migrate.range_forecasts import RangeForecasts
 from hvgui.gui.features.migration.migrate.remedy_search import RemedySearch
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
@@ -153,14 +152,11 @@ class MigrateJob(Job[MigrateDraft]):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        recordings = history_of(self.bridge).migrations
         for part in self.parts:
             if part.task is None:
                 continue
             if part.progress is not None and part.progress.limit is not None:
                 self.last_copying[part.task.vm] = part.progress
-            if part.task.vm in self._sent_forecasts:
-                recordings.remember_forecast(part.task.id, self._sent_forecasts[part.task.vm])  # for the console
 
     # Asking for forecasts
 

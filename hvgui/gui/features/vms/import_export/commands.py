@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import partial
 from operator import attrgetter
 
 from hvgui.cluster.cluster import Cluster
@@ -14,12 +13,7 @@ from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.import_and_clone import Generalise, SetTemplate, export_problem
-
-
-def _template(is_template: bool, cluster: Cluster, ref: Ref) -> Request:
-    del cluster
-    return SetTemplate(vm=ref.vm, is_template=is_template)
+from hvgui.requests.vms.import_and_clone import Generalise, export_problem
 
 
 def _generalise(cluster: Cluster, ref: Ref) -> Request:
@@ -31,7 +25,7 @@ def _no_template(context: CommandContext) -> str:
     if not context.has_lab:
         return tr("No lab is open.")
     if True not in map(attrgetter("is_template"), context.cluster.vms.values()):  # There are thousands of them.
-        return tr("There are no templates. Convert a VM to a template first.")
+        return tr("There are no templates. Make a VM a template in its Settings first.")
     return ""
 
 
@@ -92,23 +86,6 @@ COMMANDS = (
         reason=_no_template,
         changes=True,
         explanation="Creates one or more virtual machines from a template.",
-    ),
-    Command(
-        "vm.template",
-        "Convert to template",
-        VM_MENU,
-        VM,
-        "template",
-        request=partial(_template, True),
-        explanation="Makes the virtual machine a template, which can be cloned but not started.",
-    ),
-    Command(
-        "vm.no-template",
-        "Convert to virtual machine",
-        VM_MENU,
-        VM,
-        "device-desktop",
-        request=partial(_template, False),
     ),
     Command(
         "vm.generalise",
