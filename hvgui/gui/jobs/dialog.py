@@ -24,7 +24,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
 from hvgui.gui.widgets.guess_line import GuessLine
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request, vm_name
 
@@ -125,7 +125,7 @@ class JobDialog(GraphDialog, Generic[J]):
     def apply_fix(self, fix: Fix) -> None:
         """Change the lab or the form as a remedy says. For a real cluster, the window offers a lab instead."""
         if fix.question:
-            question = Question(self, fix.question, name="confirm fix", verb=fix.label)
+            question = QuestionDialog(self, fix.question, name="confirm fix", verb=fix.label)
             question.accepted.connect(partial(self.apply_fix, Fix(fix.label, fix.first)))
             question.open()
             return

@@ -65,6 +65,7 @@ class Setting(Generic[T]):
         self._write = write
         self._was: T | None = None
         self._why_blank = ""
+        self._is_same_for_all = False
         self._is_filled = False
         self._is_touched = False
         self._is_filling = False
@@ -80,6 +81,7 @@ class Setting(Generic[T]):
         value = field.value
         caption = without_mnemonic(field.caption) or field.control.accessibleName() or field.control.objectName()
         setting = cls(field, caption[:1].lower() + caption[1:], lambda _: value)
+        setting._is_same_for_all = True
         setting._was = value
         setting._is_filled = True
         return setting
@@ -131,7 +133,7 @@ class Setting(Generic[T]):
         why_blank = ""
         if self.is_unread():
             why_blank = tr(NOT_READ)
-        elif any(map(ne, map(self.read, records), repeat(first))):
+        elif not self._is_same_for_all and any(map(ne, map(self.read, records), repeat(first))):
             why_blank = tr(DIFFERENT_VALUES)
         if self._is_filled and (first, why_blank) == (self._was, self._why_blank):
             return

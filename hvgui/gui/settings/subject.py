@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from functools import partial
+from operator import attrgetter
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
@@ -56,6 +57,9 @@ class Subject:
         self._read_at = (bridge, bridge.revision)
         if self.refs[0].kind is Kind.CLUSTER:
             self._records = (bridge.cluster,)
+        elif self.refs[0].kind is Kind.VM:
+            vms = map(attrgetter("number"), self.refs)
+            self._records = tuple(filter(None, map(bridge.cluster.vms.get, vms)))
         else:
             self._records = tuple(filter(None, map(partial(record_of, bridge.cluster), self.refs)))
         if self.context.is_following:

@@ -38,7 +38,7 @@ from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import fit_scrolled, scrolled
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.page_list import RowList
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.request_review import RequestReview
 from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.core.problems import Problem
@@ -183,7 +183,7 @@ class SettingsWindow(SecondaryWindow):
 
     def _turn_to(self, page_id: str) -> None:
         self.stack.setCurrentWidget(self._frames[page_id])
-        self.pages[page_id].follow()
+        self.pages[page_id].refresh()
         self._update_summaries()
         self.review.recheck()
 
@@ -399,11 +399,11 @@ class SettingsWindow(SecondaryWindow):
             self._close()
 
     def _ask_to_discard(self) -> None:
-        if any(question.isVisible() for question in self.findChildren(Question)):
+        if any(question.isVisible() for question in self.findChildren(QuestionDialog)):
             return
         changes = self.changes
         words = counted(len(changes), "Discard {count} unsaved change?", "Discard {count} unsaved changes?")
-        question = Question(self, words, name="unsaved settings", verb=tr("Discard"), note=", ".join(changes))
+        question = QuestionDialog(self, words, name="unsaved settings", verb=tr("Discard"), note=", ".join(changes))
         question.buttons.cancel.setText(tr("Keep editing"))
         question.buttons.cancel.setDefault(True)
         question.accepted.connect(self._close)

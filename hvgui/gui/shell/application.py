@@ -665,9 +665,9 @@ class ClosingGuard(QObject):
         return super().eventFilter(watched, event)
 
     def _ask(self, name: str, why: str, go_on: Callable[[], object]) -> None:
-        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
-        question = Question(
+        question = QuestionDialog(
             self._app.window,
             tr("Do you want to save {lab} before you close it?", lab=name),
             name="unsaved lab",

@@ -12,7 +12,7 @@ from hvgui.gui.shell.window_services import WindowServices
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import options
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 
 _WAYS = (
     ("read", "&Read a cluster", "Copies it into a lab, with PowerShell or from a file. Nothing is changed."),
@@ -21,7 +21,7 @@ _WAYS = (
 )
 
 
-class OwnClusterDialog(Question):
+class OwnClusterDialog(QuestionDialog):
     """Closes, and goes on in the selected way."""
 
     def __init__(self, services: WindowServices, parent: QWidget) -> None:

@@ -40,12 +40,14 @@ def open_or_continue(wanted: WhatToOpen, open_lab: Callable[[WhatToOpen], None],
     if earlier is None:
         open_lab(wanted)
         return
-    from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+    from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
     sentence = tr("Continue where you left {lab}?", lab=wanted.title)
     when = last_saved_text(str(earlier))
     note = tr("You worked on it {when}. If you start over, that lab stays in its file.", when=when)
-    question = Question(parent, sentence, name="continue sample", verb=tr("Continue"), title=wanted.title, note=note)
+    question = QuestionDialog(
+        parent, sentence, name="continue sample", verb=tr("Continue"), title=wanted.title, note=note
+    )
     question.buttons.main.setObjectName("continue the sample")
     question.accepted.connect(partial(open_lab, WhatToOpen(path=earlier)))
     question.add_alternative(tr("Start over"), "start the sample over", partial(open_lab, wanted))

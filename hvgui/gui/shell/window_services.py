@@ -124,11 +124,11 @@ class WindowServices(QObject):
         if bridge.timeline is not None and not bridge.timeline.commands:
             self._create_again()
             return
-        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
         sentence = tr("Start over with {lab} as it began?", lab=bridge.name)
         note = tr("The lab with your changes stays in its file, under File > Open recent.")
-        question = Question(self._window, sentence, name="start over", verb=tr("Start over"), note=note)
+        question = QuestionDialog(self._window, sentence, name="start over", verb=tr("Start over"), note=note)
         question.buttons.main.setObjectName("confirm start over")
         question.accepted.connect(self._create_again)
         question.open()
@@ -154,14 +154,16 @@ class WindowServices(QObject):
             self._ask_about_tour(is_lab_open=bridge.following is None, name=bridge.name)
 
     def _ask_about_tour(self, *, is_lab_open: bool, name: str) -> None:
-        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
         about = tr("It teaches live migration, shared volumes, adding disks and failover, one topic at a time.")
         if is_lab_open:
             about += " " + tr("{lab} stays in its file, under File > Open recent.", lab=name)
         sentence = tr("Open the tour's lab, with two nodes and Windows Server 2008 R2?")
         title = tr("Tour of Hyper-V")
-        question = Question(self._window, sentence, name="open tour", verb=tr("Open the tour"), title=title, note=about)
+        question = QuestionDialog(
+            self._window, sentence, name="open tour", verb=tr("Open the tour"), title=title, note=about
+        )
         question.buttons.main.setObjectName("confirm tour")
         question.accepted.connect(self._open_tour)
         question.open()
@@ -457,7 +459,7 @@ class WindowServices(QObject):
         """Open the Settings of objects at a page."""
         context = self._window.context
         steps = import_named("settings.window:settings_window")(context, refs, page, correcting)
-        open_in_steps(context, steps, OpenMode.BESIDE, [ref.vm for ref in refs if ref.kind is Kind.VM])
+        open_in_steps(context, steps, OpenMode.BESIDE, [VmId(ref.number) for ref in refs if ref.kind is Kind.VM])
 
     def show_past_migrations(self, over: QWidget, transport: Transport | None) -> None:
         """Compare the forecasts with the real times of past live migrations."""

@@ -121,11 +121,11 @@ def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) 
     if path == typed or not Path(path).exists():
         use(path)
         return
-    from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+    from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
     sentence = tr("{file} already exists. Do you want to replace it?", file=Path(path).name)
     title = dialog.windowTitle()
-    question = Question(dialog.parentWidget(), sentence, name="replace file", verb=tr("Replace"), title=title)
+    question = QuestionDialog(dialog.parentWidget(), sentence, name="replace file", verb=tr("Replace"), title=title)
     question.buttons.main.setObjectName("replace")
     question.accepted.connect(partial(use, path))
     question.prefer_cancel()

@@ -30,7 +30,7 @@ from hvgui.requests.core.request import Request
 _WIDTH = 520
 
 
-class Question(SecondaryWindow):
+class QuestionDialog(SecondaryWindow):
     """Modal but not blocking. `accepted` is emitted for the main button."""
 
     def __init__(
@@ -109,7 +109,7 @@ class Question(SecondaryWindow):
         self.resize(width, self.heightForWidth(width))
 
 
-class RequestQuestion(Question):
+class RequestQuestion(QuestionDialog):
     """Checks its requests after every change of its field, and sends them itself."""
 
     def __init__(
@@ -124,7 +124,7 @@ class RequestQuestion(Question):
         parent: QWidget | None = None,
         **parts: Any,
     ) -> None:
-        """`vms`: it closes if one of them is deleted. `parts`: see `Question`.
+        """`vms`: it closes if one of them is deleted. `parts`: see `QuestionDialog`.
 
         Set up `review` before the question is opened, for example to forecast the requests.
         """

@@ -35,7 +35,7 @@ from hvgui.gui.shell.menus.command_palette import (
     entries,
     score,
 )
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.shipped import shipped_file
@@ -173,8 +173,8 @@ def test_command_on_several_vms_names_those_it_skips_first(
     assert [request.vm for request, _ in made.going] == [running.vm]  # type: ignore[attr-defined]
     assert [request.vm for request, _ in made.staying] == [off.vm]  # type: ignore[attr-defined]
     window.registry.give(BY_ID["vm.shut-down"])
-    dialog = window.findChild(Question)
-    assert isinstance(dialog, Question)
+    dialog = window.findChild(QuestionDialog)
+    assert isinstance(dialog, QuestionDialog)
     assert stand_in.submitted == []
     dialog.accept()
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
@@ -186,8 +186,8 @@ def test_destructive_command_asks_and_can_be_canceled(
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
     window.registry.give(BY_ID["vm.turn-off"])
-    dialog = window.findChild(Question)
-    assert isinstance(dialog, Question)
+    dialog = window.findChild(QuestionDialog)
+    assert isinstance(dialog, QuestionDialog)
     dialog.reject()
     assert stand_in.submitted == []
 
@@ -283,7 +283,7 @@ def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge,
 def test_confirmation_button_promises_no_further_dialog(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
-    dialog = window.findChild(Question)
+    dialog = window.findChild(QuestionDialog)
     assert dialog is not None
     button = dialog.findChild(QPushButton, "confirm go")
     assert button is not None
@@ -296,7 +296,7 @@ def test_delete_takes_the_files_only_while_its_option_is_selected(
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
-    dialog = window.findChild(Question)
+    dialog = window.findChild(QuestionDialog)
     for is_selected in (True, False, True):
         dialog.findChild(QCheckBox).setChecked(is_selected)
         assert [one.delete_files for one in dialog.review.ready] == [is_selected]
@@ -477,7 +477,7 @@ def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindo
     qtbot.keyClicks(line, "new lab")
     qtbot.keyClick(line, Qt.Key.Key_Return)
     assert wishes == []
-    box = window.findChild(Question, "replace lab")
+    box = window.findChild(QuestionDialog, "replace lab")
     assert box is not None
     assert box.sentence.text().endswith("instead of OFFICE?")
     go = box.findChild(QPushButton, "open the other lab")

@@ -120,8 +120,10 @@ def test_narrow_header_moves_buttons_into_the_more_menu(
     row.fit(2_000)
     assert all(not button.isHidden() for button in row.buttons)
     row.fit(260)
-    assert [button.isHidden() for button in row.buttons] == sorted(button.isHidden() for button in row.buttons)
-    assert row.buttons[-1].isHidden()
+    *others, settings = [button.isHidden() for button in row.buttons]
+    assert others == sorted(others)
+    assert others[-1]
+    assert not settings, "it goes last"
     assert not row.more.isHidden()
 
 

@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QFileDialog, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.widgets.file_dialogs import on_name_accepted
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 
 
 class SaveDialog:
@@ -25,9 +25,9 @@ class SaveDialog:
         on_name_accepted(self.dialog, self.paths.append)
 
     @property
-    def question(self) -> Question | None:
+    def question(self) -> QuestionDialog | None:
         """The question that the user is asked."""
-        return self.window.findChild(Question, "replace file")
+        return self.window.findChild(QuestionDialog, "replace file")
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from lockstep import finish_deferred_work
 
 W = TypeVar("W", bound=QWidget)
@@ -131,8 +131,8 @@ def open_settings(app: Application, page: str, *refs: Ref) -> SettingsPage[Any]:
     return shown[-1].pages[page]
 
 
-def visible_question(app: Application, name: str) -> Question:
+def visible_question(app: Application, name: str) -> QuestionDialog:
     """Return the visible question with this name."""
-    question = visible_widget(app, Question)
+    question = visible_widget(app, QuestionDialog)
     assert question.objectName() == name
     return question

@@ -27,7 +27,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from small_cluster import small_record, small_vm
 from user_actions import (
@@ -119,7 +119,7 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     page.window().close()
     select_object(app, node_ref(0))
     run_command(app, "node.force-quorum")
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    press(qtbot, visible_widget(app, QuestionDialog), "confirm go")
     qtbot.waitUntil(lambda: cluster.vms[VmId(0)].state is VmState.RUNNING)
     tab = _quorum_tab(app)
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"))
@@ -162,7 +162,7 @@ def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: Qt
     assert (delay.minimum(), delay.maximum()) == (250, 2000)
     delay.setValue(250)
     page["same threshold"].value = 3
-    assert label_text(page, "noticed") == "A failed node is detected after 750 ms to 1.0 s."
+    assert label_text(page, "same noticed") == "A failed node is detected after 750 ms to 1.0 s."
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).heartbeat.same_subnet_threshold == 3)
 
@@ -207,7 +207,7 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.STOPPED)
     select_object(app, node_ref(2))
     run_command(app, "node.evict")
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    press(qtbot, visible_widget(app, QuestionDialog), "confirm go")
     qtbot.waitUntil(lambda: not cluster.nodes[node].is_member)
     select_object(app, Ref(Kind.CLUSTER))
     trigger(app.window.registry.actions["cluster.add-node"])

@@ -30,7 +30,7 @@ from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.widgets.following_band import FollowingBand
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.real_cluster.steps.gate import NOT_ALLOWED
 from hvgui.real_cluster.steps.senders import PracticeSender
@@ -186,7 +186,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     qtbot.waitUntil(lambda: dialog.job.has_measurements)
 
     followed.window.close()
-    question = followed.window.findChild(Question, "leaving steps")
+    question = followed.window.findChild(QuestionDialog, "leaving steps")
     assert f"Live migrate SQL01 to {target}" in question.answer.text
     assert question.focusWidget() is question.buttons.cancel
     question.buttons.cancel.click()

@@ -21,7 +21,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import remember_file
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.running.session import Session
 from user_actions import trigger
 
@@ -67,12 +67,12 @@ def lab(tmp_path: Path) -> Path:
     return tmp_path / "other.hvlab"
 
 
-def _press_enter(question: Question) -> None:
+def _press_enter(question: QuestionDialog) -> None:
     QTest.keyClick(question.focusWidget() or question, Qt.Key.Key_Return)
 
 
-def _question(window: MainWindow) -> Question:
-    (box,) = (box for box in window.findChildren(Question, "leaving cluster") if box.isVisible())
+def _question(window: MainWindow) -> QuestionDialog:
+    (box,) = (box for box in window.findChildren(QuestionDialog, "leaving cluster") if box.isVisible())
     return box
 
 

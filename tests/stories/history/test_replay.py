@@ -12,7 +12,7 @@ from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell import replaying
 from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.requests.nodes.failures import CrashNode
 from replayed_outages import cluster_with, vm_on
@@ -47,7 +47,7 @@ def watch_replay(qtbot, monkeypatch, app, path, _speed, end_ns):
     monkeypatch.setenv(SPEED_VARIABLE, "240")
     monkeypatch.setenv(REPLAY_END_VARIABLE, str(end_ns))
     app.window.services.open_path(str(path))
-    if question := app.window.findChild(Question, "leaving cluster"):
+    if question := app.window.findChild(QuestionDialog, "leaving cluster"):
         question.findChild(QPushButton, "open here").click()
     qtbot.waitUntil(lambda: app.session is not None and app.session.path == path)
     assert not down_seconds(app)

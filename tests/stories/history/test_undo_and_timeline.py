@@ -34,7 +34,7 @@ from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import Timeline
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -350,7 +350,7 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches.choose(what_if)
     story.until(branches.delete_button.isEnabled)
     branches.delete_button.click()
-    asking = branches.findChild(Question, "delete branch dialog")
+    asking = branches.findChild(QuestionDialog, "delete branch dialog")
     assert asking is not None
     label = asking.findChild(QLabel, "consequences")
     assert label is not None
@@ -495,11 +495,11 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     assert story.window.band.isVisible()
     for close in (story.window.close, partial(story.app.open, WhatToOpen(sample="small-business"))):
         close()
-        question = story.window.findChild(Question, "unsaved lab")
+        question = story.window.findChild(QuestionDialog, "unsaved lab")
         assert question is not None
         assert "moved, deleted, or replaced" in question.note.text()
         question.reject()
-        story.until(lambda: story.window.findChild(Question, "unsaved lab") is None)
+        story.until(lambda: story.window.findChild(QuestionDialog, "unsaved lab") is None)
         assert story.window.isVisible()
         assert story.vm(vm).state is VmState.PAUSED
     story.app._save_as(tmp_path / "saved.hvlab")

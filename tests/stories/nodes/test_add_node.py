@@ -26,7 +26,8 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.graph_dialog import SIZE
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode
@@ -190,7 +191,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     app.window.context.refs = (node_ref(NEW),)
     app.window.registry.refresh()
     trigger(app.window.registry.actions["node.remove"])
-    dialog = app.window.findChild(Question)
+    dialog = app.window.findChild(QuestionDialog)
     assert dialog is not None
     go = dialog.findChild(QPushButton, "confirm go")
     assert go is not None

@@ -21,7 +21,7 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
@@ -169,9 +169,9 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     progress = _begin(qtbot, app, restarts=False)
     assert cluster.maintenance.step is PlanStep.DRAINING
     qtbot.mouseClick(progress.buttons.stop, Qt.MouseButton.LeftButton)
-    visible_widget(app, Question).reject()
+    visible_widget(app, QuestionDialog).reject()
     qtbot.mouseClick(progress.buttons.stop, Qt.MouseButton.LeftButton)
-    question = visible_widget(app, Question)
+    question = visible_widget(app, QuestionDialog)
     assert any("is draining. It's resumed without its updates" in one.text() for one in question.findChildren(QLabel))
     assert cluster.maintenance.state is PlanState.RUNNING
     question.accept()

@@ -26,7 +26,7 @@ from hvgui.gui.features.nodes.maintenance.form import OTHER_CHOICES
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.maintenance.planning import Planner
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -181,7 +181,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     band, update = app.window.panes.page.status_line, "status cluster.functional-level"
     qtbot.waitUntil(lambda: any(one.objectName() == update for one in band.buttons))
     press(qtbot, band, update)
-    assert visible_widget(app, Question).windowTitle() == "Update cluster functional level"
+    assert visible_widget(app, QuestionDialog).windowTitle() == "Update cluster functional level"
 
 
 @pytest.mark.thorough

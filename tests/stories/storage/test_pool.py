@@ -32,7 +32,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_dialog, topic_of_page
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.panes.lab_panes import LabPanes
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.storage.pool import FailDrive, ReplaceDrive
 from pool_labs import pool_record
@@ -86,7 +86,7 @@ def _confirm(qtbot: QtBot, app: Application) -> None:
     """Confirm the open question, and pause the clock that this starts."""
     assert app.bridge is not None
     bridge = app.bridge
-    press(qtbot, visible_widget(app, Question), "confirm go")
+    press(qtbot, visible_widget(app, QuestionDialog), "confirm go")
     qtbot.waitUntil(lambda: bridge.timeline is not None and bool(bridge.timeline.commands))
     bridge.session.pause()
 

@@ -29,7 +29,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter
@@ -98,21 +98,21 @@ def test_closing_with_changes_asks_first(qtbot: QtBot, furnished: Furnish) -> No
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 300
     press(qtbot, window, "cancel")
-    question = visible_widget(app, Question)
+    question = visible_widget(app, QuestionDialog)
     assert question.sentence.text() == "Discard 1 unsaved change?"
     press(qtbot, question, "cancel")
     assert window.isVisible()
     assert window.changes == ("relative weight",)
     app.window.close()
     assert app.window.isVisible(), "closing the main window would lose them as well"
-    qtbot.keyClick(visible_widget(app, Question), Qt.Key.Key_Return)
+    qtbot.keyClick(visible_widget(app, QuestionDialog), Qt.Key.Key_Return)
     assert window.isVisible(), "Enter discards nothing"
     press(qtbot, window)
     qtbot.waitUntil(lambda: cluster_of(app).vms[VM].scheduling.weight == 300)
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 400
     press(qtbot, window, "cancel")
-    press(qtbot, visible_widget(app, Question))
+    press(qtbot, visible_widget(app, QuestionDialog))
     qtbot.waitUntil(lambda: not app.window.findChildren(SettingsWindow))
     assert cluster_of(app).vms[VM].scheduling.weight == 300
 

@@ -42,7 +42,7 @@ from hvgui.gui.space.reach import NodeRoute
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.settings import RenameVm
@@ -318,7 +318,7 @@ def _with_and_without_csv(user: Newcomer) -> None:
 
 def _enable_csv(user: Newcomer) -> None:
     _step(user, 1)
-    page = user.sees(Question, "enable csv")
+    page = user.sees(QuestionDialog, "enable csv")
     page.field.value = True
     user.clicks("apply", page.window())
     _note(user, "They are enabled")
@@ -439,7 +439,7 @@ def test_topics_offer_what_they_need_after_a_detour_and_start_over_if_nothing_el
     user.sees(QCheckBox, "compatibility").click()
     run_command(user.app, "file.close")
     assert (user.app.bridge is not None, settings.isVisible()) == (True, True), "unsaved settings keep the lab open"
-    user.sees(Question).reject()
+    user.sees(QuestionDialog).reject()
     user.sees(QCheckBox, "compatibility").click()
     run_command(user.app, "file.close")
     assert (user.app.bridge, tour.isVisible(), user.app.window.opening_page.isVisible()) == (None, False, True)
@@ -459,7 +459,7 @@ def test_tour_says_that_it_opens_another_lab(newcomer: Newcomer) -> None:
     newcomer.until(lambda: window.panes is not None)
     name = newcomer.app.bridge.name
     trigger(window.registry.actions["help.tour"])
-    question = window.findChild(Question, "open tour")
+    question = window.findChild(QuestionDialog, "open tour")
     assert "Open the tour's lab" in question.sentence.text()
     assert "live migration" in question.note.text()
     assert newcomer.app.bridge.name == name

@@ -22,10 +22,10 @@ from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.screen_fit import ScrolledWindow
 from hvgui.gui.widgets.graph_dialog import GraphDialog
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from screens import LAPTOP, assert_on_screen, use_screen
 
-_KINDS = (GraphDialog, SettingsWindow, Question)
+_KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
 """A job, and whatever else has its layout, is a `GraphDialog`."""
 _NOT_OUR_DIALOGS = (QFileDialog, GuideWindow)
 """The system draws the first. The second is a manual that stays open beside the work."""

@@ -17,7 +17,7 @@ from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_palette import ObjectFinder
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
@@ -172,7 +172,7 @@ def test_vm_with_a_namesake_has_the_label_of_the_tree_wherever_it_is_acted_on(qt
         assert label in dialog.windowTitle()
         dialog.close()
     run_command(app, "vm.turn-off")
-    confirmation = visible_widget(app, Question)
+    confirmation = visible_widget(app, QuestionDialog)
     assert label in _words_in(confirmation)
     confirmation.close()
     app.bridge.submit(RenameVm(twin.id, "SHOP"))
@@ -189,7 +189,7 @@ def test_start_asks_first_if_it_would_damage_the_disk_of_another_vm(furnished, t
     app = furnished(grove.cluster.record())
     select_object(app, vm_ref(grove.vm("SPARE").id))
     run_command(app, "vm.start")
-    assert "damages the disks of WEB" in visible_widget(app, Question).answer.text
+    assert "damages the disks of WEB" in visible_widget(app, QuestionDialog).answer.text
 
 
 @pytest.mark.thorough
@@ -203,7 +203,7 @@ def test_shut_down_asks_first_only_if_health_says_that_the_vm_will_not_start_aga
     app = furnished(grove.cluster.record())
     select_object(app, vm_ref(grove.vm("WEB").id))
     run_command(app, "vm.shut-down")
-    confirmation = visible_widget(app, Question)
+    confirmation = visible_widget(app, QuestionDialog)
     assert "The VM won't start again" in confirmation.answer.text
     confirmation.close()
     sound = grove.vm("ERP").id

@@ -30,8 +30,9 @@ from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.widgets.graph_dialog import SIZE
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -300,7 +301,7 @@ def test_job_goes_through_every_phase(user, qtbot):
         user.sends()
         user.dialog.buttons.stop.click()
         if user.case.confirms_cancel:
-            visible_widget(app, Question).accept()
+            visible_widget(app, QuestionDialog).accept()
         assert user.waits_for_end(job) is JobPhase.CANCELED
         assert user.rating is Rating.WARNING
         user.dialog.buttons.main.click()

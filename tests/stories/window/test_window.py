@@ -34,7 +34,7 @@ from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT
 from hvgui.gui.tables.tree_model import vms_as_mime
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
 from user_actions import main_button, reveal, trigger, visible_widget
 
@@ -188,8 +188,8 @@ def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     vm = _running(app)
     reveal(app.window.panes, vm_ref(vm))
     _run_command(app, "vm.turn-off")
-    dialog = app.window.findChild(Question)
-    assert isinstance(dialog, Question)
+    dialog = app.window.findChild(QuestionDialog)
+    assert isinstance(dialog, QuestionDialog)
     go = dialog.findChild(QPushButton, "confirm go")
     assert go is not None
     qtbot.mouseClick(go, Qt.MouseButton.LeftButton)

@@ -37,7 +37,7 @@ from hvgui.gui.widgets.finding_list import FindingList, lines_of
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.lists import listing, tree_listing
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 
 if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
@@ -142,7 +142,7 @@ class BranchesDialog(FormDialog):
         """Ask before deleting a branch, and show what will be lost."""
         for mark in self.chosen()[:1]:
             sentence = tr("Do you want to permanently delete the branch {name}?", name=mark.name)
-            question = Question(
+            question = QuestionDialog(
                 self, sentence, name="delete branch dialog", verb=tr("Delete"), title=tr("Delete branch")
             )
             question.answer.show_sentence(tr("This will delete {what}", what=lost_text(mark)), Rating.WARNING)
@@ -355,7 +355,7 @@ def _command_row(mark: CommandMark, *, in_first: bool) -> QTreeWidgetItem:
     return row
 
 
-class BranchNameDialog(Question):
+class BranchNameDialog(QuestionDialog):
     """Emits the name when it is accepted."""
 
     named = Signal(str)

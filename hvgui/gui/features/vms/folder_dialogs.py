@@ -17,23 +17,23 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import choice, text
 from hvgui.gui.widgets.forms.lists import text_listing
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 
 _MAX_LISTED = 200
 
 
-def new_folder(context: CommandContext) -> Question:
+def new_folder(context: CommandContext) -> QuestionDialog:
     """Return the question that creates a folder in the selected folder, or at the top."""
     above = next((ref.number for ref in context.chosen(frozenset({Kind.FOLDER}))), 0)
     return _new_folder(context, above, [])
 
 
-def new_folder_for_vms(context: CommandContext) -> Question:
+def new_folder_for_vms(context: CommandContext) -> QuestionDialog:
     """Return the question that creates a folder and moves the selected VMs into it."""
     return _new_folder(context, 0, [context.cluster.vms[vm] for vm in context.vms() if vm in context.cluster.vms])
 
 
-def _new_folder(context: CommandContext, above: int, vms: list[VirtualMachine]) -> Question:
+def _new_folder(context: CommandContext, above: int, vms: list[VirtualMachine]) -> QuestionDialog:
     folders = view_of(context).folders
     name = text("folder name", tr("&Name"), "", most=LONGEST_NAME)
 
@@ -87,7 +87,7 @@ def change_folder(ref: Ref, context: CommandContext) -> FormDialog:
     return page.in_dialog_of(context)
 
 
-def delete_folder(ref: Ref, context: CommandContext) -> Question:
+def delete_folder(ref: Ref, context: CommandContext) -> QuestionDialog:
     """Return the question that deletes a folder or a saved search. That can't be undone."""
     folders = view_of(context).folders
     name = folders.name_of(ref)
@@ -158,9 +158,9 @@ def view_of(context: CommandContext) -> ClusterView:
 
 def _question(
     context: CommandContext, sentence: str, why_not: Callable[[], str], arrange: Callable[[], None], **parts: Any
-) -> Question:
-    """Return a question about the tree, which sends no request. `parts`: see `Question`."""
-    question = Question(context.parent, sentence, **parts)
+) -> QuestionDialog:
+    """Return a question about the tree, which sends no request. `parts`: see `QuestionDialog`."""
+    question = QuestionDialog(context.parent, sentence, **parts)
 
     def check() -> None:
         reason = why_not()

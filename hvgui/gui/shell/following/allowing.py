@@ -11,7 +11,7 @@ from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.fields import text
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.step_list import CarriedStep
 
@@ -26,7 +26,7 @@ _ABOUT = (
 )
 
 
-class AllowChanges(Question):
+class AllowChanges(QuestionDialog):
     """Asks for the cluster's name, so that nobody allows changes to the wrong one."""
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
@@ -95,7 +95,7 @@ def ask_before_leaving(
         )
     sentence = tr("Leave {cluster}?", cluster=bridge.name)
     title = tr("Steps in progress")
-    question = Question(window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note)
+    question = QuestionDialog(window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note)
     words = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
     titles = tuple(Remark(Rating.IN_PROGRESS, step.sent.title) for step in steps)
     question.answer.show_brief(Brief(counted(len(steps), *words, cluster=bridge.name), Rating.WARNING, titles))

@@ -28,7 +28,7 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward
@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 _WIDTH, _PROGRESS_PIXELS, _TYPING_MS = 720, 8, 700
 
 
-class ConfirmStep(Question):
+class ConfirmStep(QuestionDialog):
     """Makes a fresh forecast, shows it with the command, and sends that very proposal when it's confirmed.
 
     While the cluster is read only, it shows the same, and its main button only leads to allowing changes.

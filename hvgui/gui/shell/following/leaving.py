@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -21,7 +21,7 @@ def ask_where_to_open(
     window: QWidget, bridge: Bridge, wanted: WhatToOpen, *, here: Callable[[], object], beside: Callable[[], object]
 ) -> None:
     """Ask whether to open something in a new window (`beside`), or in place of the followed cluster (`here`)."""
-    for earlier in window.findChildren(Question, _NAME):
+    for earlier in window.findChildren(QuestionDialog, _NAME):
         earlier.close()
     if bridge.following is not None and bridge.following.recording:
         loss = "This window follows and records {cluster}. If you disconnect, its recording ends."
@@ -31,13 +31,15 @@ def ask_where_to_open(
     title = tr("Keep following?")
     if wanted.is_followed:
         sentence = tr("Disconnect from {cluster}, and follow {other}?", cluster=bridge.name, other=wanted.title)
-        question = Question(window, sentence, name=_NAME, verb=tr("Disconnect and follow"), title=title, note=note)
+        question = QuestionDialog(
+            window, sentence, name=_NAME, verb=tr("Disconnect and follow"), title=title, note=note
+        )
         question.buttons.main.setObjectName("open here")
         question.accepted.connect(here)
         question.prefer_cancel()
     else:
         sentence = tr("Open {what} in a new window?", what=wanted.title)
-        question = Question(window, sentence, name=_NAME, verb=tr("Open in new window"), title=title, note=note)
+        question = QuestionDialog(window, sentence, name=_NAME, verb=tr("Open in new window"), title=title, note=note)
         question.buttons.main.setObjectName("open beside")
         question.accepted.connect(beside)
         question.add_alternative(tr("Disconnect and open here"), "open here", here)

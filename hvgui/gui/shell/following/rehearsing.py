@@ -25,7 +25,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import with_name
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, options
-from hvgui.gui.widgets.question import Question
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.importing.ongoing_failure import NodeFate, nodes_of_unknown_fate
 from hvgui.lab.messages.errors import LabError
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 
-class RehearsalQuestion(Question):
+class RehearsalQuestion(QuestionDialog):
     """Shows the progress. It asks first if the user wants a later change, or must say what became of a node."""
 
     def __init__(self, parent: QWidget, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:

@@ -503,11 +503,11 @@ class CommandPalette(QFrame):
 
     def _ask(self, choice: MenuEntry) -> None:
         """Ask before a palette entry replaces the open lab."""
-        from hvgui.gui.widgets.question import Question  # noqa: PLC0415  the start page doesn't need it
+        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
         context = self._registry.context
         now = context.bridge.name if context.bridge is not None else ""
-        question = Question(
+        question = QuestionDialog(
             context.parent,
             tr("Do you want to open {lab} instead of {now}?", lab=choice.title, now=now),
             name="replace lab",
