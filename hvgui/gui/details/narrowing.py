@@ -59,7 +59,9 @@ def _dialog_for(context: CommandContext, time_range: TimeRange) -> QDialog | Non
         return link_speed(refs, context) if refs else None
     if time_range.guess is Guess.FILE_SYSTEM and time_range.volume in cluster.volumes:
         return _file_system(time_range.volume, context)
-    return san_speed(time_range.san, context) if time_range.san in cluster.sans else None
+    if time_range.san in cluster.sans:
+        return san_speed(time_range.san, context)
+    return None
 
 
 def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestQuestion:

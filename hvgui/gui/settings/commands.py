@@ -375,7 +375,9 @@ def _settings(command_id: str, menu: str, explanation: str, *kinds: Kind) -> Com
 
 
 def _why_not_one_switch(context: CommandContext) -> str:
-    return tr("Select one virtual switch.") if len(context.chosen(SWITCH)) > 1 else ""
+    if len(context.chosen(SWITCH)) > 1:
+        return tr("Select one virtual switch.")
+    return ""
 
 
 _OF_VMS = _settings("vm.settings", VM_MENU, "Changes the hardware, failover and load of virtual machines.", Kind.VM)

@@ -24,7 +24,9 @@ from hvgui.requests.core.request import Request
 
 _MARGINS = (24, 16, 24, 16)
 
-_CAPTION, _GAP, _ROW = 136, 12, 30
+_CAPTION = 136
+_GAP = 12
+_ROW = 30
 
 R = TypeVar("R")
 T = TypeVar("T")

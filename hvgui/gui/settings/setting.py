@@ -30,8 +30,10 @@ from hvgui.gui.widgets.forms.lists import CheckList
 T = TypeVar("T")
 _AROUND = 16
 
-DIFFERENT_VALUES, NOT_READ = "Different values", "Not read"
-_LEAST, _LEAST_TEXT = "least before", "text of least before"
+DIFFERENT_VALUES = "Different values"
+NOT_READ = "Not read"
+_LEAST = "least before"
+_LEAST_TEXT = "text of least before"
 
 
 class Setting(Generic[T]):

@@ -16,8 +16,8 @@ from hvgui.requests.network.switches import RemoveSwitch
 
 def _the_switch(context: CommandContext) -> VirtualSwitch | None:
     refs = context.chosen(SWITCH)
-    found = record_of(context.cluster, refs[0]) if len(refs) == 1 else None
-    return found if isinstance(found, VirtualSwitch) else None
+    record = record_of(context.cluster, refs[0]) if len(refs) == 1 else None
+    return record if isinstance(record, VirtualSwitch) else None
 
 
 def _not_one_switch(context: CommandContext) -> str:

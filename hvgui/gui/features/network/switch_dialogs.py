@@ -43,7 +43,7 @@ class SwitchFields:
         )
         kinds = [Choice(kind, tr(KIND_TEXTS[kind]), tr(words)) for kind, words in _MEANINGS.items()]
         self.kind = options("switch type", "", switch.kind, kinds)
-        networks: dict[NetworkId | None, str] = {one.id: one.name for one in cluster.networks.values()}
+        networks: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
         networks = networks or {None: tr("No network")}
         self.network = choice(
             "switch network",
@@ -78,8 +78,8 @@ class SwitchFields:
             shown=lambda: self.kind.value is not SwitchKind.PRIVATE,
             codes=("vlan",),
         )
-        ordered = sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))
-        rows = {one.id: ListedRow((one.name,), drawing="server-2") for one in ordered}
+        ordered = sorted(cluster.nodes.values(), key=lambda node: name_key(node.name))
+        rows = {node.id: ListedRow((node.name,), drawing="server-2") for node in ordered}
         self.nodes = row_checks("switch nodes", tr("Nodes"), (tr("Node"),), rows, nodes)
         self.nodes.control.setMinimumHeight(_LIST_HEIGHT)
         self.rows = (self.name, self.kind, self.network, self.team, self.host_shares, self.host_vlan)
@@ -106,8 +106,8 @@ class SwitchFields:
 def new_switch(context: CommandContext) -> RequestForm:
     """Return the dialog for a new switch on the selected node, or on all nodes."""
     cluster, node = context.cluster, context.one_node
-    taken = {one.network for one in every_switch(cluster)}
-    free = next((one for one in cluster.networks.values() if one.id not in taken), None)
+    taken = {switch.network for switch in every_switch(cluster)}
+    free = next((network for network in cluster.networks.values() if network.id not in taken), None)
     is_for_clients = free is not None and free.role is NetworkRole.CLUSTER_AND_CLIENT
     kind = SwitchKind.EXTERNAL if is_for_clients else SwitchKind.PRIVATE
     proposed = VirtualSwitch(_free_name(cluster), kind, None if free is None else free.id)
@@ -150,10 +150,10 @@ def _free_name(cluster: Cluster) -> str:
 def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
     """Return the dialog with all adapters that aren't connected to this switch. Those on nodes without the switch come
     last."""
-    found: dict[_Key, ListedRow] = {}
+    unsorted: dict[_Key, ListedRow] = {}
     for vm in sorted(context.cluster.vms.values(), key=lambda one: name_key(one.name)):
-        found |= _rows(context.cluster, vm, switch)
-    rows = dict(sorted(found.items(), key=lambda one: bool(one[1].reason)))
+        unsorted |= _rows(context.cluster, vm, switch)
+    rows = dict(sorted(unsorted.items(), key=lambda pair: bool(pair[1].reason)))
     titles = (tr("Virtual machine"), tr("Network adapter"), tr("Connected to"), tr("Owner node"))
     adapters = row_checks("adapters to connect", tr("Network adapters"), titles, rows)
     vlan = number("adapter vlan", tr("&VLAN"), 0, (0, HIGHEST_VLAN), least=tr("Untagged"), codes=("vlan",))
@@ -178,7 +178,8 @@ def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
 
 
 def _rows(cluster: Cluster, vm: VirtualMachine, switch: VirtualSwitch) -> dict[_Key, ListedRow]:
-    node, reason = node_name(cluster, vm.owner), ""
+    node = node_name(cluster, vm.owner)
+    reason = ""
     if not switch.is_on(vm.owner):
         reason = tr("{node} has no virtual switch named {switch}.", node=node, switch=switch.name)
     return {

@@ -1,4 +1,4 @@
-"""Dialogs for Cluster Shared Volumes and new LUNs."""
+"""The dialogs that create Cluster Shared Volumes and LUNs."""
 
 from __future__ import annotations
 
@@ -76,11 +76,9 @@ def add_storage(context: CommandContext) -> RequestForm:
     cluster = context.cluster
     if _sans(cluster) and all(AddSharedVolume(lun).refusals(cluster) for lun in cluster.luns):
         return _add_storage_on_new_lun(context)
-    found = [
-        (lun, AddSharedVolume(lun.id).check(cluster))
-        for lun in sorted(cluster.luns.values(), key=lambda one: name_key(one.name))
-    ]
-    rows = {lun.id: _row(lun, problems) for lun, problems in sorted(found, key=lambda one: bool(blockers(one[1])))}
+    by_name = sorted(cluster.luns.values(), key=lambda lun: name_key(lun.name))
+    checked = [(lun.id, _row(lun, AddSharedVolume(lun.id).check(cluster))) for lun in by_name]
+    rows = dict(sorted(checked, key=lambda pair: bool(pair[1].reason)))
     titles = (tr("Disk"), tr("Capacity"), tr("Assigned to"), tr("Notes"))
     possible = tuple(lun for lun, row in rows.items() if not row.reason)
     selected = {ref.number for ref in context.chosen(LUN)}
@@ -97,9 +95,9 @@ def add_storage(context: CommandContext) -> RequestForm:
 
     def summary() -> str:
         size = format_bytes(sum(cluster.luns[lun].size_bytes for lun in luns.value))
-        one = "All nodes will access the disk of {size} as a folder below C:\\ClusterStorage."
+        singular = "All nodes will access the disk of {size} as a folder below C:\\ClusterStorage."
         many = "All nodes will access the {count} disks with {size} as folders below C:\\ClusterStorage."
-        return counted(len(luns.value), one, many, size=size)
+        return counted(len(luns.value), singular, many, size=size)
 
     about = tr("Select the disks that become Cluster Shared Volumes. All nodes can then store VMs on them.")
     page = FormPage(tr("Add storage"), "", "add storage", (Explanation(about, role=""),))

@@ -21,7 +21,9 @@ def selected_folder_or_search(context: CommandContext) -> Ref | None:
 
 
 def _not_one(context: CommandContext) -> str:
-    return "" if selected_folder_or_search(context) else tr("Select one folder or saved search.")
+    if selected_folder_or_search(context):
+        return ""
+    return tr("Select one folder or saved search.")
 
 
 def _folder_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
@@ -29,7 +31,8 @@ def _folder_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
     view = context.cluster_view
     if view is None:
         return ()
-    folders, vms = view.folders, [context.cluster.vms[vm] for vm in context.vms() if vm in context.cluster.vms]
+    folders = view.folders
+    vms = [context.cluster.vms[vm] for vm in context.vms() if vm in context.cluster.vms]
     now = {folders.folder_of(vm) for vm in vms}
     paths = sorted((folders.path_of(number).casefold(), number) for number in folders.folders)
     return (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
@@ -110,13 +111,15 @@ class LoadBalancingFields:
     """The settings, grouped by card. Settings that no card shows keep their values."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster, watch = cluster, cluster.load_watch
+        self._cluster = cluster
+        watch = cluster.load_watch
         self.tips = self._tips(watch)
         self.limits = self._limits(watch)
         self.power = self._power(watch)
 
     def _tips(self, watch: LoadWatch) -> tuple[QWidget, ...]:
-        cluster, own = self._cluster, self._cluster.auto_balancer
+        cluster = self._cluster
+        own = self._cluster.auto_balancer
         modes: list[Choice[WatchMode | str]] = [Choice(mode, *map(tr, words)) for mode, words in MODES.items()]
         if cluster.profile.features.auto_balancing:
             about = tr("VM load balancing of Windows Server relieves nodes that use too much memory or processor time.")
@@ -163,16 +166,16 @@ class LoadBalancingFields:
     def _limits(self, watch: LoadWatch) -> tuple[QWidget, ...]:
         # Wider than the valid range, so that the request can explain what is wrong with a value.
         self.shares = {
-            one: decimal(
-                f"limit {one.value}",
-                tr(RESOURCES[one]),
-                watch.limit(one),
+            resource: decimal(
+                f"limit {resource.value}",
+                tr(RESOURCES[resource]),
+                watch.limit(resource),
                 (0.0, 100.0),
                 factor=0.01,
                 unit="%",
-                spoken=tr("Limit: {what}", what=tr(RESOURCES[one])),
+                spoken=tr("Limit: {what}", what=tr(RESOURCES[resource])),
             )
-            for one in WatchedResource
+            for resource in WatchedResource
         }
         hint = tr("Recommendations are withdrawn when the average load falls this far below its limit.")
         self.hysteresis = decimal("hysteresis", tr("Hysteresis"), watch.hysteresis, (0.0, 100.0), factor=0.01, unit="%")
@@ -180,7 +183,7 @@ class LoadBalancingFields:
 
     def _power(self, watch: LoadWatch) -> tuple[QWidget, ...]:
         power = watch.power
-        policies = [Choice(one, tr(title), tr(explained)) for one, (title, explained) in _POLICIES.items()]
+        policies = [Choice(policy, tr(title), tr(explained)) for policy, (title, explained) in _POLICIES.items()]
         self.placement = options("placement", "", watch.placement, policies)
         self.saves_power = check_box(
             "power saving",
@@ -238,8 +241,8 @@ class LoadBalancingFields:
     def watch(self) -> LoadWatch:
         """Return the settings as entered."""
         before = self._cluster.load_watch
-        quiet = tuple(one.value for one in self.quiet) if self.is_quiet.value else (None, None)
-        hours = tuple(one.value for one in self.power_hours) if self.is_timed.value else (None, None)
+        quiet = tuple(hour.value for hour in self.quiet) if self.is_quiet.value else (None, None)
+        hours = tuple(hour.value for hour in self.power_hours) if self.is_timed.value else (None, None)
         power = replace(
             before.power,
             is_on=self.saves_power.value,
@@ -271,26 +274,38 @@ class LoadBalancingFields:
 
     def requests(self) -> tuple[Request, ...]:
         """Return the requests. Recommendations replace the cluster's own balancing, which keeps its values."""
-        now, watch = self._cluster.auto_balancer, self.watch
-        mode, level = (self.own_mode.value, self.own_level.value) if self.is_by_cluster() else (now.mode, now.level)
+        now = self._cluster.auto_balancer
+        watch = self.watch
+        mode = now.mode
+        level = now.level
+        if self.is_by_cluster():
+            mode = self.own_mode.value
+            level = self.own_level.value
         if self.mode.value is WatchMode.OFF and has_own_balancing(self._cluster):
             mode = BalancerMode.OFF
         # A runbook writes what the request names, and the real cluster's other value may have changed.
         changes = SetAutoBalancer(None if mode is now.mode else mode, None if level is now.level else level)
-        own = (changes,) if self.is_by_cluster() or mode is not now.mode else ()
-        return own if own and watch == self._cluster.load_watch else (*own, SetLoadWatch(watch))
+        if not self.is_by_cluster() and mode is now.mode:
+            return (SetLoadWatch(watch),)
+        if watch == self._cluster.load_watch:
+            return (changes,)
+        return (changes, SetLoadWatch(watch))
 
     def _why_not_automatic(self) -> str:
-        return "" if self.mode.value is WatchMode.AUTOMATIC else tr("Requires the option Move VMs.")
+        if self.mode.value is WatchMode.AUTOMATIC:
+            return ""
+        return tr("Requires the option Move VMs.")
 
     def _quiet_meaning(self) -> str:
-        begin, end = (one.value for one in self.quiet)
+        begin, end = (hour.value for hour in self.quiet)
         if self.is_quiet.value and begin > end:
             return tr("Ends on the following day. At other times, recommendations aren't implemented.")
         return tr("Uses the lab's clock. At other times, recommendations aren't implemented.")
 
     def _power_meaning(self) -> str:
-        return meaning(self._cluster, self.watch) if self.saves_power.value else self._why_not_automatic()
+        if self.saves_power.value:
+            return meaning(self._cluster, self.watch)
+        return self._why_not_automatic()
 
 
 def _hours(
@@ -309,30 +324,41 @@ def _unless(box: Field[bool]) -> str:
 
 def settings_forecast(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> tuple[str, str]:
     """Return a sentence and tone naming the nodes above these limits or, if there are none, the closest one."""
-    found = _pressures(cluster, figures, watch)
-    when = _when(cluster, figures)
-    if not found:
+    pressures = _pressures(cluster, figures, watch)
+    if not pressures:
         return (tr("No node is up."), "")
-    above = [what for pressure, what, _ in found if pressure > 1.0]
+    when = _when(cluster, figures)
+    above = [pressure.load_text for pressure in pressures if pressure.share_of_limit > 1.0]
     if not above:
-        _, nearest, limit = found[0]
+        highest = pressures[0]
         words = tr("No node exceeds these limits {when}. Highest load: {what}, limit {limit}.")
-        return (words.format(when=when, what=nearest, limit=limit), "")
+        return (words.format(when=when, what=highest.load_text, limit=highest.limit_text), "")
     named = list_names(above, commas_only=True)
     return (tr("These limits are exceeded {when} by {named}.", when=when, named=named), "warning")
 
 
-def _pressures(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> list[tuple[float, str, str]]:
-    """Return each node's and resource's mean as a share of its limit, with both as text, the highest first."""
-    found: list[tuple[float, str, str]] = []
-    for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name)):
-        for resource in WatchedResource if node.is_up else ():
-            share, bound = figures.share(resource, node.id), watch.limit(resource)
-            words = tr("{node} ({what}: {share})")
+class _Pressure(NamedTuple):
+    """The average load of one resource of a node."""
+
+    share_of_limit: float
+    load_text: str
+    limit_text: str
+
+
+def _pressures(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> list[_Pressure]:
+    """Return the load of each resource of the nodes that are up, the one that is closest to its limit first."""
+    nodes = sorted(cluster.nodes.values(), key=lambda node: name_key(node.name))
+    pressures = []
+    for node in nodes:
+        if not node.is_up:
+            continue
+        for resource in WatchedResource:
+            share = figures.share(resource, node.id)
+            limit = watch.limit(resource)
             what = tr(RESOURCES[resource]).lower()
-            words = words.format(node=node.name, share=share_text(share), what=what)
-            found.append((share / bound, words, share_text(bound)))
-    return sorted(found, key=lambda one: -one[0])
+            load_text = tr("{node} ({what}: {share})", node=node.name, what=what, share=share_text(share))
+            pressures.append(_Pressure(share / limit, load_text, share_text(limit)))
+    return sorted(pressures, key=lambda pressure: -pressure.share_of_limit)
 
 
 def _when(cluster: Cluster, figures: BalancingMetrics) -> str:

@@ -137,4 +137,6 @@ def _thresholds(now: int) -> dict[int, str]:
         int(Priority.HIGH): tr("VMs with low or medium priority"),
         MAX_PRIORITY: tr("All VMs"),
     }
-    return usual if now in usual else usual | {now: tr("VMs with a priority below {priority}", priority=f"{now:,}")}
+    if now in usual:
+        return usual
+    return usual | {now: tr("VMs with a priority below {priority}", priority=f"{now:,}")}

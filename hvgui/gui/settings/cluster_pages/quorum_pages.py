@@ -168,8 +168,8 @@ def _account(cluster: Cluster, disabled_reason: Callable[[], str], *, is_shown: 
 
 def _networks(cluster: Cluster) -> dict[NetworkId | None, str]:
     """Return the networks over which an external witness can be reached."""
-    found: dict[NetworkId | None, str] = {None: tr("Any client network")}
-    return found | {
+    any_network: dict[NetworkId | None, str] = {None: tr("Any client network")}
+    return any_network | {
         network.id: network.name for network in cluster.networks.values() if network.role is not NetworkRole.NONE
     }
 
@@ -201,13 +201,13 @@ def _model(row: Survival) -> Choice[QuorumModel]:
 
 def _disks(cluster: Cluster) -> list[Choice[LunId | None]]:
     """Return every LUN, with those that can't be the witness last."""
-    found: list[Choice[LunId | None]] = []
+    disks: list[Choice[LunId | None]] = []
     active = quorum_status(cluster).active
     for lun in sorted(cluster.luns.values(), key=lambda lun: name_key(lun.name)):
         wrong = witness_disk_problems(cluster, lun.id, active)
         why = next((str(problem) for problem in wrong if problem.code in ("lun-in-use", "no-path")), "")
-        found.append(Choice(lun.id, f"{lun.name}, {format_bytes(lun.size_bytes)}", reason=why))
-    return sorted(found, key=lambda disk: bool(disk.reason)) or [Choice(None, tr("No LUN is available"))]
+        disks.append(Choice(lun.id, f"{lun.name}, {format_bytes(lun.size_bytes)}", reason=why))
+    return sorted(disks, key=lambda disk: bool(disk.reason)) or [Choice(None, tr("No LUN is available"))]
 
 
 class HeartbeatsPage(SettingsPage[Cluster]):

@@ -84,7 +84,8 @@ def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
     most = max_share(cluster, node, resource)
     if share <= most:
         return raised(cluster, node, resource, share)
-    record, guests = cluster.nodes[node], guests_of(cluster, node)
+    record = cluster.nodes[node]
+    guests = guests_of(cluster, node)
     if resource is not WatchedResource.PROCESSORS:
         what = tr(RESOURCES[resource]).lower()
         words = tr("the VMs on {node} can't use more than {most} of its {what}")

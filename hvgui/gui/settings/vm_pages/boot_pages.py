@@ -133,7 +133,8 @@ class DvdPage(VmPage):
             self.card(tr("Effect on migration"), Explanation(self._reach, name="dvd reach", role=""))
 
     def _reach(self) -> str:
-        vm, path = self.first, self.path.of(self.first)
+        vm = self.first
+        path = self.path.of(self.first)
         if not path:
             return tr("The drive is empty. {vm} can run on any node.", vm=vm.name)
         home = vm.dvd.node if vm.dvd is not None and not self.path.is_changed else home_of(self.cluster, vm, path)

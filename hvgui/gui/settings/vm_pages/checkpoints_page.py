@@ -46,7 +46,9 @@ class SnapshotsPage(VmPage):
         """Describe how many there are."""
         del cluster
         count = len(shown(vm.snapshots))
-        return counted(count, "{count} snapshot", "{count} snapshots") if count else tr("None")
+        if count:
+            return counted(count, "{count} snapshot", "{count} snapshots")
+        return tr("None")
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "vm snapshots")
@@ -80,8 +82,8 @@ class SnapshotsPage(VmPage):
     def _no_choice(self) -> str:
         """Return why the type can't be changed, or an empty string if it can."""
         wanted = SetCheckpointType(self.first.id, CheckpointType.PRODUCTION)
-        found = blockers(wanted.check(self.cluster))
-        return next((str(one) for one in found if one.code in ("no-production", "vm-version")), "")
+        refusals = blockers(wanted.check(self.cluster))
+        return next((str(problem) for problem in refusals if problem.code in ("no-production", "vm-version")), "")
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         if self.kind.is_changed:
@@ -90,16 +92,16 @@ class SnapshotsPage(VmPage):
             yield SetDomainController(vm.id, self.controller.of(vm))
 
     def _list(self) -> str:
-        found = shown(self.first.snapshots)
+        snapshots = shown(self.first.snapshots)
         lines = [
             tr(
                 "{name}, taken at {moment}, {size}",
-                name=one.name,
-                moment=taken_text(one),
-                size=format_bytes(file_bytes(one)),
+                name=snapshot.name,
+                moment=taken_text(snapshot),
+                size=format_bytes(file_bytes(snapshot)),
             )
-            for one in found[:_MAX_NAMED]
+            for snapshot in snapshots[:_MAX_NAMED]
         ]
-        if len(found) > _MAX_NAMED:
-            lines.append(tr("{count} more", count=len(found) - _MAX_NAMED))
+        if len(snapshots) > _MAX_NAMED:
+            lines.append(tr("{count} more", count=len(snapshots) - _MAX_NAMED))
         return "\n".join(lines) or tr("This VM has no snapshots.")

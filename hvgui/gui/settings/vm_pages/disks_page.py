@@ -61,7 +61,7 @@ class AttachedDisksPage(VmPage):
         self.controllers = self.setting(
             number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), disabled_reason=self.fixed),
             tr("SCSI controllers"),
-            lambda one: one.scsi_controller_count,
+            lambda vm: vm.scsi_controller_count,
             write=str,
         )
         self.off(self.controllers)
@@ -81,8 +81,8 @@ class AttachedDisksPage(VmPage):
         vm, slot = self.first.id, disk.slot
 
         def fixed() -> str:
-            found = blockers(RemoveDisk(vm, slot).check(self.cluster))
-            return str(found[0]) if found else ""
+            refusals = blockers(RemoveDisk(vm, slot).check(self.cluster))
+            return str(refusals[0]) if refusals else ""
 
         def note() -> str:
             place = place_text(self.cluster, disk)

@@ -40,7 +40,9 @@ class FailoverPage(VmPage):
         if vm.possible_owners is None:
             return priority or tr("All nodes")
         owners = counted(len(vm.possible_owners), "{count} possible owner", "{count} possible owners")
-        return tr("{priority}, {owners}", priority=priority, owners=owners) if priority else owners
+        if priority:
+            return tr("{priority}, {owners}", priority=priority, owners=owners)
+        return owners
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "vm properties")
@@ -93,7 +95,7 @@ class FailoverPage(VmPage):
                 "priority",
                 tr("P&riority"),
                 Priority.MEDIUM,
-                {one: tr(title) for one, title in _PRIORITIES.items()},
+                {priority: tr(title) for priority, title in _PRIORITIES.items()},
                 disabled_reason=self._unless(lambda: "" if self.auto_start.of(self.first) else no_start),
             ),
             tr("priority"),
@@ -156,7 +158,9 @@ class FailoverPage(VmPage):
 
         def no_hours() -> str:
             by_hours = self.failback.of(self.first) is Failback.BETWEEN_HOURS
-            return "" if by_hours else tr("To set hours, select failback between hours first.")
+            if by_hours:
+                return ""
+            return tr("To set hours, select failback between hours first.")
 
         disabled_reason = self._unless(no_hours)
         self.from_hour = self.setting(
@@ -173,7 +177,8 @@ class FailoverPage(VmPage):
         self.card(tr("Failback"), self.failback, self.from_hour, self.to_hour)
 
     def _advanced(self) -> None:
-        cluster, everybody = self.cluster, self._everybody
+        cluster = self.cluster
+        everybody = self._everybody
         has_drain = cluster.profile.features.drain
         possible = node_check_list("possible owners", tr("Possible owners"), cluster, everybody)
         possible.details["disabled_reason"] = self._lone
@@ -273,4 +278,6 @@ class FailoverPage(VmPage):
         return tuple(dict.fromkeys(part.strip() for part in self.classes.field.value.split(",") if part.strip()))
 
     def _priority(self, vm: VirtualMachine) -> Priority:
-        return self.priority.of(vm) if self.auto_start.of(vm) else Priority.NO_AUTO_START
+        if self.auto_start.of(vm):
+            return self.priority.of(vm)
+        return Priority.NO_AUTO_START

@@ -59,7 +59,8 @@ class CurveFields:
     """The fields for one load curve."""
 
     def __init__(self, quantity: LoadQuantity, cluster: Cluster, vm: VirtualMachine) -> None:
-        what, curve = tr(quantity.caption), getattr(vm.load, quantity.id)
+        what = tr(quantity.caption)
+        curve = getattr(vm.load, quantity.id)
         self._curve: LoadCurve = curve
         has_week = len(curve.recorded) == WEEK_HOURS
         kinds = (kind for kind in LOAD_CURVES if kind is not CurveKind.RECORDED or curve.kind is kind or has_week)
@@ -134,7 +135,8 @@ def _mean(curve: LoadCurve) -> float:
 
 def _with_edits(curve: LoadCurve, edits: dict[str, Any]) -> LoadCurve:
     """Return a curve with other values. Another average scales a recorded pattern, and another pattern keeps it."""
-    kind, was_recorded = edits.get("kind", curve.kind), curve.kind is CurveKind.RECORDED
+    kind = edits.get("kind", curve.kind)
+    was_recorded = curve.kind is CurveKind.RECORDED
     if kind is not CurveKind.RECORDED:
         daily = {"level": curve.usual, "period_seconds": LoadCurve().period_seconds} if was_recorded else {}
         return replace(curve, **daily | edits)

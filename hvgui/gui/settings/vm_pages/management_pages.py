@@ -143,8 +143,8 @@ class IntegrationPage(VmPage):
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "vm integration services")
-        self.services = {one: self._service(one) for one in IntegrationService}
-        self.now(*(self.services[one] for one in _SERVICES))
+        self.services = {service: self._service(service) for service in IntegrationService}
+        self.now(*(self.services[service] for service in _SERVICES))
         self.installs = self.setting(
             check_box("install services", tr("&Installed in the guest"), False, disabled_reason=self._why_installed),
             tr("integration services installed"),
@@ -155,7 +155,9 @@ class IntegrationPage(VmPage):
         self.card(tr("Guest"), self.installs, *drivers)
 
     def _why_installed(self) -> str:
-        return tr("They can't be removed again.") if all(map(_has_services, self.records)) else ""
+        if all(map(_has_services, self.records)):
+            return tr("They can't be removed again.")
+        return ""
 
     def _service(self, service: IntegrationService) -> Setting[bool]:
         title, note = _SERVICES[service]
@@ -171,7 +173,7 @@ class IntegrationPage(VmPage):
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         if any(setting.is_changed for setting in self.services.values()):
-            off = tuple(one for one, setting in self.services.items() if not setting.of(vm))
+            off = tuple(service for service, setting in self.services.items() if not setting.of(vm))
             yield SetIntegrationServices(vm.id, off)
         if self.installs.of(vm) and not _has_services(vm):
             yield InstallIntegrationServices(vm.id)
@@ -190,7 +192,9 @@ class AutomaticPage(VmPage):
     def summary(cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe what happens to the VM when its node starts."""
         del cluster
-        return tr("Controlled by the cluster") if vm.highly_available else tr(_LINES[vm.automatic.start])
+        if vm.highly_available:
+            return tr("Controlled by the cluster")
+        return tr(_LINES[vm.automatic.start])
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "vm automatic actions")
@@ -200,7 +204,7 @@ class AutomaticPage(VmPage):
                 "start action",
                 "",
                 StartAction.IF_RUNNING,
-                [Choice(one, tr(words)) for one, words in _STARTS.items()],
+                [Choice(action, tr(words)) for action, words in _STARTS.items()],
                 disabled_reason=clustered,
             ),
             tr("automatic start"),
@@ -227,7 +231,7 @@ class AutomaticPage(VmPage):
                 "stop action",
                 "",
                 StopAction.SAVE,
-                [Choice(one, tr(words)) for one, words in _STOPS.items()],
+                [Choice(action, tr(words)) for action, words in _STOPS.items()],
             ),
             tr("automatic stop"),
             lambda vm: vm.automatic.stop,
@@ -241,7 +245,7 @@ class AutomaticPage(VmPage):
         self.card(tr("When the node shuts down"), self.stop)
 
     def _clustered(self) -> str:
-        vm = next((one for one in self.records if one.highly_available), None)
+        vm = next((vm for vm in self.records if vm.highly_available), None)
         if vm is None:
             return ""
         words = (
@@ -292,7 +296,9 @@ class ClientsPage(VmPage):
         )
 
         def no_video() -> str:
-            return "" if self.streams.of(self.first) else tr("No video is being streamed.")
+            if self.streams.of(self.first):
+                return ""
+            return tr("No video is being streamed.")
 
         rate = decimal(
             "bit rate",

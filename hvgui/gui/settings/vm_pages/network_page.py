@@ -31,8 +31,8 @@ from hvgui.requests.network.adapters import (
 
 def _refusal(cluster: Cluster, request: Request) -> str:
     """Return why the cluster would refuse a request. Empty: it wouldn't."""
-    found = blockers(request.check(cluster))
-    return str(found[0]) if found else ""
+    refusals = blockers(request.check(cluster))
+    return str(refusals[0]) if refusals else ""
 
 
 class AdapterSettings:
@@ -156,8 +156,8 @@ class AdaptersPage(VmPage):
 
     def _another(self) -> tuple[Setting[Any], ...]:
         def fixed() -> str:
-            found = blockers(AddAdapter(self.first.id).check(self.cluster))
-            return str(found[0]) if found else ""
+            refusals = blockers(AddAdapter(self.first.id).check(self.cluster))
+            return str(refusals[0]) if refusals else ""
 
         self.adds = self.setting(
             check_box("add adapter", tr("&Add a network adapter"), False, disabled_reason=fixed),
@@ -166,7 +166,9 @@ class AdaptersPage(VmPage):
         )
 
         def not_added() -> str:
-            return "" if self.adds.is_changed else tr("Select the check box above first.")
+            if self.adds.is_changed:
+                return ""
+            return tr("Select the check box above first.")
 
         self.new_switch = self.setting(
             choice("new adapter switch", tr("Virtual s&witch"), "", self.switches(), disabled_reason=not_added),

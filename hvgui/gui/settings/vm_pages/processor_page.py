@@ -32,7 +32,8 @@ class ProcessorPage(VmPage):
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "vm processors")
-        limits, fixed = self.cluster.profile.limits, self.fixed
+        limits = self.cluster.profile.limits
+        fixed = self.fixed
         most = max(limits.vcpus_of(vm.generation) for vm in self.records)
         self.weight = self.setting(
             number("weight", tr("Relative &weight"), 100, (1, 10_000)),

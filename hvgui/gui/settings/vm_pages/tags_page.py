@@ -18,7 +18,9 @@ from hvgui.gui.widgets.forms.fields import Field, text
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.requests.vms.settings import ChangeTags
 
-_ALL, _SOME, _NONE = Qt.CheckState.Checked, Qt.CheckState.PartiallyChecked, Qt.CheckState.Unchecked
+_ALL = Qt.CheckState.Checked
+_SOME = Qt.CheckState.PartiallyChecked
+_NONE = Qt.CheckState.Unchecked
 _ROWS = 9
 
 

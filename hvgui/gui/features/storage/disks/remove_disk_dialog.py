@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage import DiskKind, Partition
 from hvgui.cluster.rules.guests import GuestDisk, disk_at
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
@@ -25,7 +25,7 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestQuest
     cluster = context.cluster
     seen = [disk for ref in refs if (disk := disk_at(cluster.vms[ref.disk[0]], ref.disk[1])) is not None]
     whole = tr("Pass-through disks have no file to delete.")
-    is_whole = any(one.disk.kind is DiskKind.PHYSICAL for one in seen)
+    is_whole = any(guest_disk.disk.kind is DiskKind.PHYSICAL for guest_disk in seen)
     keep = Choice(False, tr("&Keep the file, so that the disk can be attached again"))
     delete = Choice(True, tr("&Delete the file with all its data"), reason=whole if is_whole else "")
     deletes = options("delete file", "", False, (keep, delete))
@@ -42,6 +42,12 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestQuest
     )
 
 
+def _name_of(partition: Partition) -> str:
+    if partition.letter:
+        return f"{partition.letter}:"
+    return partition.mount_path or partition.label
+
+
 def _inside(cluster: Cluster, seen: GuestDisk) -> str:
     """Describe what the guest has stored on the disk."""
     if is_imported(cluster):
@@ -49,7 +55,6 @@ def _inside(cluster: Cluster, seen: GuestDisk) -> str:
             "{disk}: {size}. Its contents weren't read.", disk=seen.disk.name, size=format_bytes(seen.disk.size_bytes)
         )
     parts = seen.contents.partitions
-    found = [f"{part.letter}:" if part.letter else part.mount_path or part.label for part in parts]
-    volumes = ", ".join(one for one in found if one) or tr("no volumes")
+    volumes = ", ".join(filter(None, map(_name_of, parts))) or tr("no volumes")
     used = format_bytes(sum(part.used_bytes for part in parts))
     return tr("{disk}: {volumes} in the guest, {used} used", disk=seen.disk.name, volumes=volumes, used=used)

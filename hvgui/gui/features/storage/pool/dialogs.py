@@ -51,7 +51,8 @@ _SURVIVAL = {
 def new_volume(context: CommandContext) -> RequestForm:
     """Return the dialog for a new volume. It shows the usable space of each resiliency, and what the selected one
     survives."""
-    cluster, usual = context.cluster, usual_resiliency(len(context.cluster.pool.nodes))
+    cluster = context.cluster
+    usual = usual_resiliency(len(context.cluster.pool.nodes))
     name = text("volume name", tr("&Name"), _free_name(cluster), codes=("name", "name-taken"))
     choices = [_resiliency_choice(cluster, kind) for kind in Resiliency]
     resiliency = options("resiliency", tr("Resiliency"), usual, choices)
@@ -68,7 +69,8 @@ def new_volume(context: CommandContext) -> RequestForm:
         size.value = largest()
 
     def space() -> str:
-        pool, chosen = context.cluster.pool, resiliency.value
+        pool = context.cluster.pool
+        chosen = resiliency.value
         return tr(
             "When full, it takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free."
             if thin.value
@@ -144,7 +146,8 @@ def _survival_row(context: CommandContext, resiliency: Field[Resiliency]) -> Exp
         return _survival_text(context.cluster, chosen)
 
     def survives() -> str:
-        pool, view = context.cluster.pool, context.cluster_view
+        pool = context.cluster.pool
+        view = context.cluster_view
         return survival(resiliency.value, (pool.drives, pool.in_maintenance, repr(view.standing if view else None)))
 
     return Explanation(survives, name="survives", role="")
@@ -193,7 +196,8 @@ def _free_name(cluster: Cluster) -> str:
 
 def add_drives(context: CommandContext) -> RequestForm:
     """Return the dialog for more capacity drives. It proposes one more in each node, like the largest there is."""
-    cluster, usual = context.cluster, AddDrives().model(context.cluster)
+    cluster = context.cluster
+    usual = AddDrives().model(context.cluster)
     kinds = {drive.media: drive.media.value for drive in cluster.pool.drives if not drive.is_cache}
     places: dict[tuple[NodeId, ...] | None, str] = {None: tr("Each node")}
     places |= {(node,): cluster.nodes[node].name for node in cluster.pool.nodes if node in cluster.nodes}
