@@ -9,8 +9,8 @@ from PySide6.QtWidgets import QDialog, QPushButton, QWidget
 from hvgui.gui.jobs.offers import Offers
 from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
-from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 
 _BUTTON_PADDING = 40
 _HINT_INDENT = 8

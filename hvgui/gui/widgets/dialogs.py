@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-import shiboken6
-from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtCore import Qt, Signal
 from PySide6.QtWidgets import QDialog, QFrame, QPushButton, QWidget
 
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Part, WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
 
 _WIDTH, _HEIGHT = 80, 32
 
-_NARROWEST, _NARROWEST_WITH_ASIDE = 480, 760
 
 BAND_PROPERTY = "band for dialogs"
 """While the main window shows a followed cluster, it has a function here that gives a dialog the same band."""
@@ -119,14 +116,6 @@ class BottomRow(QFrame):
         set_tone(self.reason, "muted")
 
 
-def white_side(parent: QWidget, *parts: Part) -> QFrame:
-    """Return the white side of a dialog, for its verdict and its pictures."""
-    side = QFrame(parent)
-    side.setProperty("role", "aside")
-    side.setLayout(vbox(*parts, margins=(20, 16, 20, 16), spacing=10))
-    return side
-
-
 class Page(QWidget):
     """Subclasses add widgets to `column`, emit `changed` when the user changes something, and report errors."""
 
@@ -141,17 +130,8 @@ class Page(QWidget):
         """The text of the main button, or empty if there is none."""
         self.cancel_text = tr("Cancel")
         """The text of the button that closes the dialog."""
-        self.min_width = _NARROWEST
-        """The minimum initial width of a dialog that shows this page."""
         self.column = vbox(spacing=10)
-        self._sides = hbox((self.column, 1), margins=0, spacing=0)
-        self.setLayout(self._sides)
-
-    def put_aside(self, widget: QWidget, percent: int = 50) -> None:
-        """Place a widget, such as a forecast, in a column at the right with this share of the width."""
-        self._sides.setStretchFactor(self.column, 100 - percent)
-        self._sides.addWidget(white_side(self, widget), percent)
-        self.min_width = _NARROWEST_WITH_ASIDE
+        self.setLayout(hbox((self.column, 1), margins=0, spacing=0))
 
     def why_not(self) -> str:
         """Return why the main button is unavailable, or an empty string."""
@@ -161,10 +141,6 @@ class Page(QWidget):
     def is_waiting(self) -> bool:
         """Whether the main button is disabled because the page is busy, not because of invalid input."""
         return False
-
-    def is_wanted(self) -> bool:
-        """Whether a wizard shows this page, given the previous choices."""
-        return True
 
     def entered(self) -> None:
         """Called when the page is opened. Updates what depends on previous pages."""
@@ -183,48 +159,3 @@ class Page(QWidget):
     def first_field(self) -> QWidget | None:
         """Return the field to focus, or None for the main button."""
         return None
-
-
-class PageDialog(SecondaryWindow):
-    """The page defines what the main button does, and whether the dialog closes."""
-
-    def __init__(self, page: Page, parent: QWidget | None) -> None:
-        super().__init__(parent, f"{page.objectName()} dialog")
-        self.setWindowTitle(page.title)
-        self.page = page
-        self.buttons = BottomRow(self, only_close=not page.next_text)
-        self.buttons.setProperty("role", "bottom row")
-        page.column.setContentsMargins(24, 16, 24, 16)
-        self.setLayout(vbox((page, 1), self.buttons, margins=0, spacing=0))
-        if page.next_text:
-            self.buttons.main.clicked.connect(self.accept)
-        page.changed.connect(self.recheck)
-        page.entered()
-        self.recheck()
-        self.resize(self.sizeHint().expandedTo(QSize(page.min_width, 0)))
-        fit_on_screen(self)
-        (page.first_field() or self.buttons.cancel).setFocus(Qt.FocusReason.TabFocusReason)
-
-    def recheck(self) -> None:
-        """Update whether the main button is available, and why not."""
-        if self.page.next_text:
-            self.buttons.set_main_button(self.page.next_text, self.page.why_not(), is_waiting=self.page.is_waiting)
-        self.buttons.cancel.setText(self.page.cancel_text)
-
-    def accept(self) -> None:
-        """Let the page perform its action."""
-        if self.page.pressed():
-            super().accept()
-
-    def reject(self) -> None:
-        """Close the dialog, unless the page has to complete something first."""
-        # A closing lab also calls this for a deleted dialog that Python still refers to. When the program ends, the
-        # page may be deleted before its dialog is closed.
-        if shiboken6.isValid(self) and (not shiboken6.isValid(self.page) or self.page.left()):
-            super().reject()
-
-    def done(self, result: int) -> None:
-        """Stop all background work when the dialog closes."""
-        if shiboken6.isValid(self.page):
-            self.page.rest()
-        super().done(result)

@@ -18,9 +18,9 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.fields import Field, sentence
-from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 

@@ -27,7 +27,6 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.question import QuestionDialog
-from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode

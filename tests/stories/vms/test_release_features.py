@@ -20,7 +20,6 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.forms.lists import CheckList
-from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.vms.settings import SetCheckpointType
 from user_actions import (
     cluster_of,
@@ -35,14 +34,6 @@ from user_actions import (
 )
 
 SAMPLE = "todays-business"
-
-
-def opened(qtbot: QtBot, app: Application, command: str) -> RequestPage:
-    """Open a dialog and wait until its main button is enabled."""
-    run_command(app, command)
-    page = visible_widget(app, RequestPage)
-    qtbot.waitUntil(lambda: main_button(page).isEnabled())
-    return page
 
 
 def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:

@@ -29,12 +29,6 @@ _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
 """A job, and whatever else has its layout, is a `GraphDialog`."""
 _NOT_OUR_DIALOGS = (QFileDialog, GuideWindow)
 """The system draws the first. The second is a manual that stays open beside the work."""
-_NOT_YET = frozenset(
-    {
-        "PageDialog",
-        "AddNodeDialog",
-    }
-)
 _SHARES = 3
 
 
@@ -66,7 +60,7 @@ def _check_dialogs(qtbot: QtBot, app: Application, scheme: str, share: int) -> N
     count = 0
     try:
         for command, dialog in dialogs_of(app, COMMANDS[share::_SHARES], with_pages=scheme == "light"):
-            if not isinstance(dialog, _NOT_OUR_DIALOGS) and type(dialog).__name__ not in _NOT_YET:
+            if not isinstance(dialog, _NOT_OUR_DIALOGS):
                 count += 1
                 faults += [f"{command}: {fault}" for fault in _faults_of(qtbot, dialog)]
     finally:

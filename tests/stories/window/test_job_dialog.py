@@ -24,7 +24,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.gui.widgets.forms.fields import check_box, number
-from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -58,12 +58,13 @@ class LoadDialog(JobDialog[LoadJob]):
         def requests():
             return (SetLoad(vm.id, replace(vm.load, cpu=LoadCurve(level=self.level.value / 100))),)
 
-        page = RequestPage(context, "Set load", (self.level, self.section), requests, name="load", verb="&Apply")
+        page = FormPage("Set load", "", "load", (self.level, self.section))
+        self._requests = requests
         self.chart = LiveChart("Load", Quantity.SHARE)
         super().__init__(context, LoadJob(context.bridge, (vm.id,)), page, self.chart)
 
     def read_draft(self):
-        return Draft(requests=self.page.requests())
+        return Draft(requests=self._requests())
 
     def brief(self):
         return Brief("The load will change.", Rating.GOOD)

@@ -32,7 +32,6 @@ from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.checks.disk_plan import NewDisk
-from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import DeleteVm

@@ -13,8 +13,10 @@ from shiboken6 import Shiboken
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.screen_fit import ScreenFit, ScrolledWindow
-from hvgui.gui.widgets.dialogs import Page, PageDialog
+from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_file
 from screens import LAPTOP, LAPTOP_AT_150, PROJECTOR, PROJECTOR_AT_150, assert_on_screen, use_screen
 from small_cluster import small_record, small_vm
@@ -45,7 +47,10 @@ def test_dialog_that_outgrows_the_screen_scrolls_above_its_buttons(
     page = Page("Long", "", "long")
     first, last = QLineEdit(), QWidget()
     page.column.addWidget(first)
-    dialog = PageDialog(page, None)
+    dialog = SecondaryWindow(None, "long dialog")
+    dialog.buttons = BottomRow(dialog)
+    dialog.setLayout(vbox((page, 1), dialog.buttons, margins=0))
+    fit_on_screen(dialog)
     dialog.show()
     first.setFocus()
     assert dialog.findChild(ScrolledWindow) is None

@@ -46,13 +46,13 @@ from hvgui.gui.widgets.controls import (
     spring,
     vbox,
 )
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.file_dialogs import ask_folder, ask_new_file
 from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, number, options, text
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
-from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.file.first_state import readings_of_lab

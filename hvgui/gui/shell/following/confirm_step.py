@@ -25,9 +25,9 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.fields import text
-from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError

@@ -18,10 +18,10 @@ from hvgui.gui.widgets.controls import (
     Label,
     WrappedLabel,
 )
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.step_list import CarriedStep, step_rows, steps_of_recording
 

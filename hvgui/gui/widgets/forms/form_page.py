@@ -20,7 +20,6 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.layout_items import add_layout
-from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
@@ -135,15 +134,6 @@ class FormPage(Page):
 def _of_kind(row: QWidget, kind: type[W]) -> tuple[W, ...]:
     """Return the row itself, or the fields in it."""
     return (row,) if isinstance(row, kind) else tuple(row.findChildren(kind))
-
-
-class ReadingPage(FormPage):
-    """A read-only page. Its dialog has only a Close button."""
-
-    def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
-        super().__init__(title, about, name, rows)
-        self.next_text = ""
-        self.cancel_text = tr("Close")
 
 
 class FieldRow(QWidget):

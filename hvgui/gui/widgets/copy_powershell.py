@@ -1,0 +1,47 @@
+"""The button that copies the PowerShell commands of a dialog."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from itertools import islice
+
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QPushButton, QWidget
+
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.cmdlet_modules import qualified
+
+_MAX_LINES = 3
+_NOTHING = "There are no commands yet."
+
+
+class CopyPowerShellButton(QPushButton):
+    """Its tooltip shows the commands."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(tr("Copy &PowerShell"), parent)
+        self.setObjectName("copy command")
+        self.setAutoDefault(False)
+        self._commands: Collection[str] = ()
+        self.clicked.connect(self.copy)
+        self.show_commands(())
+
+    @property
+    def commands(self) -> str:
+        """The commands that it copies."""
+        return qualified("\n".join(map(self._rewrite, self._commands)))
+
+    def show_commands(self, commands: Collection[str], rewrite: Callable[[str], str] = str) -> None:
+        """Set the commands, one per line. There can be thousands, so `rewrite` only gets them when they are needed."""
+        self._commands = commands
+        self._rewrite = rewrite
+        self.setEnabled(bool(commands))
+        more = len(commands) - _MAX_LINES
+        lines = [rewrite(command) for command in islice(commands, _MAX_LINES)]
+        if more > 0:
+            lines.append(tr("and {count} more", count=more))
+        self.setToolTip(qualified("\n".join(lines)) or tr(_NOTHING))
+
+    def copy(self) -> None:
+        """Copy the commands to the clipboard."""
+        QGuiApplication.clipboard().setText(self.commands)
