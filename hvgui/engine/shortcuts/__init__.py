@@ -7,6 +7,9 @@ engine: the indexes of `Cluster`, which stay on in both, and `requests.failover_
 
 No rule resets these caches. Each notices by itself that it is stale, in one of two ways: it compares a revision counter
 of `Cluster`, such as `load_changes`, or it overrides the methods that change its table. Caches are never saved.
+
+Begin with `fast_world.py`, which lists the caches, and `quiet_seconds.py`, which jumps over seconds. Each other module
+speeds up one rule, and its first lines say what it caches and which test compares it with the rule.
 """
 
 from __future__ import annotations

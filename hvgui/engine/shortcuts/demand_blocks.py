@@ -21,12 +21,18 @@ from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.engine.shortcuts import read_only
 from hvgui.engine.state.guests import demand_in, load_curves
 
-_MAX_VALUES, _MAX_SECONDS = 2**18, 1024
+_MAX_VALUES = 2**18
+_MAX_SECONDS = 1024
 """The largest block: enough to hide numpy's overhead, but small enough for a short slice of the engine's thread."""
-_BRIEF_VALUES, _BRIEF_SECONDS = 24_000, 16
+_BRIEF_VALUES = 24_000
+_BRIEF_SECONDS = 16
 """Most demands are only asked for while a task lasts, so their blocks stop growing at the larger of these sizes."""
-_FIRST_SECONDS, _SECONDS_FOR_TASK = 16, 64
+_FIRST_SECONDS = 16
+"""The shortest block of consecutive seconds."""
+_SECONDS_FOR_TASK = 64
+"""The first block of a live migration, which needs every second."""
 _FEWEST_INTERVALS = 32
+"""The shortest block of `at_intervals`."""
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 _MAX_KEPT_VALUES = 2**22
@@ -53,7 +59,9 @@ class DemandBlock:
     def each_second_from(self, tick: int) -> Column:
         """Return the demands of one of its seconds, and of as many as follow it without a gap."""
         row = self.ticks.index(tick)
-        return self.values[row:] if self.ticks.step == 1 else self.values[row : row + 1]
+        if self.ticks.step == 1:
+            return self.values[row:]
+        return self.values[row : row + 1]
 
     @cached_property
     def highest(self) -> Column:
@@ -127,10 +135,10 @@ class DemandBlocks:
         """Return the curves of the memory demand of some VMs."""
         self.drop_if_stale(cluster)
         curves = self._memory_curves
-        if curves is None or not _are_of(curves, vms):
+        if curves is None or not _has_vms(curves, vms):
             self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}
             curves = self._last_read.get(Use.MEMORY)
-            if curves is None or not _are_of(curves, vms):
+            if curves is None or not _has_vms(curves, vms):
                 curves = self._last_read[Use.MEMORY] = load_curves(Use.MEMORY, cluster, vms)
             self._memory_curves = curves
         return curves
@@ -138,36 +146,43 @@ class DemandBlocks:
     def drop_if_stale(self, cluster: Cluster) -> None:
         """Start anew if a load has changed."""
         if self._load_changes != cluster.load_changes:
-            self._load_changes, self._memory_curves = cluster.load_changes, None
-            self._curves, self._last_read, self._blocks = {}, {}, {}
+            self._load_changes = cluster.load_changes
+            self._memory_curves = None
+            self._curves = {}
+            self._last_read = {}
+            self._blocks = {}
 
     def block(self, curves: Curves, tick: int, seed: int, *, for_task: bool = False) -> DemandBlock:
-        """Return a block that has this second. A new one guesses from the last one at which interval it's asked."""
+        """Return a block that has this second. The last block suggests the interval and the length of a new one."""
         last = self._blocks.get(curves)
         if last is not None and tick in last.ticks and last.seed == seed:
             return last
-        every, count = 1, 1
+        interval = 1
+        rows = 1
         if for_task:
-            was_used_up = last is not None and last.ticks.step == 1 and tick == last.ticks.stop
-            count = max(_SECONDS_FOR_TASK, 2 * len(last.ticks)) if last and was_used_up else _SECONDS_FOR_TASK
+            rows = _SECONDS_FOR_TASK
+            if last is not None and last.ticks.step == 1 and tick == last.ticks.stop:
+                rows = max(rows, 2 * len(last.ticks))
         elif last is not None and tick > last.ticks[-1]:
-            every = tick - last.ticks[-1]
-            if every == last.ticks.step:
-                count = _LONGER * len(last.ticks)
-            if every == 1:
-                count = max(count, _FIRST_SECONDS)
-        vms = max(1, len(curves.vms))
-        count = min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms), longest_block(vms))
-        return self._calculate(curves, range(tick, tick + count * every, every), seed)
+            interval = tick - last.ticks[-1]
+            if interval == last.ticks.step:
+                rows = _LONGER * len(last.ticks)
+            if interval == 1:
+                rows = max(rows, _FIRST_SECONDS)
+        vm_count = max(1, len(curves.vms))
+        brief_rows = max(_BRIEF_SECONDS, _BRIEF_VALUES // vm_count)
+        rows = min(rows, brief_rows, longest_block(vm_count))
+        return self._calculate(curves, range(tick, tick + rows * interval, interval), seed)
 
     def every_second_from(self, curves: Curves, tick: int, seed: int, all_vms: int) -> Column:
         """Return the demands of consecutive seconds from this one on, for as long as a block lasts."""
         block = self._blocks.get(curves)
         if block is None or tick not in block.ticks or block.seed != seed:
-            was_used_up = block is not None and tick == block.ticks.stop
-            count = _LONGER * len(block.ticks) if block is not None and was_used_up else 0
-            count = min(max(count, _FIRST_SECONDS), longest_block(all_vms))
-            block = self._calculate(curves, range(tick, tick + count), seed)
+            seconds = _FIRST_SECONDS
+            if block is not None and tick == block.ticks.stop:
+                seconds = max(seconds, _LONGER * len(block.ticks))
+            seconds = min(seconds, longest_block(all_vms))
+            block = self._calculate(curves, range(tick, tick + seconds), seed)
         return block.values[block.ticks.index(tick) :]
 
     def at_intervals(self, curves: Curves, ticks: range, seed: int) -> Column:
@@ -181,12 +196,13 @@ class DemandBlocks:
 
     def _calculate(self, curves: Curves, ticks: range, seed: int) -> DemandBlock:
         """Return a block that has the first of these seconds. A kept one may begin earlier, and end at any time."""
-        kept = self._kept if ticks.step == 1 else None
-        block = None if kept is None else kept.find(curves, ticks.start, seed)
-        if block is None:
+        if self._kept is None or ticks.step != 1:
             block = DemandBlock(seed, ticks, recent_demands(curves, ticks, seed))
-            if kept is not None:
-                kept.add(curves, block)
+        elif kept_block := self._kept.find(curves, ticks.start, seed):
+            block = kept_block
+        else:
+            block = DemandBlock(seed, ticks, recent_demands(curves, ticks, seed))
+            self._kept.add(curves, block)
         self._blocks[curves] = block
         return block
 
@@ -197,7 +213,7 @@ def recent_demands(curves: Curves, ticks: range, seed: int) -> Column:
     return read_only(demand_in(curves, ticks, seed))
 
 
-def _are_of(curves: Curves, vms: Rows) -> bool:
+def _has_vms(curves: Curves, vms: Rows) -> bool:
     return curves.vms is vms or np.array_equal(curves.vms, vms)
 
 

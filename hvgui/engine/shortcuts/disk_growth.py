@@ -83,7 +83,8 @@ def skip_to(world: FastWorld, _due: int) -> None:
 
 def growth_after(world: FastWorld, ticks: range) -> Rows:
     """Return how much of the growth that `next_due` has calculated follows some seconds (row), by volume (column)."""
-    quiet, volumes = world.growth_ahead, world.cluster.last_volume_id + 1
+    quiet = world.growth_ahead
+    volumes = world.cluster.last_volume_id + 1
     if quiet is None or not quiet.on_volumes:
         return np.zeros((len(ticks), volumes), dtype=np.int64)
     files = np.zeros((quiet.by_minute.shape[1], volumes), dtype=np.int64)
@@ -144,13 +145,22 @@ def _book(world: World, quiet: QuietGrowth) -> None:
 
 def leeway_bytes(world: World, home: Home) -> float:
     """Return by how much disk files, and memory files as well, can each change before free space passes a threshold."""
-    cluster, (volume, lun), in_pool = world.cluster, home, inf
+    cluster = world.cluster
+    volume, lun = home
+    pool_leeway_bytes = inf
     if volume is not None and volume in cluster.volumes:
-        size, used = cluster.volumes[volume].size_bytes, cluster.volumes[volume].used_bytes
-        if (thin := cluster.pool.thin_volume(cluster.volumes[volume].lun)) is not None:
-            in_pool = thin_leeway_bytes(cluster.pool, thin)
+        size_bytes = cluster.volumes[volume].size_bytes
+        used_bytes = cluster.volumes[volume].used_bytes
+        thin_volume = cluster.pool.thin_volume(cluster.volumes[volume].lun)
+        if thin_volume is not None:
+            pool_leeway_bytes = thin_leeway_bytes(cluster.pool, thin_volume)
     elif lun is not None and lun in cluster.luns:
-        size, used = cluster.luns[lun].size_bytes, cluster.lun_used_bytes(lun)
+        size_bytes = cluster.luns[lun].size_bytes
+        used_bytes = cluster.lun_used_bytes(lun)
     else:
         return inf
-    return min(used, size - used - CRITICAL_FREE_BYTES, abs(size - used - LOW_SHARE * size), in_pool) / 2.0
+    free_bytes = size_bytes - used_bytes
+    to_critical_bytes = free_bytes - CRITICAL_FREE_BYTES
+    to_warning_bytes = abs(free_bytes - LOW_SHARE * size_bytes)
+    # Each of the two kinds of files gets half.
+    return min(used_bytes, to_critical_bytes, to_warning_bytes, pool_leeway_bytes) / 2.0

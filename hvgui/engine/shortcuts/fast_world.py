@@ -42,5 +42,6 @@ class FastWorld(World, kw_only=True, eq=False):
 
 def with_shortcuts(world: World) -> FastWorld:
     """Return a fast world that takes the place of a plain one."""
-    guests, memory = FastGuests(world.guests), FastMemory.taking_over(world.memory)
+    guests = FastGuests(world.guests)
+    memory = FastMemory.taking_over(world.memory)
     return FastWorld(**asdict(world) | {"guests": guests, "memory": memory, "layouts": FastLayoutReader()})

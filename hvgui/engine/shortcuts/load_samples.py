@@ -24,8 +24,10 @@ if TYPE_CHECKING:
 
 _FEW_VMS = 256
 """With this few VMs, calculating many samples takes hardly longer than calculating one."""
-_MAX_SAMPLES, _MAX_VALUES = 256, 2**14
-"""The most samples that are calculated at once, and the most samples times VMs."""
+_MAX_SAMPLES = 256
+"""The most samples that are calculated at once."""
+_MAX_VALUES = 2**14
+"""The same for samples times VMs."""
 _LONGER = 8
 """While nothing changes, each block of samples is this many times as long as the last."""
 _ROUNDING = 1e-9
@@ -63,10 +65,15 @@ def next_sample(world: FastWorld) -> tuple[Column, Column]:
 
 def next_due(world: FastWorld, latest: int) -> int:
     """Return the next second, up to `latest`, in which a node may be overloaded or a recommendation may change."""
-    cluster, watch, measured = world.cluster, world.cluster.load_watch, world.watch
+    cluster = world.cluster
+    watch = world.cluster.load_watch
+    measured = world.watch
     if cluster.tips.all and load_balancing.has_tips_that_may_end(world):
         return world.guests.tick + 1
-    if watch.mode is WatchMode.OFF or (first := world.next_multiple(watch.sample_seconds)) >= latest:
+    if watch.mode is WatchMode.OFF:
+        return latest
+    first = world.next_multiple(watch.sample_seconds)
+    if first >= latest:
         return latest
     is_calm = not cluster.tips.all and not measured.held.any()
     if not is_calm or cluster.vm_rows > _FEW_VMS or len(measured.filled) != node_rows(cluster):
@@ -75,7 +82,8 @@ def next_due(world: FastWorld, latest: int) -> int:
     ticks = range(first, min(latest, ahead.ticks[-1]), watch.sample_seconds)
     if not ticks:
         return first
-    shares = ahead.sums[ahead.ticks.index(first) :][: len(ticks)] * unit_shares(cluster)
+    first_row = ahead.ticks.index(first)
+    shares = ahead.sums[first_row : first_row + len(ticks)] * unit_shares(cluster)
     totals = np.concatenate([measured.samples, shares]).cumsum(axis=0)
     means = (totals[WINDOW_SAMPLES:] - totals[:-WINDOW_SAMPLES]) / WINDOW_SAMPLES
     # These sums are rounded differently from those that decide, so a mean close to its limit is looked at as well.
@@ -104,12 +112,16 @@ def basis_of(world: World) -> tuple[int | bytes, ...]:
 
 def _samples_ahead(world: FastWorld, tick: int) -> SamplesAhead:
     """Return the block of samples that has this second."""
-    basis, ahead = basis_of(world), world.samples_ahead
+    basis = basis_of(world)
+    ahead = world.samples_ahead
     if ahead is None or ahead.basis != basis or tick not in ahead.ticks:
-        count = _LONGER * len(ahead.ticks) if ahead is not None and ahead.basis == basis else 1
+        count = 1
+        if ahead is not None and ahead.basis == basis:
+            count = _LONGER * len(ahead.ticks)
         count = min(count, _MAX_SAMPLES, _MAX_VALUES // max(1, world.cluster.vm_rows))
         every = world.cluster.load_watch.sample_seconds
         ticks = range(tick, tick + every * count, every)
-        wants = read_only(np.ascontiguousarray(by_resource(loads_in(world, ticks)).swapaxes(0, 1)))
+        by_sample = by_resource(loads_in(world, ticks)).swapaxes(0, 1)
+        wants = read_only(np.ascontiguousarray(by_sample))
         ahead = world.samples_ahead = SamplesAhead(basis, ticks, read_only(sums_by_node(world, wants)), wants)
     return ahead

@@ -30,36 +30,40 @@ def counts_at_once(before: Column, demand: Column, assigned: Column) -> NDArray[
 
 def averaged(average: Column, demand: Column, at_once: NDArray[np.bool_]) -> Column:
     """Return `effective_demand` for consecutive seconds in which no memory changes (row: second, column: VM)."""
-    found = np.concatenate([average[np.newaxis], demand])
+    # The first row is the average before. Each further one holds its demand until its average has been calculated.
+    averages = np.concatenate([average[np.newaxis], demand])
     if at_once.size - np.count_nonzero(at_once) <= _FEW_A_SECOND * len(demand):
-        _average_one_by_one(found, at_once)
-        return found[1:]
+        _average_one_by_one(averages, at_once)
+        return averages[1:]
     # A VM that is off would need an exception in every second, so its column is only corrected at the end.
     always = at_once.all(axis=0)
-    has_zeros = not (found.all(axis=0) | always).all()
-    last, has_anew = found[0], set(np.flatnonzero((at_once & ~always).any(axis=1)).tolist())
+    has_zeros = not (averages.all(axis=0) | always).all()
+    seconds_with_exceptions = set(np.flatnonzero((at_once & ~always).any(axis=1)).tolist())
     # With an array instead of a number, numpy has nothing to convert in each second.
     share = np.full(len(average), AVERAGED_SHARE)
     subtract, multiply, add = np.subtract, np.multiply, np.add
-    for second, mean in enumerate(found[1:]):
-        subtract(mean, last, mean)  # Until now, the row has the demand.
+    last = averages[0]
+    for second, mean in enumerate(averages[1:]):
+        subtract(mean, last, mean)
         multiply(mean, share, mean)
         add(mean, last, mean)
-        if has_zeros or second in has_anew:
-            np.putmask(mean, at_once[second] | (last <= 0.0) if has_zeros else at_once[second], demand[second])
+        if has_zeros:
+            np.putmask(mean, at_once[second] | (last <= 0.0), demand[second])
+        elif second in seconds_with_exceptions:
+            np.putmask(mean, at_once[second], demand[second])
         last = mean
-    found[1:, always] = demand[:, always]
-    return found[1:]
+    averages[1:, always] = demand[:, always]
+    return averages[1:]
 
 
-def _average_one_by_one(found: Column, at_once: NDArray[np.bool_]) -> None:
+def _average_one_by_one(averages: Column, at_once: NDArray[np.bool_]) -> None:
     for vm in np.flatnonzero(~at_once.all(axis=0)).tolist():
-        values = found[:, vm].tolist()
+        values = averages[:, vm].tolist()
         for second in np.flatnonzero(~at_once[:, vm]).tolist():
             last = values[second]
             if last > 0.0:
                 values[second + 1] = last + AVERAGED_SHARE * (values[second + 1] - last)
-        found[:, vm] = values
+        averages[:, vm] = values
 
 
 class GuestState(NamedTuple):
@@ -85,36 +89,49 @@ def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[t
     average, before, assigned, visible, moving, factor, low, high, can_change = guest
     if not (can_change or moving) and min(demands, default=0.0) > assigned:
         return demands.copy(), []  # It's off or saved, and an unmet demand isn't averaged.
-    averages, changes, rests = [], [], False
+    averages = []
+    changes = []
+    rests = False
     calm_from, calm_to = _NEVER_CALM
     for second, demand in enumerate(demands):
         mean = average + AVERAGED_SHARE * (demand - average)
         if calm_from < mean < calm_to and before != demand <= assigned:
             # Nearly all seconds are like this one, and need no target.
-            average, before, rests = mean, demand, False
+            average = mean
+            before = demand
+            rests = False
             averages.append(mean)
             continue
-        steady = demand == before
-        if not (steady and rests):
-            lacks = demand > assigned
-            average = demand if steady or lacks or average <= 0.0 else mean
-            # In this loop, `min` and `max` would take longer than everything else.
-            want: float = ceil(round(average * factor / QUANTUM_BYTES * 1e6) / 1e6) * QUANTUM_BYTES
-            want = low if want < low else want
-            gap = (high if want > high else want) - assigned
-            if gap and can_change and not moving:
-                moving = steady or (lacks and gap > 0.0) or abs(gap) > _band_bytes(visible)
-            if moving:
-                step = HOT_ADD_BYTES_PER_SECOND if gap > HOT_ADD_BYTES_PER_SECOND else gap
-                step = -BALLOON_BYTES_PER_SECOND if step < -BALLOON_BYTES_PER_SECOND else step
-                changes.append((second, int(step)))
-                assigned, moving = assigned + step, bool(step)
-                visible = assigned if assigned > visible else visible
-            before, rests = demand, steady and not moving
-            if moving or steady or lacks or average <= 0.0:
-                calm_from, calm_to = _NEVER_CALM
-            else:
-                calm_from, calm_to = _calm_range(guest, assigned, visible)
+        is_steady = demand == before
+        if is_steady and rests:
+            averages.append(average)
+            continue
+        is_unmet = demand > assigned
+        counts_directly = is_steady or is_unmet or average <= 0.0
+        average = demand if counts_directly else mean
+        # In this loop, `min` and `max` would take longer than everything else.
+        target: float = ceil(round(average * factor / QUANTUM_BYTES * 1e6) / 1e6) * QUANTUM_BYTES
+        target = low if target < low else target
+        target = high if target > high else target
+        gap = target - assigned
+        if gap and can_change and not moving:
+            moving = is_steady or (is_unmet and gap > 0.0) or abs(gap) > _band_bytes(visible)
+        if moving:
+            step = gap
+            if step > HOT_ADD_BYTES_PER_SECOND:
+                step = HOT_ADD_BYTES_PER_SECOND
+            elif step < -BALLOON_BYTES_PER_SECOND:
+                step = -BALLOON_BYTES_PER_SECOND
+            changes.append((second, int(step)))
+            assigned += step
+            moving = bool(step)
+            visible = assigned if assigned > visible else visible
+        before = demand
+        rests = is_steady and not moving
+        if moving or is_steady or is_unmet or average <= 0.0:
+            calm_from, calm_to = _NEVER_CALM
+        else:
+            calm_from, calm_to = _calm_range(guest, assigned, visible)
         averages.append(average)
     return averages, changes
 

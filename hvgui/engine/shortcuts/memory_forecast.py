@@ -33,8 +33,10 @@ from hvgui.engine.shortcuts.many_seconds_of_memory import GuestState, averaged, 
 from hvgui.engine.shortcuts.shared_settings import fork_sharing, own_columns
 from hvgui.engine.state.memory_columns import MemoryColumns
 
-_FIRST_SECONDS, _LONGER = 16, 4
-"""The length of the first forecast after a change, and how many times as long each further one is."""
+_FIRST_SECONDS = 16
+"""The length of the first forecast after a change."""
+_LONGER = 4
+"""Each further forecast is this many times as long as the last."""
 _MAX_RESTLESS = 200
 """If the memory of more VMs may change, following them one by one takes longer than calculating each second."""
 _MAX_OUTDATED = 16
@@ -61,7 +63,8 @@ class FastMemory(MemoryColumns):
 
     def fork(self) -> Self:
         fork = fork_sharing(self, _SETTINGS)
-        fork.forecast, fork.rest = None, self.rest and self.rest.fork()
+        fork.forecast = None
+        fork.rest = self.rest and self.rest.fork()
         return fork
 
     # Reading
@@ -79,7 +82,8 @@ class FastMemory(MemoryColumns):
     def targets(self, assigned: Column, average: Column | None = None) -> Column:
         # At rest, every VM has its target. With many VMs, a long rest is caught up all the same: whoever watches will
         # also save, which must not have to catch up with more than a block or two at once.
-        rest, block_seconds = self.rest, longest_block(len(assigned))
+        rest = self.rest
+        block_seconds = longest_block(len(assigned))
         if average is None and rest is not None:
             seconds_to_catch_up = min(rest.end_tick - rest.first_tick, _REMEMBERED_SECONDS)
             if seconds_to_catch_up <= block_seconds:
@@ -108,10 +112,8 @@ class FastMemory(MemoryColumns):
     def go_to(self, forecast: MemoryAhead, tick: int) -> None:
         """Take the demands of one of a forecast's seconds."""
         row = tick - forecast.first_tick
-        self._average, self._last_demand = (
-            self.for_all_vms(forecast.average[row]),
-            self.for_all_vms(forecast.demand[row]),
-        )
+        self._average = self.for_all_vms(forecast.average[row])
+        self._last_demand = self.for_all_vms(forecast.demand[row])
 
     def targets_of(self, vms: Rows, average: Column) -> Column:
         """Return the memory that some VMs should have for these demands, if their memory can change."""
@@ -139,32 +141,41 @@ class FastMemory(MemoryColumns):
     def catch_up(self) -> None:
         """End the rest, if there is one, and calculate the averages of its seconds."""
         rest, self.rest = self.rest, None
-        if rest is not None:
-            found = self._from_end_of(rest) or self._replay(rest, rest.first_tick, self._average, self._last_demand)
-            self._average, self._last_demand = found
+        if rest is None:
+            return
+        columns = self._from_end_of(rest)
+        if columns is None:
+            columns = self._replay(rest, rest.first_tick, self._average, self._last_demand)
+        self._average, self._last_demand = columns
 
     def _from_end_of(self, rest: MemoryRest) -> tuple[Column, Column] | None:
         """Return the result of a long rest from its last seconds alone. None: its beginning still matters."""
         if rest.end_tick - rest.first_tick <= 2 * _REMEMBERED_SECONDS:
             return None
-        vms, first = self.dynamic_vms, rest.end_tick - _REMEMBERED_SECONDS
+        vms = self.dynamic_vms
+        first = rest.end_tick - _REMEMBERED_SECONDS
         last_demand = self.for_all_vms(rest.curves.values(rest.seed, first - 1, 1)[0] * self.startup[vms])
         # If the lowest and the highest possible average come to the same, so does the real one between them.
-        extremes = np.ones(len(vms)), np.maximum(rest.curves.highest * self.startup[vms], self._average[vms])
-        low, high = (self._replay(rest, first, self.for_all_vms(extreme), last_demand) for extreme in extremes)
+        lowest = self.for_all_vms(np.ones(len(vms)))
+        highest = self.for_all_vms(np.maximum(rest.curves.highest * self.startup[vms], self._average[vms]))
+        low = self._replay(rest, first, lowest, last_demand)
+        high = self._replay(rest, first, highest, last_demand)
         return low if np.array_equal(low, high) else None
 
     def _replay(self, rest: MemoryRest, first: int, average: Column, last_demand: Column) -> tuple[Column, Column]:
         """Return `average` and `last_demand` at the end of a rest, given those before its second `first`."""
-        vms, assigned = self.dynamic_vms, rest.assigned_at_first.copy()
-        average, last_demand = average.copy(), last_demand.copy()
+        vms = self.dynamic_vms
+        assigned = rest.assigned_at_first.copy()
+        average = average.copy()
+        last_demand = last_demand.copy()
         for end, vm, assigned_bytes in (*rest.changes, (rest.end_tick, None, 0)):
             while first < end:
                 seconds = min(end - first, longest_block(len(assigned)))
                 demand = rest.curves.values(rest.seed, first, seconds) * self.startup[vms]
                 at_once = counts_at_once(last_demand[vms], demand, assigned[vms])
                 average = self.for_all_vms(averaged(average[vms], demand, at_once)[-1])
-                last_demand, first = self.for_all_vms(demand[-1]), first + seconds
+                last_demand = self.for_all_vms(demand[-1])
+                first += seconds
             if vm is not None:
                 assigned[vm] = assigned_bytes
                 if not assigned_bytes and end == first:
@@ -198,7 +209,7 @@ class FastMemory(MemoryColumns):
             self.catch_up()
             self._tell_forecast(vm, can_change=can_change)
         super()._set_state(vm, can_change=can_change)
-        self._any_can_change = True if can_change else None
+        self._any_can_change = True if can_change else None  # None: the other VMs decide.
         if self.forecast is not None and not self.any_can_change:
             self.forecast = None  # From now on no demand is recorded, but the forecast would go on doing so.
 
@@ -245,15 +256,19 @@ class MemoryRest:
 
     def __init__(self, first_tick: int, holds_for: int, curves: Curves, seed: int, assigned: Column) -> None:
         self.first_tick = self.end_tick = first_tick
-        self.holds_for, self.curves, self.seed = holds_for, curves, seed
-        self.assigned_at_first, self._assigned = assigned.copy(), assigned.copy()
+        self.holds_for = holds_for
+        self.curves = curves
+        self.seed = seed
+        self.assigned_at_first = assigned.copy()
+        self._assigned = assigned.copy()
         self.changes: list[tuple[int, VmId, int]] = []
         """The VMs that have stopped or started: the next second, the VM, and its memory."""
 
     def fork(self) -> MemoryRest:
         """Return an independent copy."""
         fork = copy(self)
-        fork._assigned, fork.changes = self._assigned.copy(), self.changes.copy()
+        fork._assigned = self._assigned.copy()
+        fork.changes = self.changes.copy()
         return fork
 
     def update_vm(self, vm: VirtualMachine) -> None:
@@ -289,7 +304,9 @@ class MemoryAhead:
 
     def __init__(self, first_tick: int, holds_for: tuple[int, int], owner: Rows, assigned: Column) -> None:
         self.first_tick = self._last_tick = first_tick
-        self.holds_for, self.owner, self.assigned = holds_for, owner.copy(), assigned.copy()
+        self.holds_for = holds_for
+        self.owner = owner.copy()
+        self.assigned = assigned.copy()
         self.average = self.demand = np.zeros((0, 0))
         """By second and VM with dynamic memory: the demand that the node uses, and the demand itself."""
         self.changes: list[MemoryChange] = []
@@ -329,7 +346,9 @@ class MemoryAhead:
     def end_before(self, tick: int) -> None:
         """Give up the seconds from this one on. As after a shortage on a node, the next ones aren't worth a look."""
         seconds = tick - self.first_tick
-        self.average, self.demand, self.changes = self.average[:seconds], self.demand[:seconds], []
+        self.average = self.average[:seconds]
+        self.demand = self.demand[:seconds]
+        self.changes = []
         self._last_tick = tick + _FIRST_SECONDS
 
     def leaves_alone(self, vm: VmId) -> bool:
@@ -344,7 +363,8 @@ class MemoryAhead:
         """Return whether every node surely has room in the remaining seconds, with these owners and free memory."""
         if free and self._most_growth_bytes <= min(free.values()):
             return True
-        vms, room = memory.dynamic_vms, _by_node(free)
+        vms = memory.dynamic_vms
+        room = _by_node(free)
         # Memory only moves toward a target, so it never exceeds both its present size and the highest target.
         most = np.maximum(self._highest - self.assigned[vms], 0.0) * memory.can_change[vms]
         return bool((np.bincount(owner[vms], weights=most, minlength=len(room)) <= room).all())
@@ -355,7 +375,8 @@ class MemoryAhead:
         `free` is each node's free memory.
         """
         vms = memory.dynamic_vms
-        assigned, can_change = self.assigned[vms], memory.can_change[vms]
+        assigned = self.assigned[vms]
+        can_change = memory.can_change[vms]
         at_once = counts_at_once(memory.last_demand[vms], demand, assigned)
         average = averaged(memory.average[vms], demand, at_once)
         # A target rises with the average, so the extremes show which VMs may change.
@@ -363,19 +384,24 @@ class MemoryAhead:
         widest = np.abs(gaps).max(axis=0)
         begins = (widest > memory.band[vms]) | ((widest > 0.0) & at_once.any(axis=0))
         restless = np.flatnonzero((begins & can_change) | memory.moving[vms]).tolist()
-        self.restless, seconds = set(vms[begins | memory.moving[vms]].tolist()), 0
+        self.restless = set(vms[begins | memory.moving[vms]].tolist())
+        seconds = 0
         if len(restless) <= _MAX_RESTLESS:
             for column in restless:
                 average[:, column] = self._follow(memory, VmId(vms.item(column)), self.first_tick, demand[:, column])
             self.changes.sort()
             seconds = self._seconds_with_room(memory, average, free)
-        self.average, self.demand = average[:seconds], demand[:seconds]
-        # A node is usually short for a while, so the seconds after that aren't worth another look.
-        self._last_tick = self.end_tick - 1 + (_FIRST_SECONDS if seconds < len(demand) else 0)
+        self.average = average[:seconds]
+        self.demand = demand[:seconds]
+        self._last_tick = self.end_tick - 1
+        if seconds < len(demand):
+            # A node is usually short for a while, so the seconds after that aren't worth another look.
+            self._last_tick += _FIRST_SECONDS
 
     def follow_outdated(self, memory: FastMemory, tick: int) -> None:
         """Calculate the outdated VMs again from a second on, which `memory` is just before."""
-        row, vms = tick - self.first_tick, memory.dynamic_vms
+        row = tick - self.first_tick
+        vms = memory.dynamic_vms
         self.changes = [change for change in self.changes if change.vm not in self.outdated]
         for vm in self.outdated:
             column = int(vms.searchsorted(vm))
@@ -383,7 +409,7 @@ class MemoryAhead:
             self.average[row:, column] = averages
             (highest,) = memory.targets_of(vms[column : column + 1], np.array([max(averages)]))
             # It may have started with little memory, or none.
-            self._highest[column], self._growth[column] = highest, highest
+            self._highest[column] = self._growth[column] = highest
         self.changes.sort()
         self._most_growth_bytes = float(self._growth.sum())
         self.restless.update(self.outdated)
@@ -403,13 +429,18 @@ class MemoryAhead:
         self._most_growth_bytes = float(self._growth.sum())
         if self.still_has_room(memory, self.owner, free):
             return len(average)
-        assigned, can_change, owner, room = self.assigned[vms], memory.can_change[vms], self.owner[vms], _by_node(free)
+        assigned = self.assigned[vms]
+        can_change = memory.can_change[vms]
+        owner = self.owner[vms]
+        room = _by_node(free)
         if (room < 0.0).any():
             return 0
         gaps = (memory.targets_of(vms, average) - assigned) * can_change
+        # Each pair of a second and a node gets a number, so that one call adds up all of them.
         places = (np.arange(len(gaps))[:, np.newaxis] * len(room) + owner).ravel()
-        more = np.bincount(places, weights=gaps.ravel(), minlength=len(gaps) * len(room)).reshape(-1, len(room))
-        seconds = int(np.argmax(np.append((more > room).any(axis=1), True)))
+        growth = np.bincount(places, weights=gaps.ravel(), minlength=len(gaps) * len(room))
+        is_short = (growth.reshape(-1, len(room)) > room).any(axis=1)
+        seconds = int(np.argmax(np.append(is_short, True)))
         for change in self.changes_until(self.first_tick + seconds):
             node = self.owner[change.vm]
             room[node] -= change.step_bytes

@@ -55,7 +55,8 @@ class FastGuests(Guests):
 
     def fork(self) -> Self:
         fork = fork_sharing(self, _SETTINGS)
-        fork.demands, fork._known_vms_on = self.demands.fork(), {}
+        fork.demands = self.demands.fork()
+        fork._known_vms_on = {}
         return fork
 
     # Postponing
@@ -69,12 +70,15 @@ class FastGuests(Guests):
     def _work_until(self, tick: int, cluster: Cluster, seed: int) -> None:
         """Go through seconds in which only the demands change. Their work is added in order, so it's rounded alike."""
         curves = self.demands.curves(Use.CPU, cluster)
-        terms, work, pace = self._known_terms(curves), self.work.copy(), self.pace
+        terms = self._known_terms(curves)
+        work = self.work.copy()
+        pace = self.pace
         while self.tick < tick:
             block = self.demands.block(curves, self.tick + 1, seed, for_task=True)
             demand = block.each_second_from(self.tick + 1)[: tick - self.tick]
             has_room = self._has_room(terms, block)
-            for next_pace in terms.pace(terms.wanted_processors(demand) if has_room else terms.share_many(demand)):
+            delivered = terms.wanted_processors(demand) if has_room else terms.share_many(demand)
+            for next_pace in terms.pace(delivered):
                 work += pace
                 pace = next_pace
             self.tick += len(demand)
@@ -86,7 +90,9 @@ class FastGuests(Guests):
 
     def _known_terms(self, curves: Curves) -> SharingTerms:
         if self._terms_curves is not curves:
-            self._terms_curves, self._terms, self._settings = curves, None, None
+            self._terms_curves = curves
+            self._terms = None
+            self._settings = None
         if self._terms is None:
             self._terms = self._sharing_terms(curves)
         return self._terms
@@ -107,8 +113,10 @@ class FastGuests(Guests):
         self._postponed = None
         block = self.demands.block(curves, self.tick, seed, for_task=self._counts_work)
         demand = block.at(self.tick)
-        has_room = len(block.ticks) > 1 and self._has_room(terms, block)
-        self._delivered = terms.wanted_processors(demand) if has_room else terms.share(demand)
+        if len(block.ticks) > 1 and self._has_room(terms, block):
+            self._delivered = terms.wanted_processors(demand)
+        else:
+            self._delivered = terms.share(demand)
         self._pace = terms.pace(self._delivered)
 
     def _has_room(self, terms: SharingTerms, block: DemandBlock) -> bool:
@@ -149,9 +157,10 @@ class FastGuests(Guests):
 
     def curve_values_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         # The cluster's balancer looks back at even intervals, which is one block read backward.
-        apart = ticks[0] - ticks[1] if len(ticks) > 1 else 0
-        if apart > 0 and ticks == list(range(ticks[0], ticks[-1] - 1, -apart)):
-            return self._curves(use, cluster).values(seed, ticks[-1], len(ticks), apart)[::-1].copy()
+        interval = ticks[0] - ticks[1] if len(ticks) > 1 else 0
+        if interval > 0 and ticks == list(range(ticks[0], ticks[-1] - 1, -interval)):
+            values = self._curves(use, cluster).values(seed, ticks[-1], len(ticks), interval)
+            return values[::-1].copy()
         return super().curve_values_at(use, ticks, cluster, seed)
 
     def _curves(self, use: Use, cluster: Cluster) -> Curves:
@@ -187,6 +196,8 @@ class FastGuests(Guests):
             super().set_own_processors(node, processors)
 
     def forget(self, vm: VmId) -> None:
-        self._terms, self._settings, self._known_vms_on = None, None, {}
+        self._terms = None
+        self._settings = None
+        self._known_vms_on = {}
         own_columns(self, _SETTINGS)
         super().forget(vm)

@@ -25,8 +25,9 @@ from hvgui.requests.checks.storage_checks import memory_file_room
 if TYPE_CHECKING:
     from hvgui.engine.shortcuts.fast_world import FastWorld
 
-_VM, _STEP_BYTES = itemgetter(2), itemgetter(3)
-"""Of a `MemoryChange`."""
+_VM = itemgetter(2)
+_STEP_BYTES = itemgetter(3)
+"""They read the fields of a `MemoryChange`, more quickly than by name."""
 
 
 def tick(world: FastWorld) -> None:
@@ -74,7 +75,8 @@ def skip_to(world: FastWorld, due: int) -> None:
 
 def _demands_from(world: FastWorld, tick: int, seconds: int = 1) -> Column:
     """Return the demands of the VMs with Dynamic Memory in up to so many seconds (row: second, column: VM)."""
-    vms, demands = world.memory.dynamic_vms, world.guests.demands
+    vms = world.memory.dynamic_vms
+    demands = world.guests.demands
     curves = demands.memory_curves(vms, world.cluster)
     shares = demands.every_second_from(curves, tick, world.random_key, world.cluster.vm_rows)
     return shares[:seconds] * world.memory.startup[vms]
@@ -86,7 +88,10 @@ def _revisions(world: FastWorld) -> tuple[int, int]:
 
 def _rest(world: FastWorld, tick: int) -> MemoryRest | None:
     """Return the seconds at rest that end just before this one. None: memory may change in it."""
-    memory, rest, load_changes, seed = world.memory, world.memory.rest, world.cluster.load_changes, world.random_key
+    memory = world.memory
+    rest = world.memory.rest
+    load_changes = world.cluster.load_changes
+    seed = world.random_key
     if rest is not None and rest.end_tick == tick and rest.holds_for == load_changes and rest.seed == seed:
         return rest
     memory.catch_up()
@@ -94,7 +99,8 @@ def _rest(world: FastWorld, tick: int) -> MemoryRest | None:
         curves = world.guests.demands.memory_curves(memory.dynamic_vms, world.cluster)
         assigned = world.guests.assigned_bytes
         if memory.can_rest(curves, assigned):
-            memory.rest, memory.forecast = MemoryRest(tick, load_changes, curves, seed, assigned), None
+            memory.rest = MemoryRest(tick, load_changes, curves, seed, assigned)
+            memory.forecast = None
     return memory.rest
 
 
@@ -134,7 +140,8 @@ def _first_noticed(world: FastWorld, changes: list[MemoryChange]) -> MemoryChang
         return changes[0]
     if _are_far_from_thresholds(world, changes):
         return None
-    moved, farthest = Counter[VmId](), Counter[VmId]()
+    moved = Counter[VmId]()
+    farthest = Counter[VmId]()
     leeway: dict[Home, float] = {}
     for change in changes:
         moved[change.vm] += change.step_bytes
@@ -142,7 +149,9 @@ def _first_noticed(world: FastWorld, changes: list[MemoryChange]) -> MemoryChang
         if farther_bytes > 0:
             farthest[change.vm] += farther_bytes
             home = _home_of(world, change.vm)
-            leeway[home] = (leeway[home] if home in leeway else leeway_bytes(world, home)) - farther_bytes
+            if home not in leeway:
+                leeway[home] = leeway_bytes(world, home)
+            leeway[home] -= farther_bytes
             if leeway[home] <= 0.0 or change.vm in world.uncounted_bytes:
                 return change
     return None
@@ -166,7 +175,9 @@ def _files_fit(world: FastWorld, forecast: MemoryAhead, tick: int) -> bool:
     """Return whether the memory files surely have room for the changes of a second. If not, the forecast ends."""
     taken_bytes = 0
     for change in forecast.changes_until(tick + 1):
-        room = memory_file_room(world.cluster, world.cluster.vms[change.vm]) if change.step_bytes > 0 else None
+        room = None
+        if change.step_bytes > 0:
+            room = memory_file_room(world.cluster, world.cluster.vms[change.vm])
         if room is not None:
             taken_bytes += change.step_bytes  # of all volumes together, because thin ones share their room
         # A file that once found no room takes all that it lacks with its next change, even if that is a shrinking.

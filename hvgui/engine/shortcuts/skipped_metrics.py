@@ -25,7 +25,8 @@ from hvgui.engine.shortcuts.fast_world import FastWorld
 from hvgui.engine.storage import io as storage_io
 
 _MAX_VALUES = 2**15
-"""Samples times VMs."""
+"""The most samples times VMs that are calculated at once."""
+_MIN_SAMPLES = 32
 _FIELDS = MetricsSample.__struct_fields__[1:]
 
 Tables = dict[str, Any]
@@ -35,7 +36,9 @@ Tables = dict[str, Any]
 def most_samples(world: FastWorld) -> int:
     """Return how many samples may be calculated at once. With thousands of VMs, that saves no time."""
     samples = _MAX_VALUES // max(1, world.cluster.vm_rows)
-    return samples if samples >= 32 and world.cluster.nodes else 0
+    if samples < _MIN_SAMPLES or not world.cluster.nodes:
+        return 0
+    return samples
 
 
 def samples_in(world: FastWorld, ticks: range) -> list[MetricsSample]:
@@ -95,8 +98,10 @@ def _memory(world: FastWorld, ticks: range) -> Tables:
 
 def _memory_state(world: FastWorld) -> tuple[Column, ...]:
     """Return what only changes when a VM gets or releases memory. That includes the space for its memory file."""
-    assigned, nodes = world.guests.assigned_bytes.copy(), len(world.guests.own_processors)
-    on_nodes, shadows = metrics.node_memory(world, nodes), metrics.shadow_bytes(world, nodes)
+    assigned = world.guests.assigned_bytes.copy()
+    nodes = len(world.guests.own_processors)
+    on_nodes = metrics.node_memory(world, nodes)
+    shadows = metrics.shadow_bytes(world, nodes)
     return assigned, world.memory.balloons(assigned), on_nodes, shadows, storage_io.volumes_free_bytes(world.cluster)
 
 
@@ -114,13 +119,18 @@ def _processors(world: FastWorld, ticks: range) -> Tables:
 
 
 def _networks(world: FastWorld, ticks: range, layout: StorageLayout, want: Wanted) -> Tables:
-    guests, link_nodes, nodes = world.guests, world.rows.link_nodes, len(world.guests.own_processors)
+    guests = world.guests
+    link_nodes = world.rows.link_nodes
+    nodes = len(world.guests.own_processors)
     link_sent, link_received = (_in_each_second(rates, ticks) for rates in metrics.link_rates(world))
-    sent, received = _summed(link_nodes, link_sent, nodes), _summed(link_nodes, link_received, nodes)
+    sent = _summed(link_nodes, link_sent, nodes)
+    received = _summed(link_nodes, link_received, nodes)
     lines = metrics.line_rates(world)
-    talk = np.minimum(_wanted(world, Use.NETWORK, ticks) * guests.running, guests.most_network_bytes_per_second)
+    guest_traffic = np.minimum(
+        _wanted(world, Use.NETWORK, ticks) * guests.running, guests.most_network_bytes_per_second
+    )
     room = np.maximum(storage.summed(link_nodes, lines, nodes) - sent, 0.0)
-    traffic = np.minimum(_summed(guests.owner, talk, nodes), room)
+    traffic = np.minimum(_summed(guests.owner, guest_traffic, nodes), room)
     sent += traffic
     room_on_links = np.maximum(lines - link_sent, 0.0)
     for link in world.rows.client_links_first(world.cluster):
@@ -149,10 +159,14 @@ def _disk_demand(layout: StorageLayout, vm_iops: Column, owner: Rows) -> Wanted:
 
 
 def _disks(world: FastWorld, layout: StorageLayout, vm_iops: Column, want: Wanted) -> Tables:
-    served, vms, luns = _served(world, layout, want), vm_iops.shape[1], len(layout.san)
-    iops, moved = want.iops * served.part, want.bytes_per_second * served.part
+    served = _served(world, layout, want)
+    vms = vm_iops.shape[1]
+    luns = len(layout.san)
+    iops = want.iops * served.part
+    moved = want.bytes_per_second * served.part
     local_iops = vm_iops * np.maximum(1.0 - storage.summed(layout.vm, layout.share, vms), 0.0)
-    lun_iops, lun_bytes = _summed(layout.lun, iops, luns), _summed(layout.lun, moved, luns)
+    lun_iops = _summed(layout.lun, iops, luns)
+    lun_bytes = _summed(layout.lun, moved, luns)
     latency = storage.latency_seconds(layout.san_latency_seconds, served.utilisation)[:, layout.san]
     latency = np.where((layout.way > 0).any(axis=0), latency, 0.0)
     volumes = world.cluster.volumes
@@ -181,20 +195,22 @@ def _disks(world: FastWorld, layout: StorageLayout, vm_iops: Column, want: Wante
 
 def _served(world: FastWorld, layout: StorageLayout, want: Wanted) -> Served:
     """Return `storage.serve` for all seconds. It's asked once, as if each second had its own paths, LUNs and SANs."""
-    (seconds, entries), sans, paths = want.iops.shape, len(layout.san_iops), len(layout.path_bytes_per_second)
+    seconds, entries = want.iops.shape
+    sans = len(layout.san_iops)
+    paths = len(layout.path_bytes_per_second)
 
     def repeated(column: Any) -> Any:
         return column[np.newaxis].repeat(seconds, axis=0).ravel()
 
     side_by_side = replace(
         layout,
-        lun=_numbered_on(layout.lun, len(layout.san), seconds),
-        san=_numbered_on(layout.san, sans, seconds),
+        lun=_renumbered_per_second(layout.lun, len(layout.san), seconds),
+        san=_renumbered_per_second(layout.san, sans, seconds),
         path_bytes_per_second=repeated(layout.path_bytes_per_second),
         san_bytes_per_second=repeated(layout.san_bytes_per_second),
         san_iops=repeated(layout.san_iops),
     )
-    all_paths = _numbered_on(want.path, paths, seconds)
+    all_paths = _renumbered_per_second(want.path, paths, seconds)
     wants = Wanted(want.iops.ravel(), want.bytes_per_second.ravel(), repeated(want.node), repeated(want.way), all_paths)
     on_paths, on_sans = map(repeated, storage_io.taken_by_transfers(world, layout))
     served = storage.serve(side_by_side, wants, on_paths, on_sans, np.ones(seconds * entries))
@@ -205,7 +221,7 @@ def _in_each_second(column: Column | Rows, ticks: range) -> Column:
     return column.astype(np.float64)[np.newaxis].repeat(len(ticks), axis=0)
 
 
-def _numbered_on(rows: Rows, size: int, seconds: int) -> Rows:
+def _renumbered_per_second(rows: Rows, size: int, seconds: int) -> Rows:
     """Repeat numbers below `size` for each second, each time higher by `size`."""
     return (np.arange(seconds)[:, np.newaxis] * size + rows).ravel()
 
@@ -213,4 +229,6 @@ def _numbered_on(rows: Rows, size: int, seconds: int) -> Rows:
 def _summed(rows: Rows, table: Column, size: int) -> Column:
     """Return `storage.summed` for each second. It adds in the same order, and so rounds alike."""
     seconds = len(table)
-    return storage.summed(_numbered_on(rows, size, seconds), table.ravel(), seconds * size).reshape(seconds, size)
+    return storage.summed(_renumbered_per_second(rows, size, seconds), table.ravel(), seconds * size).reshape(
+        seconds, size
+    )

@@ -33,7 +33,8 @@ class FastLayoutReader(LayoutReader):
         self._revisions = _NEVER_READ
         self._known: tuple[GuestDisks, StorageLayout] | None = None
         self._compared_disks: dict[VmId, tuple[VirtualDisk, ...]] = {}
-        self._redirected_at, self._is_redirected = -1, False
+        self._redirected_at = -1
+        self._is_redirected = False
 
     def fork(self) -> FastLayoutReader:
         return copy(self)
@@ -41,7 +42,8 @@ class FastLayoutReader(LayoutReader):
     def layout(self, cluster: Cluster) -> StorageLayout:
         revisions = (cluster.access_changes, cluster.disk_changes, cluster.load_changes)
         if self._known is None or revisions != self._revisions:
-            self._known, self._revisions = self._read_what_has_changed(cluster), revisions
+            self._known = self._read_what_has_changed(cluster)
+            self._revisions = revisions
         return self._known[1]
 
     def _read_what_has_changed(self, cluster: Cluster) -> tuple[GuestDisks, StorageLayout]:
@@ -62,7 +64,8 @@ class FastLayoutReader(LayoutReader):
     def _has_same_disks(self, cluster: Cluster, since: int) -> bool:
         if cluster.disk_changes == since:
             return True
-        before, self._compared_disks = self._compared_disks, {vm.id: vm.disks for vm in cluster.vms.values()}
+        before = self._compared_disks
+        self._compared_disks = {vm.id: vm.disks for vm in cluster.vms.values()}
         return all(
             list(map(_USE_OF_DISK, disks)) == list(map(_USE_OF_DISK, before[vm]))
             for vm, disks in self._compared_disks.items()
@@ -71,5 +74,6 @@ class FastLayoutReader(LayoutReader):
 
     def is_redirected(self, cluster: Cluster) -> bool:
         if self._redirected_at != cluster.access_changes:
-            self._redirected_at, self._is_redirected = cluster.access_changes, super().is_redirected(cluster)
+            self._redirected_at = cluster.access_changes
+            self._is_redirected = super().is_redirected(cluster)
         return self._is_redirected
