@@ -57,7 +57,8 @@ def tick(world: World) -> None:
     cluster = world.cluster
     if world.guests.tick % NETWORK_CHECK_SECONDS or not protects_networks(cluster.profile):
         return
-    newly_unplugged, world.unplugged_nodes = world.unplugged_nodes, {}
+    newly_unplugged = world.unplugged_nodes
+    world.unplugged_nodes = {}
     if is_any_link_down(cluster):
         for node in sorted({link.node for link in cluster.links.values() if not link.up}):
             _queue_disconnected_vms(world, node, is_new=node in newly_unplugged)
@@ -68,7 +69,9 @@ def next_due(world: World, latest: int) -> int:
     minute = world.next_multiple(NETWORK_CHECK_SECONDS)
     if minute >= latest or not protects_networks(world.cluster.profile):
         return latest
-    return minute if world.unplugged_nodes or is_any_link_down(world.cluster) else latest
+    if world.unplugged_nodes or is_any_link_down(world.cluster):
+        return minute
+    return latest
 
 
 def _queue_disconnected_vms(world: World, node: NodeId, *, is_new: bool) -> None:
@@ -86,7 +89,8 @@ def _queue_disconnected_vms(world: World, node: NodeId, *, is_new: bool) -> None
 
 def _log_lost_network(world: World, node: NodeId, vms: list[VirtualMachine], staying: list[VmId]) -> None:
     cluster = world.cluster
-    network, names = cluster.networks[lost_networks(cluster, vms[0], node)[0]], vm_names(cluster, [vm.id for vm in vms])
+    network = cluster.networks[lost_networks(cluster, vms[0], node)[0]]
+    names = vm_names(cluster, [vm.id for vm in vms])
     text = f"The protected network {network.name} of {names} is down on {cluster.nodes[node].name}."
     if staying:
         text += f" No other node with that network can host {vm_names(cluster, staying)}."

@@ -109,7 +109,8 @@ def _redirect_waiting_starts(world: World, node: NodeId) -> None:
     for task in list(world.cluster.tasks_on(node)):
         procedure = world.procedures.get(task.id)
         if procedure is not None and procedure.waits_in_turn:
-            vm_name, node_name = world.cluster.vms[task.vm].name, world.cluster.nodes[node].name
+            vm_name = world.cluster.vms[task.vm].name
+            node_name = world.cluster.nodes[node].name
             text = f"{vm_name} will start on another node because {node_name} is being drained"
             register.end_task(world, task.id, TaskState.CANCELLED, text)
             register.start_again(world, task.vm)
@@ -189,8 +190,10 @@ def _move_volumes(world: World, node: NodeId) -> None:
 
 def _end(world: World, node: NodeId, stuck: list[VirtualMachine]) -> None:
     """End a drain. It has failed if VMs are `stuck` on the node, but a Cluster service stops all the same."""
-    cluster, drain = world.cluster, world.drains.pop(node)
-    cluster.put(replace(cluster.nodes[node], drain=DrainState.FAILED if stuck else DrainState.COMPLETED))
+    cluster = world.cluster
+    drain = world.drains.pop(node)
+    state = DrainState.FAILED if stuck else DrainState.COMPLETED
+    cluster.put(replace(cluster.nodes[node], drain=state))
     if drain.kind is DrainKind.PAUSE:
         drain_report.report_pause(world, node, drain, stuck)
     elif drain.stops_service:
@@ -208,7 +211,8 @@ def _choose_migration(world: World, vm: VirtualMachine, drain: Drain) -> Migrati
     """Return the request with which a VM leaves its node, or why there is none."""
     cluster = world.cluster
     # Memory is checked first, because it's the most frequent reason.
-    free_bytes, needed_bytes = cluster.free_bytes(), vm.memory_bytes
+    free_bytes = cluster.free_bytes()
+    needed_bytes = vm.memory_bytes
     nodes = [node for node in _targets(world) if node != vm.owner and free_bytes[node] >= needed_bytes]
     if drain.kind is DrainKind.SAVE_POWER:
         nodes = [node for node in nodes if (vm.id, node) in drain.targets]
@@ -235,7 +239,8 @@ def _migration_types(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tupl
     """Return the ways in which a VM may leave, in order of preference."""
     if drain.kind is DrainKind.SAVE_POWER:
         # Saving power isn't worth any interruption.
-        return () if restarts_to_move(vm) or vm.move_type is MoveType.QUICK else (LiveMigrate,)
+        would_stop = restarts_to_move(vm) or vm.move_type is MoveType.QUICK
+        return () if would_stop else (LiveMigrate,)
     is_live = _migrates_live(cluster, drain)
     is_maintenance = is_live and drain.kind is not DrainKind.QUARANTINE
     if is_maintenance and is_protected(cluster, vm):
@@ -292,7 +297,9 @@ def _first_accepted(
 def _targets(world: World) -> Sequence[NodeId]:
     """Return the nodes that accept VMs and aren't missing heartbeats."""
     nodes = taking_vms(world.cluster)
-    return [node for node in nodes if node not in world.silent_nodes] if world.silent_nodes else nodes
+    if world.silent_nodes:
+        return [node for node in nodes if node not in world.silent_nodes]
+    return nodes
 
 
 def _has_no_slot(world: World, node: NodeId) -> bool:
@@ -344,7 +351,8 @@ def _save_before_service_stops(world: World, node: NodeId, stuck: list[VirtualMa
 
     Each VM is tried once. Returns whether any save was started.
     """
-    cluster, drain = world.cluster, world.drains[node]
+    cluster = world.cluster
+    drain = world.drains[node]
     if not drain.stops_service or not (_migrates_live(cluster, drain) or node in world.shutdowns):
         return False
     saving = [vm.id for vm in stuck if not _has_tried_saving(drain, vm.id) and _can_be_saved(cluster, vm.id)]

@@ -48,7 +48,8 @@ def log_saves(world: World, node: NodeId, vms: list[VmId]) -> None:
 
 def report_pause(world: World, node: NodeId, drain: Drain, stuck: list[VirtualMachine]) -> None:
     """Report the end of a drain after which the node stays paused."""
-    cluster, name = world.cluster, world.cluster.nodes[node].name
+    cluster = world.cluster
+    name = world.cluster.nodes[node].name
     unclustered = _unclustered_text(cluster, node)
     if stuck:
         why = stay_texts(cluster, stuck, world.silent_nodes)
@@ -58,7 +59,8 @@ def report_pause(world: World, node: NodeId, drain: Drain, stuck: list[VirtualMa
         text = f"{name} is paused, and all of its clustered virtual machines were moved."
         world.log_event("drain-completed", _join(text, unclustered), node=node)
     message = _join(text, _targets_text(cluster, node, drain), _networks_text(world, node, drain), unclustered)
-    operations.end_on_node(world, "drain-node", node, TaskState.FAILED if stuck else TaskState.SUCCEEDED, message)
+    state = TaskState.FAILED if stuck else TaskState.SUCCEEDED
+    operations.end_on_node(world, "drain-node", node, state, message)
 
 
 def summarize_before_stop(world: World, node: NodeId, drain: Drain, stuck: list[VirtualMachine]) -> str:
@@ -109,7 +111,8 @@ def _target_text(cluster: Cluster, target: NodeId, vms: list[VmId]) -> str:
 
 def _networks_text(world: World, drained: NodeId, drain: Drain) -> str:
     """Return the networks of the live migrations. Of each VM, only the last task on the drained node counts."""
-    unseen, names = {vm for vm, _tries in drain.tries}, set[str]()
+    unseen = {vm for vm, _tries in drain.tries}
+    names = set[str]()
     for task in _ended_tasks_latest_first(world):
         if not unseen:
             break
@@ -117,7 +120,9 @@ def _networks_text(world: World, drained: NodeId, drain: Drain) -> str:
             unseen.discard(task.vm)
             if task.kind is TaskKind.LIVE_MIGRATION and task.network in world.cluster.networks:
                 names.add(world.cluster.networks[task.network].name)
-    return f"{plural(len(names), 'Network', 'Networks')}: {', '.join(sorted(names))}." if names else ""
+    if names:
+        return f"{plural(len(names), 'Network', 'Networks')}: {', '.join(sorted(names))}."
+    return ""
 
 
 def _ended_tasks_latest_first(world: World) -> Iterator[Task]:

@@ -97,7 +97,8 @@ def seconds_to_window(policy: FailoverPolicy, now_ns: int) -> float:
     if policy.failback is Failback.IMMEDIATELY or policy.from_hour == policy.to_hour:
         return 0.0
     time_of_day = now_ns / NANOSECONDS % _DAY_SECONDS
-    opens, closes = policy.from_hour * _HOUR_SECONDS, policy.to_hour * _HOUR_SECONDS
+    opens = policy.from_hour * _HOUR_SECONDS
+    closes = policy.to_hour * _HOUR_SECONDS
     spans_midnight = closes < opens
     is_open = (time_of_day >= opens or time_of_day < closes) if spans_midnight else opens <= time_of_day < closes
     return 0.0 if is_open else (opens - time_of_day) % _DAY_SECONDS
@@ -137,7 +138,8 @@ def return_drained_vms(world: World) -> None:
         if home not in world.cluster.nodes or not _accepts_vms(world, home):
             _end_return(world, home, returning)
             continue
-        waiting, has_slot = [], free_places(world.cluster, home) > 0
+        waiting = []
+        has_slot = free_places(world.cluster, home) > 0
         for vm in returning.waiting:
             if not has_slot and _needs_slot(world.cluster.vms.get(vm), home):
                 waiting.append(vm)
@@ -203,14 +205,17 @@ def _end_return(world: World, home: NodeId, returning: Return) -> None:
     if home not in cluster.nodes:
         return
     vms = [cluster.vms[vm] for vm in returning.vms if vm in cluster.vms]
-    back, away = [vm.id for vm in vms if vm.owner == home], [vm.id for vm in vms if vm.owner != home]
+    back = [vm.id for vm in vms if vm.owner == home]
+    away = [vm.id for vm in vms if vm.owner != home]
     text = f"{cluster.nodes[home].name} was resumed."
     if back:
         text += f" {vm_names(cluster, back)} failed back to it."
     if away:
         text += f" {vm_names(cluster, away)} stayed on other nodes."
-    world.log_event("failed-back", text, Level.WARNING if away else Level.INFORMATION, node=home)
-    operations.end_on_node(world, "resume-node", home, TaskState.FAILED if away else TaskState.SUCCEEDED, text)
+    level = Level.WARNING if away else Level.INFORMATION
+    world.log_event("failed-back", text, level, node=home)
+    state = TaskState.FAILED if away else TaskState.SUCCEEDED
+    operations.end_on_node(world, "resume-node", home, state, text)
 
 
 # For both
@@ -220,7 +225,8 @@ def migrations_back(
     world: World, vm: VirtualMachine, home: NodeId, *, is_quick: bool
 ) -> tuple[LiveMigrate | QuickMigrate, ...]:
     """Return the requests with which a running VM may fail back, in order of preference."""
-    live, quick = LiveMigrate(vm.id, home), QuickMigrate(vm.id, home)
+    live = LiveMigrate(vm.id, home)
+    quick = QuickMigrate(vm.id, home)
     # Only a live migration is refused if the VM would lose its network, and only it doesn't interrupt a protected VM.
     if loses_networks(world.cluster, vm, home) or is_protected(world.cluster, vm):
         return (live,)
