@@ -151,14 +151,14 @@ def _emptied(
 ) -> list[BalancingMove]:
     """Return the moves that empty a node. None if the others can't host its VMs; then nothing changes. `evenly`: use
     the least full nodes instead of the fullest suitable ones."""
-    whole = placement.of
+    population = placement.of
     before = NMinus1Capacity(placement).covered()
-    serves = whole.serves.copy()
+    serves = population.serves.copy()
     serves[node] = False
-    placement.of = replace(whole, serves=serves)
+    placement.of = replace(population, serves=serves)
     placement.stranded += len(placement.on[node])
     steps: list[BalancingMove] = []
-    for vm in sorted(placement.on[node], key=lambda vm: (-whole.memory_bytes[vm], vm)):
+    for vm in sorted(placement.on[node], key=lambda vm: (-population.memory_bytes[vm], vm)):
         target = _best_target(placement, vm, ceilings, evenly=evenly)
         if target is None:
             break
@@ -169,13 +169,14 @@ def _emptied(
     for step in reversed(steps):
         placement.move(BalancingMove(step.vm, step.target, step.source))
     placement.stranded -= len(placement.on[node])
-    placement.of = whole
+    placement.of = population
     return []
 
 
 def _best_target(placement: ChangingOwners, vm: int, ceilings: Column, *, evenly: bool) -> int | None:
     """Return the target node for a VM, among those that would stay within their ceilings."""
-    of, targets = placement.of, _targets(placement, vm)
+    of = placement.of
+    targets = _targets(placement, vm)
     filled: Column = placement.share[:, targets] + of.use[:, vm, np.newaxis] * of.scale[:, targets]
     suited = (filled <= ceilings[:, np.newaxis]).all(axis=0)
     if not suited.any():
@@ -189,7 +190,9 @@ def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[B
 
     No node loses its N-1 capacity, and each VM moves only once. Changes the placement.
     """
-    guard, moved, steps = NMinus1Capacity(placement), set[int](), list[BalancingMove]()
+    guard = NMinus1Capacity(placement)
+    moved = set[int]()
+    steps = list[BalancingMove]()
     closed: Mask = np.zeros(placement.of.nodes, dtype=np.bool_)
     closed[empty] = True
     while len(steps) < most_moves:
@@ -216,9 +219,11 @@ def _fullness(placement: ChangingOwners) -> Column:
 def _best(
     placement: ChangingOwners, guard: NMinus1Capacity, source: int, empty: list[int], moved: set[int]
 ) -> BalancingMove | None:
-    of, before = placement.of, float(_fullness(placement)[source])
+    of = placement.of
+    before = float(_fullness(placement)[source])
     here = [vm for vm in placement.on[source] if vm not in moved]
-    vms, nodes = np.repeat(np.array(here, dtype=np.int64), len(empty)), np.tile(np.array(empty, np.int64), len(here))
+    vms = np.repeat(np.array(here, dtype=np.int64), len(empty))
+    nodes = np.tile(np.array(empty, np.int64), len(here))
     fits = placement.fits(vms, nodes)
     vms, nodes = vms[fits], nodes[fits]
     use = of.use[:, vms]

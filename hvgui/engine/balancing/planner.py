@@ -117,13 +117,16 @@ def plan(
     ]
     on_progress(_ARRANGED)
     order = in_rounds(of, steps, timing.usual_seconds)
-    made = _written(cluster, of, wish, order, timing, emptied, present or loads)
-    made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
-    made = _with_findings(cluster, made)
-    made = _with_assumed_targets(cluster, made)
-    if wish.policy is Policy.SPREAD and not wish.emptied and not made.moves:
-        made = replace(made, left_out=(*made.left_out, *_damaged_on_full_nodes(cluster, made)))
-    return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
+    balance_plan = _as_plan(cluster, of, wish, order, timing, emptied, present or loads)
+    if wish.emptied:
+        balance_plan = _with_present_cover(balance_plan, population(cluster, loads, absent=wish.stay))
+    balance_plan = _with_findings(cluster, balance_plan)
+    balance_plan = _with_assumed_targets(cluster, balance_plan)
+    if wish.policy is Policy.SPREAD and not wish.emptied and not balance_plan.moves:
+        balance_plan = replace(
+            balance_plan, left_out=(*balance_plan.left_out, *_damaged_on_full_nodes(cluster, balance_plan))
+        )
+    return _as_assessed(cluster, _with_remaining_vms(cluster, balance_plan, wish, place))
 
 
 def _skips_small_gains(wish: Wish) -> bool:
@@ -150,10 +153,12 @@ def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
     return bool(gains_capacity.any())
 
 
-def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: ChangingOwners) -> BalancePlan:
+def _with_remaining_vms(cluster: Cluster, plan: BalancePlan, wish: Wish, place: ChangingOwners) -> BalancePlan:
     """Return the plan with a reason for each VM that stays on a node that was to be emptied, and a warning."""
-    left_out, warnings = list(made.left_out), []
-    ends, explained = {move.vm: move.target for move in made.moves}, {unmoved.vm for unmoved in left_out}
+    left_out = list(plan.left_out)
+    warnings = []
+    ends = {move.vm: move.target for move in plan.moves}
+    explained = {unmoved.vm for unmoved in left_out}
     for node in sorted(wish.emptied.intersection(place.of.node_ids)):
         stay = [cluster.vms[vm] for vm in sorted(cluster.vms_on(node)) if ends.get(vm, node) == node]
         for vm in (vm for vm in stay if vm.id not in explained):
@@ -165,14 +170,14 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
             title = f"{name} won't be empty"
             text = f"{title}: {vm_names(cluster, running)} will still run there."
             warnings.append(Statement(Aspect.NODE_STATE, Rating.WARNING, title, text, text, name, node=node))
-    return replace(made, left_out=tuple(left_out), assessment=with_statements(made.assessment, warnings))
+    return replace(plan, left_out=tuple(left_out), assessment=with_statements(plan.assessment, warnings))
 
 
-def _damaged_on_full_nodes(cluster: Cluster, made: BalancePlan) -> Iterator[LeftOut]:
+def _damaged_on_full_nodes(cluster: Cluster, plan: BalancePlan) -> Iterator[LeftOut]:
     """Yield the VMs with a damaged chain whose move to the emptiest node would even out the memory noticeably."""
-    shares = [row.memory_before for row in made.nodes if cluster.nodes[row.node].takes_vms]
+    shares = [row.memory_before for row in plan.nodes if cluster.nodes[row.node].takes_vms]
     least_share = min(shares, default=1.0)
-    for row in made.nodes:
+    for row in plan.nodes:
         for vm_id in sorted(cluster.vms_on(row.node)):
             vm = cluster.vms[vm_id]
             if not (vm.protection.is_fragile and vm.is_running and vm.highly_available):
@@ -182,10 +187,10 @@ def _damaged_on_full_nodes(cluster: Cluster, made: BalancePlan) -> Iterator[Left
                 yield LeftOut(vm_id, row.node, row.node, DAMAGED_CHAIN)
 
 
-def _with_findings(cluster: Cluster, made: BalancePlan) -> BalancePlan:
+def _with_findings(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     """Return the plan with a warning for each finding of Health that endangers one of its moves."""
     vms_by_route: dict[tuple[NodeId, NodeId], list[VirtualMachine]] = {}
-    for move in made.moves:
+    for move in plan.moves:
         vms_by_route.setdefault((move.source, move.target), []).append(cluster.vms[move.vm])
     effects: list[Effect] = []
     for (source, target), vms in vms_by_route.items():
@@ -193,38 +198,39 @@ def _with_findings(cluster: Cluster, made: BalancePlan) -> BalancePlan:
     warnings = []
     for problem, (first, *_) in warnings_of(endangering(cluster, effects)):
         warnings.append(Statement(Aspect.FINDING, Rating.WARNING, first.title, str(problem), str(problem), first.key))
-    return replace(made, assessment=with_statements(made.assessment, warnings))
+    return replace(plan, assessment=with_statements(plan.assessment, warnings))
 
 
-def _with_assumed_targets(cluster: Cluster, made: BalancePlan) -> BalancePlan:
+def _with_assumed_targets(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     """Return the plan with a warning for each kind of assumption without which a move might be refused."""
     warnings: dict[str, Statement] = {}
-    for move in made.moves:
+    for move in plan.moves:
         for problem in assumed_target_problems(cluster, (cluster.vms[move.vm],), (move.target,)):
             text = str(problem)
             statement = Statement(Aspect.FINDING, Rating.WARNING, "A migration may fail", text, text, problem.code)
             warnings.setdefault(problem.code, statement)
-    return replace(made, assessment=with_statements(made.assessment, warnings.values()))
+    return replace(plan, assessment=with_statements(plan.assessment, warnings.values()))
 
 
-def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:
+def _as_assessed(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     """Clear the plan's N-1 flags where the assessment, which also considers quorum and priorities, disagrees."""
-    stated = made.assessment.node_failure
+    stated = plan.assessment.node_failure
     doubt = (
         stated.reasons[0].text
         if stated and stated.reasons and stated.reasons[0].code == ReasonCode.NOT_READ.value
         else ""
     )
-    before, after = _not_sustained(cluster), _not_sustained(_moved(cluster, made.moves))
+    before = _not_sustained(cluster)
+    after = _not_sustained(_moved(cluster, plan.moves))
     rows = (
         replace(
             row,
             covered_before=row.covered_before and row.node not in before,
             covered_after=row.covered_after and row.node not in after,
         )
-        for row in made.nodes
+        for row in plan.nodes
     )
-    return replace(made, nodes=tuple(rows), doubt=doubt)
+    return replace(plan, nodes=tuple(rows), doubt=doubt)
 
 
 def _not_sustained(cluster: Cluster) -> set[NodeId]:
@@ -241,11 +247,11 @@ def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
     return moved
 
 
-def _with_present_cover(made: BalancePlan, now: Population) -> BalancePlan:
+def _with_present_cover(plan: BalancePlan, now: Population) -> BalancePlan:
     """Return the plan with its initial N-1 capacity, counting the nodes that are to be emptied."""
     covered = NMinus1Capacity(ChangingOwners(now)).covered()
-    rows = [replace(row, covered_before=bool(is_covered)) for row, is_covered in zip(made.nodes, covered, strict=True)]
-    return replace(made, nodes=tuple(rows))
+    rows = [replace(row, covered_before=bool(is_covered)) for row, is_covered in zip(plan.nodes, covered, strict=True)]
+    return replace(plan, nodes=tuple(rows))
 
 
 def arranged(
@@ -287,7 +293,8 @@ def _spread(
 
 def _separate(place: ChangingOwners, guard: Guard | None) -> None:
     """Separate VMs that share a node in violation of their class or rule: smallest first, each to the emptiest node."""
-    of, nodes = place.of, np.arange(place.of.nodes)
+    of = place.of
+    nodes = np.arange(place.of.nodes)
     for vm in sorted(of.apart, key=lambda row: (of.memory_bytes[row], row)):
         source = int(place.owner[vm])
         if not place.meets(vm, source):
@@ -352,22 +359,23 @@ class Timing:
                 continue
             guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], sent)
             handovers = of.handover_seconds[rows[chosen]]
-            found = predicted(guests, self._cluster.profile.pass_rule, sent, rates[chosen], handovers)
-            seconds[chosen], blackouts[chosen] = found.seconds, found.blackout_seconds
+            forecast = predicted(guests, self._cluster.profile.pass_rule, sent, rates[chosen], handovers)
+            seconds[chosen], blackouts[chosen] = forecast.seconds, forecast.blackout_seconds
         return seconds, blackouts
 
     def cores(self, steps: list[BalancingMove], busy: Column) -> Column:
         """Return how many logical processors each move uses for compression. 0: its memory is sent uncompressed."""
-        of, found = self._of, np.zeros(len(steps))
+        of = self._of
+        core_counts = np.zeros(len(steps))
         for row, step in enumerate(steps if self._timings.idle_compression > 1.0 else ()):
             source = of.node_ids[step.source]
             idle = max(0.0, 1.0 - busy[row]) * self._cluster.logical_processors_of(source)
             line = float(of.rate[of.network[step.vm], step.source, step.target])
-            found[row] = cores_to_compress(self._cluster, replace(self._vms[step.vm], owner=source), idle, line)
-        return found
+            core_counts[row] = cores_to_compress(self._cluster, replace(self._vms[step.vm], owner=source), idle, line)
+        return core_counts
 
 
-def _written(
+def _as_plan(
     cluster: Cluster, of: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
 ) -> BalancePlan:
     """Return the ordered moves as a plan with forecasts."""
@@ -390,7 +398,8 @@ def _written(
     longest: dict[int, float] = {}
     for move in moves:
         longest[move.round] = max(longest.get(move.round, 0.0), move.seconds)
-    before, after = ChangingOwners(of), ChangingOwners(of)
+    before = ChangingOwners(of)
+    after = ChangingOwners(of)
     for step in steps:
         after.move(step)
     covers = (NMinus1Capacity(before).covered(), NMinus1Capacity(after).covered())
@@ -432,17 +441,19 @@ def _assessed(
     for node in emptied:
         moved.put(replace(node, state=NodeState.PAUSED))
         assumed += (f"{node.name} takes no VMs if another node fails",)
-    found = assess(
+    assessment = assess(
         moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
     )
     statements = [
         statement if moves else replace(statement, forecast=statement.sentence)
-        for statement in found.about(*_PLANNED_FOR)
+        for statement in assessment.about(*_PLANNED_FOR)
     ]
     if emptied:
-        statements = [as_side_effect(one) if one.rating is Rating.BAD else one for one in statements]
-    found = replace(found, statements=tuple(statements), assumed=(*found.assumed, *assumed))
-    return with_statements(found, undone(cluster, after))
+        statements = [
+            as_side_effect(statement) if statement.rating is Rating.BAD else statement for statement in statements
+        ]
+    assessment = replace(assessment, statements=tuple(statements), assumed=(*assessment.assumed, *assumed))
+    return with_statements(assessment, undone(cluster, after))
 
 
 def _sharing(of: Population, order: Order) -> Column:
@@ -567,7 +578,8 @@ class _Rounds:
         for step in self._running:
             self._count_room(step, +1.0)
             self._place.move(step)
-        self._running, self._slots = [], self._of.slots.copy()
+        self._running = []
+        self._slots = self._of.slots.copy()
         self._number += 1
 
     def make_way(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
@@ -596,7 +608,8 @@ class _Rounds:
 
     def reason(self, step: BalancingMove) -> str:
         """Return why a move can't begin. Empty: it can."""
-        of, place, (vm, source, target) = self._of, self._place, step
+        of, place = self._of, self._place
+        vm, source, target = step
         met = place.meets(vm, target) or self._meets_coming(vm, target)
         is_reserved = of.reserves is not None and not place.can_reserve(of.reserves[vm], target)
         reasons = (
@@ -617,16 +630,16 @@ class _Rounds:
 
 def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
     """Return the maximum share that a plan may fill, by resource and node. None if there is no automatic balancing."""
-    found = _limits(cluster, place)
-    if found is None:
+    limits = _limits(cluster, place)
+    if limits is None:
         return None
     serves = place.of.serves
     # If the average exceeds a limit, no node can stay below it, so the best possible result is an even load.
     mean = place.share[:, serves].mean(axis=1, keepdims=True)
-    found = np.where(mean < found[:, serves].mean(axis=1, keepdims=True), found, mean + ABOVE_AVERAGE)
+    limits = np.where(mean < limits[:, serves].mean(axis=1, keepdims=True), limits, mean + ABOVE_AVERAGE)
     # A node that is overloaded now would move a VM back before the plan has relieved it.
-    found[:, (place.share > found).any(axis=0)] = -np.inf
-    return found
+    limits[:, (place.share > limits).any(axis=0)] = -np.inf
+    return limits
 
 
 def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
@@ -634,7 +647,8 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
 
     That happens if one node is overloaded and another has capacity for one of its VMs.
     """
-    of, limits = after.of, _limits(cluster, after)
+    of = after.of
+    limits = _limits(cluster, after)
     if limits is None:
         return
     room = limits - after.share
@@ -656,7 +670,9 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
 
 def _limits(cluster: Cluster, place: ChangingOwners) -> Column | None:
     """Return the share above which VMs are moved away automatically, by resource and node."""
-    of, watch, own = place.of, cluster.load_watch, cluster.auto_balancer
+    of = place.of
+    watch = cluster.load_watch
+    own = cluster.auto_balancer
     if not of.serves.any():
         return None
     limits = np.full(place.share.shape, np.inf)
@@ -702,12 +718,12 @@ class ReliefFinder:
 
     def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
         """Return the result of `choose` with the forecast of its duration and blackout."""
-        found = self.choose(source, watched, limits, margin, targets)
-        if found is None:
+        relief = self.choose(source, watched, limits, margin, targets)
+        if relief is None:
             return None
         busy = self._place.share[BalancedColumns.PROCESSOR_LOAD, [source]]
-        took, blackout = self._timing.of_steps([found.step], np.ones(1), busy)
-        return replace(found, seconds=float(took[0]), blackout_seconds=float(blackout[0]))
+        took, blackout = self._timing.of_steps([relief.step], np.ones(1), busy)
+        return replace(relief, seconds=float(took[0]), blackout_seconds=float(blackout[0]))
 
     def choose(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
         """Return the best migration for a node that is overloaded in resource number `watched`. Its times are NaN.
@@ -728,7 +744,10 @@ class ReliefFinder:
         measure = MEASURES_WATCHED[watched]
         takes = of.use[measure, vms] * of.scale[measure, source]
         stays_below = (after <= (limits - margin)[:, np.newaxis]).all(axis=0) & (takes >= _MIN_RELIEF)
-        vms, nodes, after, takes = vms[stays_below], nodes[stays_below], after[:, stays_below], takes[stays_below]
+        vms = vms[stays_below]
+        nodes = nodes[stays_below]
+        after = after[:, stays_below]
+        takes = takes[stays_below]
         if not len(vms):
             return None
         source_after = place.share[measure, source] - takes
@@ -758,6 +777,7 @@ def _possible(place: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, 
     """Return all possible (VM, target node) pairs for the VMs of this node."""
     on = np.array(place.on[source], dtype=np.int64)
     there = np.flatnonzero(targets)
-    vms, nodes = np.repeat(on, len(there)), np.tile(there, len(on))
+    vms = np.repeat(on, len(there))
+    nodes = np.tile(there, len(on))
     fits = place.fits(vms, nodes)
     return vms[fits], nodes[fits]

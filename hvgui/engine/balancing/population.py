@@ -153,7 +153,8 @@ def population(
     on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
     movable, stays = _parted(cluster, row_of, absent, on_luns)
     reach = Reach(cluster, nodes, emptied)
-    use, held = _uses(movable, loads), _Held(cluster, nodes, row_of)
+    use = _uses(movable, loads)
+    held = _Held(cluster, nodes, row_of)
     scale = scales(cluster, nodes)
     fixed = np.zeros((MEASURES, len(nodes)))
     for vm in stays:
@@ -252,22 +253,25 @@ def _uses(movable: list[VirtualMachine], loads: Loads) -> Column:
 def scales(cluster: Cluster, nodes: list[Node]) -> Column:
     """Return one unit of each resource as a share of each node's capacity."""
     logical = np.array([cluster.logical_processors_of(node.id) for node in nodes], dtype=np.float64)
-    whole = np.array([node.memory_bytes for node in nodes], dtype=np.float64)
+    memory_bytes = np.array([node.memory_bytes for node in nodes], dtype=np.float64)
     for_vms = np.array([node.memory_for_vms_bytes for node in nodes], dtype=np.float64)
-    disk, network = np.zeros(len(nodes)), np.zeros(len(nodes))
+    disk = np.zeros(len(nodes))
+    network = np.zeros(len(nodes))
     row_of = {node.id: row for row, node in enumerate(nodes)}
     for (node_id, san_id), path in cluster.paths.items():
         if path.up and node_id in row_of and cluster.sans[san_id].up:
             disk[row_of[node_id]] += path.bytes_per_second
     known = {key for key in cluster.paths if key[0] in row_of}
     for san in cluster.sans.values():
-        for node in nodes if san.up else ():
+        if not san.up:
+            continue
+        for node in nodes:
             if (node.id, san.id) not in known:
                 disk[row_of[node.id]] += san.bytes_per_second
     for (node_id, _), link in cluster.links.items():
         if node_id in row_of:
             network[row_of[node_id]] += link.goodput_bytes_per_second
-    capacities = np.array([whole, logical, logical, for_vms, disk, network])
+    capacities = np.array([memory_bytes, logical, logical, for_vms, disk, network])
     shares: Column = np.divide(1.0, capacities, out=np.zeros_like(capacities), where=capacities > 0.0)
     return shares
 
@@ -300,7 +304,8 @@ class _Held:
             self._expect_one(task)
 
     def _expect_one(self, task: Task) -> None:
-        row, vm = self._row_of.get(task.target), self._cluster.vms.get(task.vm)
+        row = self._row_of.get(task.target)
+        vm = self._cluster.vms.get(task.vm)
         if row is None or vm is None or task.target == vm.owner:
             return
         self.reserved_bytes[row] += task.reserved_bytes
@@ -338,7 +343,9 @@ class Reach:
     """Groups VMs with the same requirements into classes. `emptied`: nodes that are to be emptied."""
 
     def __init__(self, cluster: Cluster, nodes: list[Node], emptied: frozenset[NodeId] = frozenset()) -> None:
-        self._cluster, self._nodes, self._emptied = cluster, nodes, emptied
+        self._cluster = cluster
+        self._nodes = nodes
+        self._emptied = emptied
         self._classes: dict[_Claims, int] = {}
         self._rows: list[Mask] = []
         self._goes: list[Mask] = []
@@ -425,13 +432,13 @@ class Reach:
 
     def _switches(self, vm: VirtualMachine) -> tuple[tuple[str, NetworkId | None], ...]:
         """Return the virtual switches that the VM uses, if not all nodes have them."""
-        found: tuple[tuple[str, NetworkId | None], ...] = ()
+        switches: tuple[tuple[str, NetworkId | None], ...] = ()
         for adapter in vm.adapters:
             if (self._switches_differ or adapter.switch) and (
                 plug := (adapter.switch or "", adapter.network)
-            ) not in found:
-                found += (plug,)
-        return found
+            ) not in switches:
+                switches += (plug,)
+        return switches
 
     def _wanted(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
@@ -478,8 +485,8 @@ class Reach:
 
     def no_network(self) -> Mask | None:
         """Return a table of which VM classes lack a network on which nodes, or None if no class does."""
-        found = np.array(self._no_network, dtype=np.bool_).reshape(len(self._no_network), len(self._nodes))
-        return found if found.any() else None
+        table = np.array(self._no_network, dtype=np.bool_).reshape(len(self._no_network), len(self._nodes))
+        return table if table.any() else None
 
     def rates(self) -> Column:
         """Return the speed between nodes for each order of networks, in bytes per second. 0: not connected."""
@@ -511,10 +518,11 @@ class Reach:
     def _reaches_volume(self, volume: Volume) -> Mask:
         if volume.going is not None or volume.state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
             return np.zeros(len(self._nodes), dtype=np.bool_)
-        cluster, lun = self._cluster, self._cluster.luns[volume.lun]
+        cluster = self._cluster
+        lun = self._cluster.luns[volume.lun]
         san = cluster.sans[lun.san]
-        whole = lun.paths is None and lun.up and san.up and volume.moving_to is None
-        broken = any(not path.up and key[1] == lun.san for key, path in cluster.paths.items()) if whole else True
+        is_sound = lun.paths is None and lun.up and san.up and volume.moving_to is None
+        broken = not is_sound or any(not path.up and key[1] == lun.san for key, path in cluster.paths.items())
         if not broken and is_working(cluster, volume.coordinator):
             # It has no faults, so every working node can access it.
             return np.ones(len(self._nodes), dtype=np.bool_)
@@ -524,12 +532,13 @@ class Reach:
         """Return the speed of the first network that connects two nodes, with those that SMB Multichannel adds."""
         window = self._cluster.profile.timings.in_flight_bytes
         rate = np.zeros((len(self._nodes), len(self._nodes)))
-        added, first_has_gateway = np.zeros_like(rate), np.zeros(rate.shape, dtype=np.bool_)
+        added = np.zeros_like(rate)
+        first_has_gateway = np.zeros(rate.shape, dtype=np.bool_)
         for network in network_order(self._cluster, vm):
             links = [self._cluster.links.get((node.id, network.id)) for node in self._nodes]
-            carries = np.array([0.0 if link is None else link.goodput_bytes_per_second for link in links])
+            speeds = np.array([0.0 if link is None else link.goodput_bytes_per_second for link in links])
             away = np.array([0.0 if link is None else link.latency_seconds for link in links])
-            pair = np.minimum(carries[:, np.newaxis], carries)
+            pair = np.minimum(speeds[:, np.newaxis], speeds)
             if network.partition:
                 side = np.array([network.group_of(node.id) for node in self._nodes])
                 pair = np.where(side[:, np.newaxis] == side, pair, 0.0)
@@ -546,14 +555,14 @@ class Reach:
 
 
 def _homes(vm: VirtualMachine) -> tuple[_Home, ...]:
-    found: dict[_Home, None] = {}
+    homes: dict[_Home, None] = {}
     if vm.dvd is not None and vm.dvd.node is not None:
-        found[("local", vm.dvd.node)] = None
+        homes[("local", vm.dvd.node)] = None
     for disk in vm.disks:
         if disk.local_node is not None:
-            found[("local", disk.local_node)] = None
+            homes[("local", disk.local_node)] = None
         if disk.volume is not None:
-            found[("volume", disk.volume)] = None
+            homes[("volume", disk.volume)] = None
         elif disk.lun is not None:
-            found[("lun", disk.lun)] = None
-    return tuple(sorted(found) if len(found) > 1 else found)
+            homes[("lun", disk.lun)] = None
+    return tuple(sorted(homes) if len(homes) > 1 else homes)

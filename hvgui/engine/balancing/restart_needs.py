@@ -39,7 +39,9 @@ class RestartNeeds:
     """Calculates the needs when they are first asked for, because most checks of the load never do."""
 
     def __init__(self, cluster: Cluster, movable: tuple[VmId, ...], nodes: tuple[NodeId, ...]) -> None:
-        self._cluster, self._movable, self._nodes = cluster, movable, nodes
+        self._cluster = cluster
+        self._movable = movable
+        self._nodes = nodes
 
     @cached_property
     def spare(self) -> SpareCapacity:
@@ -49,7 +51,8 @@ class RestartNeeds:
     @cached_property
     def needs(self) -> RestartTables:
         """Return the tables."""
-        spare, movable = self.spare, set(self._movable)
+        spare = self.spare
+        movable = set(self._movable)
         row_of = {node: row for row, node in enumerate(self._nodes)}
         stay = [vm for node in self._nodes for vm in spare.failing_over_from(node) if vm.id not in movable]
         vms = [*map(spare.cluster.vms.__getitem__, self._movable), *stay]
@@ -59,9 +62,10 @@ class RestartNeeds:
         hosts = [row_of[host] for host in spare.hosts]
         for mask, row in kinds.items():
             accepted[row, hosts] = [bool(mask >> bit & 1) for bit in range(len(hosts))]
-        sizes, count = spare.sizes_of(vms), len(movable)
-        found = RestartTables(sizes[:count], kind[:count], accepted, {}, {})
+        sizes = spare.sizes_of(vms)
+        count = len(movable)
+        tables = RestartTables(sizes[:count], kind[:count], accepted, {}, {})
         for row, vm in enumerate(stay, count):
-            found.fixed.setdefault(row_of[vm.owner], []).append(sizes[row])
-            found.fixed_kinds.setdefault(row_of[vm.owner], set()).add(int(kind[row]))
-        return found
+            tables.fixed.setdefault(row_of[vm.owner], []).append(sizes[row])
+            tables.fixed_kinds.setdefault(row_of[vm.owner], set()).add(int(kind[row]))
+        return tables

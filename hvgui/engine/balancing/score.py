@@ -90,7 +90,9 @@ def _loads(world: World, cpu: Column, memory: Column, disk: Column, network: Col
     A further input has to be added to `shortcuts.load_samples.basis_of`.
     """
     guests = world.guests
-    active, vcpus, assigned = guests.running, guests.vcpus, guests.assigned_bytes
+    active = guests.running
+    vcpus = guests.vcpus
+    assigned = guests.assigned_bytes
     return Loads(
         cpu * vcpus * active,
         np.where(assigned > 0.0, memory, 0.0),

@@ -179,10 +179,10 @@ class Descent:
         score = table.score()
         while score >= MIN_SCORE and (self._most is None or len(self.steps) < self._most):
             self._on_progress(self._come)
-            found = table.best(score - NOTHING)
-            if found is None or (score < MIN_GAIN_BELOW and score - found[0] < MIN_GAIN):
+            best = table.best(score - NOTHING)
+            if best is None or (score < MIN_GAIN_BELOW and score - best[0] < MIN_GAIN):
                 return
-            step = found[1]
+            step = best[1]
             if self._guard is not None and not self._guard(step):
                 table.close(step)
                 continue
@@ -247,8 +247,10 @@ class PossibleMoves:
             rows, columns = np.divmod(places, len(self.nodes))
             scores = self._exactly(rows, columns)
             for candidate in np.lexsort((columns, rows, scores)).tolist():
-                row, column = int(rows[candidate]), int(columns[candidate])
-                vm, target = int(self.vms[row]), int(self.nodes[column])
+                row = int(rows[candidate])
+                column = int(columns[candidate])
+                vm = int(self.vms[row])
+                target = int(self.nodes[column])
                 if self.placement.meets(vm, target):
                     estimate[row, column] = np.inf
                 elif scores[candidate] < limit:
@@ -262,7 +264,8 @@ class PossibleMoves:
 
     def moved(self, step: BalancingMove) -> None:
         """Update the table after a move."""
-        row, columns = self._row[step.vm], [self._column[step.source], self._column[step.target]]
+        row = self._row[step.vm]
+        columns = [self._column[step.source], self._column[step.target]]
         self._home[row] = columns[1]
         rows = np.flatnonzero((self._home == columns[0]) | (self._home == columns[1]))
         self._renew(np.arange(len(self.vms)), np.array(columns))
@@ -288,7 +291,8 @@ class PossibleMoves:
         place, of = self.placement, self.placement.of
         share = self._share() - self._first_mean[:, np.newaxis]
         home, use = self._home[rows], self._use[:, rows]
-        scale, source = self._scale[:, columns][:, np.newaxis], self._scale[:, home][:, :, np.newaxis]
+        scale = self._scale[:, columns][:, np.newaxis]
+        source = self._scale[:, home][:, :, np.newaxis]
         bend = source * source + scale * scale - (scale - source) ** 2 / len(self.nodes)
         slope = scale * share[:, columns][:, np.newaxis] - source * share[:, home][:, :, np.newaxis]
         use = use[:, :, np.newaxis]
@@ -297,7 +301,8 @@ class PossibleMoves:
         if len(self._uneven):
             tilt = use[self._uneven] * (scale[self._uneven] - source[self._uneven])
             self._tilt[:, where[0], where[1]] = 2.0 * tilt
-        vms, targets = self.vms[rows], self.nodes[columns]
+        vms = self.vms[rows]
+        targets = self.nodes[columns]
         fits = of.goes[of.vm_class[vms]][:, targets] & (home[:, np.newaxis] != columns)
         fits &= of.rate[of.network[vms][:, np.newaxis], place.owner[vms][:, np.newaxis], targets] > 0.0
         fits &= of.memory_bytes[vms][:, np.newaxis] <= place.free[targets]
@@ -340,7 +345,8 @@ class PossibleMoves:
         share = self._share()
         apart = share - share.mean(axis=1)[:, np.newaxis]
         home, use = self._home[rows], self._use[:, rows]
-        gives, takes = use * self._scale[:, home], use * self._scale[:, columns]
+        gives = use * self._scale[:, home]
+        takes = use * self._scale[:, columns]
         change = 2.0 * (takes * apart[:, columns] - gives * apart[:, home])
         change += gives * gives + takes * takes - (takes - gives) ** 2 / len(self.nodes)
         after = np.maximum(self._variances()[:, np.newaxis] + change, 0.0) / len(self.nodes)
@@ -356,10 +362,11 @@ def cheaper(placement: ChangingOwners, seconds: Column, guard: Guard | None = No
     of = placement.of
     moved = np.flatnonzero(placement.owner != of.owner)
     for vm in moved[np.argsort(-seconds[moved], kind="stable")].tolist():
-        found = _exchange(placement, vm, seconds)
-        if found is not None:
-            source, target = int(of.owner[vm]), int(placement.owner[vm])
-            _swap(placement, BalancingMove(vm, target, source), BalancingMove(found, source, target), guard)
+        exchange = _exchange(placement, vm, seconds)
+        if exchange is not None:
+            source = int(of.owner[vm])
+            target = int(placement.owner[vm])
+            _swap(placement, BalancingMove(vm, target, source), BalancingMove(exchange, source, target), guard)
 
 
 def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove, guard: Guard | None) -> None:
@@ -376,7 +383,8 @@ def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove
 def _exchange(placement: ChangingOwners, vm: int, seconds: Column) -> int | None:
     """Return the VM with the fastest migration that can replace this one."""
     of = placement.of
-    source, target = int(of.owner[vm]), int(placement.owner[vm])
+    source = int(of.owner[vm])
+    target = int(placement.owner[vm])
     if not (of.serves[source] and of.serves[target]) or placement.meets(vm, source):
         return None
     others = np.array(placement.on[source], dtype=np.int64)
@@ -393,7 +401,8 @@ def _exchange(placement: ChangingOwners, vm: int, seconds: Column) -> int | None
 
 def _fit_in_place(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Rows:
     of = placement.of
-    memory, vcpus = of.memory_bytes[vm] - of.memory_bytes[others], of.vcpus[vm] - of.vcpus[others]
+    memory = of.memory_bytes[vm] - of.memory_bytes[others]
+    vcpus = of.vcpus[vm] - of.vcpus[others]
     fits = of.goes[of.vm_class[others], target] & (of.rate[of.network[others], source, target] > 0.0)
     fits &= (placement.free[target] + memory >= 0.0) & (placement.free[source] - memory >= 0.0)
     fits &= (placement.free_vcpus[target] + vcpus >= 0.0) & (placement.free_vcpus[source] - vcpus >= 0.0)
@@ -413,12 +422,14 @@ def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, ta
     nodes = np.flatnonzero(of.serves)
     worse = np.zeros(len(others))
     for measure, weight in enumerate(spread_weights(of).tolist()):
-        share, scale = placement.share[measure], of.scale[measure]
+        share = placement.share[measure]
+        scale = of.scale[measure]
         mean = share[nodes].mean()
         apart = share[nodes] - mean
         now = (apart * apart).sum()
         back = of.use[measure, vm] - of.use[measure, others]
-        gives, takes = -back * scale[source], -back * scale[target]
+        gives = -back * scale[source]
+        takes = -back * scale[target]
         change = 2.0 * (takes * (share[target] - mean) - gives * (share[source] - mean))
         change += gives * gives + takes * takes - (takes - gives) ** 2 / len(nodes)
         after = np.sqrt(np.maximum(now + change, 0.0) / len(nodes))

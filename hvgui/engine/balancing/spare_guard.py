@@ -26,7 +26,8 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, surely_fit
 from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter
 
-MEDIUM, MEASURES = int(Priority.MEDIUM), score.MEASURES
+MEDIUM = int(Priority.MEDIUM)
+MEASURES = score.MEASURES
 """Only kept for programs that were written for 0.3."""
 
 MOST = MAX_COUNTED
@@ -38,7 +39,8 @@ class NMinus1Capacity:
 
     def __init__(self, placement: ChangingOwners) -> None:
         of = self._of = placement.of
-        self._placement, self._owner = placement, placement.owner.copy()
+        self._placement = placement
+        self._owner = placement.owner.copy()
         self._needs = (
             RestartTables.of_tables(of.memory_bytes, of.vcpus, of.allowed, of.vm_class)
             if of.restarts is None
@@ -59,8 +61,11 @@ class NMinus1Capacity:
     def keeps(self, step: BalancingMove) -> bool:
         """Return whether every node that is covered stays covered after the move."""
         self._apply_moves()
-        of, needs, (vm, source, target) = self._of, self._needs, step
-        room, places, counts = self._room.copy(), self._places.copy(), self._counts.copy()
+        of, needs = self._of, self._needs
+        vm, source, target = step
+        room = self._room.copy()
+        places = self._places.copy()
+        counts = self._counts.copy()
         for node, sign in ((source, 1), (target, -1)):
             room[node] += sign * np.array([of.memory_bytes[vm] + of.shadow_bytes[node], of.vcpus[vm], 1.0])
             places += self._gained(node, room[node])
@@ -87,7 +92,9 @@ class NMinus1Capacity:
 
     def _has_room(self, node: int, owner: Rows, room: Column) -> bool:
         """Return whether a node is covered with these owners, and the room that they leave."""
-        of, needs, vms = self._of, self._needs, np.flatnonzero(owner == node)
+        of = self._of
+        needs = self._needs
+        vms = np.flatnonzero(owner == node)
         if surely_fit(np.vstack((needs.sizes[vms], *needs.fixed.get(node, ()))), room[self._takers_of(node, vms)]):
             return True
         if of.restarts is None:
@@ -117,7 +124,8 @@ class NMinus1Capacity:
         """Calculate what depends on the VMs of a node."""
         vms = np.array(self._placement.on[node], dtype=np.int64)
         sizes = np.vstack((self._needs.sizes[vms], *self._needs.fixed.get(node, ())))
-        self._counts[node], self._largest[node] = len(sizes), sizes.max(axis=0, initial=1.0)
+        self._counts[node] = len(sizes)
+        self._largest[node] = sizes.max(axis=0, initial=1.0)
         self._takers[node] = self._takers_of(node, vms)
         self._places[node] = _pieces(self._room[self._takers[node]], self._largest[node]).sum()
 
@@ -127,10 +135,13 @@ class NMinus1Capacity:
         moved = np.flatnonzero(owner != self._owner)
         if not len(moved):
             return
-        changed, room = sorted({*owner[moved].tolist(), *self._owner[moved].tolist()}), self._present_room()
+        changed = sorted({*owner[moved].tolist(), *self._owner[moved].tolist()})
+        room = self._present_room()
         for node in changed:
             self._places += self._gained(node, room[node])
-        self._room, self._owner, self._answers = room, owner.copy(), {}
+        self._room = room
+        self._owner = owner.copy()
+        self._answers = {}
         for node in changed:
             self._update(node)
 
@@ -145,7 +156,9 @@ class _Planned:
     """A copy of the cluster that follows the owners of a plan. Nodes that are to be emptied accept no VMs there."""
 
     def __init__(self, of: Population, now: SpareCapacity) -> None:
-        self._of, self._owner, self._cluster = of, of.owner, now.cluster.fork()
+        self._of = of
+        self._owner = of.owner
+        self._cluster = now.cluster.fork()
         for node, serves in zip(of.node_ids, of.serves.tolist(), strict=True):
             if not serves and self._cluster.nodes[node].takes_vms:
                 self._cluster.put(replace(self._cluster.nodes[node], state=NodeState.PAUSED))
@@ -153,11 +166,14 @@ class _Planned:
 
     def with_owners(self, owner: Rows) -> SpareCapacity:
         """Return the spare capacity with these owners. It's valid until the next call."""
-        of, cluster, moved = self._of, self._cluster, np.flatnonzero(owner != self._owner).tolist()
+        of = self._of
+        cluster = self._cluster
+        moved = np.flatnonzero(owner != self._owner).tolist()
         for row in moved:
             cluster.put(replace(cluster.vms[of.vm_ids[row]], owner=of.node_ids[owner[row]]))
         if moved:
-            self._owner, self._spare = owner.copy(), self._spare.after_moves(cluster)
+            self._owner = owner.copy()
+            self._spare = self._spare.after_moves(cluster)
         return self._spare
 
 
@@ -198,8 +214,10 @@ class Headroom(NamedTuple):
 
 def more_like(cluster: Cluster, vm: VmId) -> Headroom:
     """Return the room of `RoomCounter`. Only kept for programs that were written for 0.3."""
-    counter, spare = RoomCounter(cluster), SpareCapacity(cluster)
-    room, up = counter.room_for(vm), (node.id for node in cluster.nodes.values() if node.is_up)
+    counter = RoomCounter(cluster)
+    spare = SpareCapacity(cluster)
+    room = counter.room_for(vm)
+    up = (node.id for node in cluster.nodes.values() if node.is_up)
     uncovered = next((node for node in up if not spare.has_room_without(node)), None)
     is_at_maximum = len(cluster.vms) + room.in_all >= cluster.profile.limits.vms
     other = Scarce.CLUSTER if is_at_maximum else Scarce.PLACES
