@@ -68,14 +68,16 @@ def place_failed_vms(world: World, freed: Iterable[NodeId] = (), *, anywhere: bo
     if world.preempted:
         requeue_preempted(world)
     pending = world.pending
-    retry_all, pending.retry_all_placements = pending.retry_all_placements, False
+    retry_all = pending.retry_all_placements
+    pending.retry_all_placements = False
     if not (world.failed_vms or retry_all or anywhere):
         pending.retry_placement = {}
         return
     placing = _PlacementRound(world)
     if retry_all or anywhere:
         offline_vms.move_from_removed_nodes(world, placing.rooms)
-    changed, pending.retry_placement = pending.retry_placement, {}
+    changed = pending.retry_placement
+    pending.retry_placement = {}
     if retry_all:
         placing.place_in_turn(list(world.failed_vms))
     elif world.failed_vms:
@@ -269,7 +271,10 @@ class _Chances:
     nodes in `freed`."""
 
     def __init__(self, world: World, changed: dict[VmId, None], freed: list[NodeId], preemption: Preemption) -> None:
-        self._world, self._changed, self._freed, self._preemption = world, changed, freed, preemption
+        self._world = world
+        self._changed = changed
+        self._freed = freed
+        self._preemption = preemption
         self._room_bytes = preemption.room_bytes_by_priority(freed)
         self._measured_at = world.cluster.memory_changes
 
@@ -285,7 +290,8 @@ class _Chances:
 
     def vms_worth_trying(self) -> list[VmId]:
         """Return the failed VMs that have a chance, and those that are gone."""
-        vms, failed = self._world.cluster.vms, self._world.failed_vms
+        vms = self._world.cluster.vms
+        failed = self._world.failed_vms
         if max(self._room_bytes.values()) <= 0:
             return [vm for vm in self._changed if vm in failed]
         # This is `has_chance` without a call, because thousands may wait, and each end of a task comes here.

@@ -52,7 +52,8 @@ class StartOrder:
 
     def waits_for(self, vm: VirtualMachine) -> str:
         """Return what a failed VM is waiting for, as a sentence. Empty: it can start."""
-        world, own = self._world, self._set_of.get(vm.id)
+        world = self._world
+        own = self._set_of.get(vm.id)
         before = () if own is None else world.cluster.group_sets.before_set(own)
         held = next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
         if held is None:

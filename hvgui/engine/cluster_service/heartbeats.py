@@ -79,7 +79,8 @@ def _forget_failures(world: World, failed: list[NodeId]) -> None:
 def _detection_seconds(world: World, node: NodeId, quorum: QuorumStatus, alive: list[NodeId]) -> float:
     """Return how long it takes to notice that a node is silent."""
     listeners = (other for other in (quorum.active or alive) if other != node)
-    settings, distance = world.cluster.heartbeat, connectivity.nearest_distance(world.cluster, node, listeners)
+    settings = world.cluster.heartbeat
+    distance = connectivity.nearest_distance(world.cluster, node, listeners)
     # A node fails somewhere between two heartbeats, which adds up to one delay.
     chance = uniform(world.random_key, RandomStream.HEARTBEAT, node, world.now_ns)
     return settings.detection_seconds(distance) + chance * settings.delay_seconds(distance)
@@ -145,7 +146,8 @@ def _loss_rates(cluster: Cluster, nodes: tuple[NodeId, ...]) -> dict[NodeId, flo
 
 def _draw_loss(world: World, node: NodeId, rate: float) -> None:
     """Set the timer for the random moment at which a node loses too many heartbeats in a row."""
-    settings, distance = world.cluster.heartbeat, distance_for_losses(world.cluster, node)
+    settings = world.cluster.heartbeat
+    distance = distance_for_losses(world.cluster, node)
     chance = uniform(world.random_key, RandomStream.HEARTBEAT_LOSS, node, world.now_ns)
     seconds = waiting_heartbeats(rate, settings.threshold(distance), chance) * settings.delay_seconds(distance)
     if seconds < _NEVER_SECONDS:

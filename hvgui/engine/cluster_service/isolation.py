@@ -88,7 +88,8 @@ def resumes_paused(world: World, node: NodeId) -> bool:
 
     It won't if the cluster paused it, to stop its service or to save power.
     """
-    record, drain = world.cluster.nodes[node], world.drains.get(node)
+    record = world.cluster.nodes[node]
+    drain = world.drains.get(node)
     is_paused_by_cluster = drain is not None and drain.kind is not DrainKind.PAUSE
     return record.resumes_paused or (record.state is NodeState.PAUSED and not is_paused_by_cluster)
 

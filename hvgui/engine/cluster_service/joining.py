@@ -82,7 +82,9 @@ def _able_to_form(cluster: Cluster, waiting: list[NodeId]) -> list[NodeId]:
     with_quorum = quorum_status_among(cluster, waiting, is_running=False).active
     # A node that is forced to start uses its own copy of the configuration.
     is_forced = any(node in cluster.quorum.forced for node in with_quorum)
-    return list(with_quorum) if is_forced or knows_configuration(cluster, with_quorum) else []
+    if is_forced or knows_configuration(cluster, with_quorum):
+        return list(with_quorum)
+    return []
 
 
 @handles(NodeDue)
@@ -111,7 +113,8 @@ def _stay_outside(world: World, node: NodeId, text: str, level: Level) -> None:
 
 def _join_or_wait(world: World, node: NodeId) -> None:
     cluster = world.cluster
-    alive, waiting = alive_nodes(cluster), sorted({*_waiting_nodes(cluster), node})
+    alive = alive_nodes(cluster)
+    waiting = sorted({*_waiting_nodes(cluster), node})
     able = _able_to_join(cluster, waiting, alive, quorum_status_among(cluster, alive))
     if node not in able:
         cluster.put(replace(cluster.nodes[node], state=NodeState.ISOLATED, is_unnoticed=False))

@@ -153,7 +153,8 @@ def _finish_removal(world: World) -> None:
 def _stop_without_quorum(world: World, node: NodeId) -> None:
     cluster = world.cluster
     if quorum_status(cluster).active:
-        reason, why = None, "it has lost communication with the other nodes, which have quorum"
+        reason = None
+        why = "it has lost communication with the other nodes, which have quorum"
     else:
         reason = EventReason.NO_QUORUM_ANYWHERE
         why = f"quorum was lost ({quorum_status_among(cluster, alive_nodes(cluster)).tally})"

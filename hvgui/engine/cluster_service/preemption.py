@@ -33,7 +33,8 @@ class Preemption(RoomMaking):
         self._world = world
 
     def save(self, giving: Sequence[VirtualMachine], vm: VirtualMachine, node: NodeId) -> None:
-        world, preempted = self._world, [other.id for other in giving]
+        world = self._world
+        preempted = [other.id for other in giving]
         subject = f"{vm_names(world.cluster, preempted)} {plural(len(preempted), 'is', 'are')}"
         text = f"{subject} saved to make room for {vm.name}, whose priority is higher"
         world.log_event(

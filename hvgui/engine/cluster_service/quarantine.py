@@ -46,7 +46,8 @@ def initialize(world: World) -> None:
 
 def count_loss(world: World, node: NodeId) -> None:
     """Count a loss of communication with a node, whether or not it is isolated. Too many losses quarantine the node."""
-    cluster, record = world.cluster, world.cluster.nodes[node]
+    cluster = world.cluster
+    record = world.cluster.nodes[node]
     if not cluster.profile.failures.isolates:
         return
     hour_ago_ns = world.now_ns - nanoseconds(HOUR_SECONDS)

@@ -80,7 +80,8 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
 
     def room_made(self, world: World) -> None:
         """Reserve the memory that is free now, unless something else has come to prevent the start."""
-        cluster, vm = world.cluster, world.cluster.vms[self.vm]
+        cluster = world.cluster
+        vm = world.cluster.vms[self.vm]
         why = refusal_of(cluster, (vm,), self.target, could_give_bytes=lacking_bytes(cluster, (vm,), self.target))
         if why:
             _fail(world, self, f"{cluster.nodes[self.target].name} can no longer host it ({why})")
@@ -135,11 +136,13 @@ def _wait_for_memory(world: World, procedure: Failover, vm: VirtualMachine) -> N
 
 def _check_memory(world: World, procedure: Failover) -> None:
     """Keep waiting as long as other VMs can release enough memory. Otherwise fail, so that another node is tried."""
-    cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
+    cluster = world.cluster
+    vm = world.cluster.vms[procedure.vm]
     if lacking_bytes(cluster, (vm,), procedure.target) <= world.new_rooms().reclaimable_bytes(procedure.target):
         keep_until(world, procedure, MEMORY_CHECK_SECONDS)
         return
-    needed, name = format_bytes(vm.memory_bytes), cluster.nodes[procedure.target].name
+    needed = format_bytes(vm.memory_bytes)
+    name = cluster.nodes[procedure.target].name
     _fail(world, procedure, f"it needs {needed} of memory, and other virtual machines on {name} can't release more")
 
 
@@ -240,5 +243,8 @@ def _start_delay_seconds(vm: VirtualMachine) -> float:
 
 def _title(world: World, procedure: Failover) -> str:
     cluster = world.cluster
-    name, node = cluster.vms[procedure.vm].name, cluster.nodes[procedure.target].name
-    return f"Restart of {name} on {node}" if procedure.source == procedure.target else f"Failover of {name} to {node}"
+    name = cluster.vms[procedure.vm].name
+    node = cluster.nodes[procedure.target].name
+    if procedure.source == procedure.target:
+        return f"Restart of {name} on {node}"
+    return f"Failover of {name} to {node}"

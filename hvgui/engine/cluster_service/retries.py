@@ -48,7 +48,9 @@ def has_reached_limit(world: World, vm: VirtualMachine, target: NodeId) -> bool:
 def may_fail_over(world: World, vm: VirtualMachine) -> bool:
     """Return whether a VM's limit allows another failover."""
     # The timer of an expired failover may be due later in this instant.
-    return not has_no_failover_left(world.cluster, _without_expired_failovers(world, vm) if vm.failed_over_ns else vm)
+    if vm.failed_over_ns:
+        vm = _without_expired_failovers(world, vm)
+    return not has_no_failover_left(world.cluster, vm)
 
 
 def count_failover(world: World, vm: VirtualMachine, target: NodeId) -> None:

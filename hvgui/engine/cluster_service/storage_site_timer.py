@@ -38,7 +38,8 @@ class FollowDue(AgendaEntry, frozen=True, gc=False, tag="follow-storage"):
 
 def is_away_from_storage(world: World, vm_id: VmId) -> bool:
     """Return whether a clustered VM runs in a different site from its storage, from 2016 on."""
-    cluster, vm = world.cluster, world.cluster.vms[vm_id]
+    cluster = world.cluster
+    vm = world.cluster.vms[vm_id]
     if not (cluster.profile.failures.preferred_site and vm.highly_available and vm.state is VmState.RUNNING):
         return False
     site = storage_site(cluster, vm)
