@@ -78,4 +78,6 @@ def steps(gap: Column, moving: NDArray[np.bool_]) -> Column:
 
 def growth_that_fits(growth: Column, weight: Column, free: float) -> Column:
     """Return how much of the growth on a node fits into its free memory, in whole units."""
-    return in_whole_pieces(water_fill(growth, weight, free)) if float(growth.sum()) > free else growth
+    if float(growth.sum()) > free:
+        return in_whole_pieces(water_fill(growth, weight, free))
+    return growth

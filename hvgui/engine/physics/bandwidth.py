@@ -74,11 +74,17 @@ class Sharing:
     def fork(self) -> Sharing:
         """Return an independent copy."""
         copy = Sharing.__new__(Sharing)
-        copy.capacities, copy.levels = self.capacities.copy(), self.levels.copy()
+        copy.capacities = self.capacities.copy()
+        copy.levels = self.levels.copy()
         copy.members = {link: flows.copy() for link, flows in self.members.items()}
-        copy.links_of, copy.caps, copy.rates = self.links_of.copy(), self.caps.copy(), self.rates.copy()
-        copy._changed, copy._moved = self._changed.copy(), self._moved.copy()
-        copy._spare, copy._least_cap, copy.is_settled = {}, self._least_cap, self.is_settled
+        copy.links_of = self.links_of.copy()
+        copy.caps = self.caps.copy()
+        copy.rates = self.rates.copy()
+        copy._changed = self._changed.copy()
+        copy._moved = self._moved.copy()
+        copy._spare = {}
+        copy._least_cap = self._least_cap
+        copy.is_settled = self.is_settled
         return copy
 
     @property
@@ -88,16 +94,21 @@ class Sharing:
 
     def restore(self, levels: list[float], rates: dict[int, float], unsettled: tuple[list[int], list[int]]) -> None:
         """Load the saved state of open flows."""
-        self.levels, self.rates, self._spare = levels, rates, {}
-        self._changed, self._moved = dict.fromkeys(unsettled[0]), dict.fromkeys(unsettled[1])
+        self.levels = levels
+        self.rates = rates
+        self._spare = {}
+        self._changed = dict.fromkeys(unsettled[0])
+        self._moved = dict.fromkeys(unsettled[1])
         self.is_settled = not any(unsettled)
 
     def renumber(self, places: list[int | None], capacities: list[float]) -> None:
         """Change the links when servers are added or removed. `places[i]` is the new number of link i, or None.
         `capacities` are those of the new links."""
-        nowhere, size = len(self.capacities), len(capacities)
+        nowhere = len(self.capacities)
+        size = len(capacities)
         self.capacities, before = capacities, self.capacities
-        levels, self.levels = self.levels, [inf] * (size + 1)
+        levels = self.levels
+        self.levels = [inf] * (size + 1)
         moved: dict[int, int] = {nowhere: size}
         for link, place in enumerate(places):
             if place is not None:
@@ -107,7 +118,8 @@ class Sharing:
             moved[link]: {flow: moved[other] for flow, other in flows.items()} for link, flows in self.members.items()
         }
         self.links_of = {flow: tuple(moved[link] for link in links) for flow, links in self.links_of.items()}
-        self._changed, self._spare = {moved[link]: None for link in self._changed if link in moved}, {}
+        self._changed = {moved[link]: None for link in self._changed if link in moved}
+        self._spare = {}
         self.is_settled = not any(self.unsettled)
 
     # Changing
@@ -118,7 +130,9 @@ class Sharing:
             self.caps += [inf] * (flow + 1 - len(self.caps))
         if cap < self._least_cap or not self.links_of:
             self._least_cap = cap
-        self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
+        self.links_of[flow] = links
+        self.caps[flow] = cap
+        self.rates[flow] = 0.0
         first, last = links[0], links[-1]
         self.members.setdefault(first, {})[flow] = len(self.capacities) if len(links) == 1 else last
         if len(links) > 1:
@@ -143,8 +157,10 @@ class Sharing:
         """Change the maximum speed of a flow."""
         if self.caps[flow] == cap:
             return
-        self.caps[flow], self._least_cap = cap, min(cap, self._least_cap)
-        self._moved[flow], self.is_settled = None, False
+        self.caps[flow] = cap
+        self._least_cap = min(cap, self._least_cap)
+        self._moved[flow] = None
+        self.is_settled = False
         for link in self.links_of[flow]:
             self._changed[link] = None
 
@@ -169,7 +185,9 @@ class Sharing:
         for flow, _ in granted.items() & rates.items():
             del granted[flow]
         rates.update(granted)
-        self._changed, self._moved, self.is_settled = {}, {}, True
+        self._changed = {}
+        self._moved = {}
+        self.is_settled = True
         return granted
 
     def _ripple(self, granted: dict[int, float]) -> bool:
@@ -177,7 +195,10 @@ class Sharing:
 
         Returns False if a full recalculation is faster.
         """
-        levels, members, caps, spare = self.levels, self.members, self.caps, self._spare
+        levels = self.levels
+        members = self.members
+        caps = self.caps
+        spare = self._spare
         # A comprehension would turn `levels` into a closure variable, which is slower to read.
         waiting = sorted(zip(map(levels.__getitem__, self._changed), self._changed, strict=True))
         # The dummy link counts as queued, so that it's never poured.
@@ -250,7 +271,8 @@ class Sharing:
         caps = np.array([self.caps[flow] for flow in flows], dtype=np.float64)
         capacities = np.array([*self.capacities, inf])
         levels = progressive_filling(capacities, ends, caps)
-        self.levels, self._spare = levels.tolist(), {}
+        self.levels = levels.tolist()
+        self._spare = {}
         granted = np.minimum(np.minimum(levels[ends[:, 0]], levels[ends[:, 1]]), caps)
         rates = np.fromiter(self.rates.values(), dtype=np.float64, count=len(flows))
         different = np.flatnonzero(np.abs(granted - rates) > SAME * rates)
@@ -281,8 +303,8 @@ def progressive_filling(
         levels[full] = fair[full]
         frozen = full[ends[:, 0]] | full[ends[:, 1]] | (caps <= offered)
         taken = wanted[frozen]
-        gone = ends[frozen]
-        left -= np.bincount(gone[:, 0], weights=taken, minlength=len(left))
-        left -= np.bincount(gone[:, 1], weights=taken, minlength=len(left))
+        frozen_ends = ends[frozen]
+        left -= np.bincount(frozen_ends[:, 0], weights=taken, minlength=len(left))
+        left -= np.bincount(frozen_ends[:, 1], weights=taken, minlength=len(left))
         ends, caps = ends[~frozen], caps[~frozen]
     return levels

@@ -59,12 +59,16 @@ class Player(msgspec.Struct, frozen=True, gc=False):
         gain = self.delivered_bytes_per_second / self.video.bytes_per_second
         if self.mode is Mode.PLAYING:
             gain -= 1.0
-        return min(gain, 0.0) if self.buffer_seconds >= self.video.buffer_seconds else gain
+        if self.buffer_seconds >= self.video.buffer_seconds:
+            return min(gain, 0.0)
+        return gain
 
     @property
     def wanted_bytes_per_second(self) -> float:
         """Return the maximum speed that the client uses: the bit rate if its buffer is full, else all it can get."""
-        return self.video.bytes_per_second if self.buffer_seconds >= self.video.buffer_seconds else inf
+        if self.buffer_seconds >= self.video.buffer_seconds:
+            return self.video.bytes_per_second
+        return inf
 
 
 def watching(video: VideoStream, now_ns: int) -> Player:
@@ -91,7 +95,8 @@ def stall_seconds_at(player: Player, now_ns: int) -> float:
 
 def next_edge_ns(player: Player) -> int | None:
     """Return when the buffer will be empty, full, or sufficient to continue. None: never at this speed."""
-    slope, buffer = player.slope, player.buffer_seconds
+    slope = player.slope
+    buffer = player.buffer_seconds
     if player.mode is Mode.PLAYING:
         if slope == 0.0:
             return None
@@ -150,10 +155,14 @@ def closed(player: Player, now_ns: int) -> Player:
 
 def client_gap_seconds(blackout_seconds: float) -> float:
     """Return the longest interruption that a client notices."""
-    return blackout_seconds + CLIENT_EXTRA_SECONDS if blackout_seconds > 0.0 else 0.0
+    if blackout_seconds > 0.0:
+        return blackout_seconds + CLIENT_EXTRA_SECONDS
+    return 0.0
 
 
 def connections_lost(clients: Clients, blackout_seconds: float, profile: Profile) -> int:
     """Return how many connections of a VM are lost: all or none."""
     patience = profile.guest_cluster_timeout_seconds if clients.guest_cluster else profile.tcp_timeout_seconds
-    return clients.connections if client_gap_seconds(blackout_seconds) > patience else 0
+    if client_gap_seconds(blackout_seconds) > patience:
+        return clients.connections
+    return 0

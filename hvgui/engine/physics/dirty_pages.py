@@ -257,7 +257,9 @@ def write(
     after: tuple[float, ...] = ()
     unique = 0.0
     for writer in writers:
-        first, pages, phase = writer.first_page, writer.pages, phases[len(after)]
+        first = writer.first_page
+        pages = writer.pages
+        phase = phases[len(after)]
         end = first + pages
         written = writer.pages_per_second * work_seconds
         turns = written / pages

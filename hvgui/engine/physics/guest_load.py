@@ -124,7 +124,9 @@ class Curves:
             return
         spans = np.floor(seconds / self._periods).astype(np.int64)
         # Draw once for each stretch in which no span ends, because most spans are longer than the block.
-        ends = (spans[1:] != spans[:-1]).any(axis=1).nonzero()[0].tolist() if len(spans) > 1 else []
+        ends: list[int] = []
+        if len(spans) > 1:
+            ends = (spans[1:] != spans[:-1]).any(axis=1).nonzero()[0].tolist()
         firsts = [0, *(end + 1 for end in ends)]
         drawn = uniform_at(seed, self.use.burst, self.vms[rows], spans[firsts].take(self._period_of, axis=1))
         bursts = np.zeros((len(firsts), values.shape[1]))
@@ -153,7 +155,8 @@ class _Calm:
         def rows_of(kind: CurveKind) -> NDArray[np.int64]:
             return np.array([row for row, curve in enumerate(curves) if curve.kind is kind], dtype=np.int64)
 
-        self._daily, self._ramps = rows_of(CurveKind.DAILY), rows_of(CurveKind.RAMP)
+        self._daily = rows_of(CurveKind.DAILY)
+        self._ramps = rows_of(CurveKind.RAMP)
         days: dict[tuple[float, float], int] = {}
         daily = (curves[row] for row in self._daily.tolist())
         self._day_of = np.array(
@@ -194,7 +197,8 @@ def processor_overhead(processor: Processor) -> float:
 
 def processor_capacity(processor: Processor, used: int | None = None) -> float:
     """Return how many logical processors are left for guests. `used`: how many the platform uses, if not all."""
-    return (processor.logical if used is None else used) * (1.0 - processor_overhead(processor))
+    logical = processor.logical if used is None else used
+    return logical * (1.0 - processor_overhead(processor))
 
 
 class Claims(msgspec.Struct, frozen=True, eq=False):

@@ -64,13 +64,18 @@ def guests_of(
     guests = zip(memories, assigned_bytes, strict=True)
     rows = [kinds.setdefault((id(memory), assigned), (len(kinds), memory))[0] for memory, assigned in guests]
     shape = (len(kinds), max((len(memory.regions) for _, memory in kinds.values()), default=0))
-    first, size, rate = np.zeros(len(kinds)), np.zeros(shape), np.zeros(shape)
+    first = np.zeros(len(kinds))
+    size = np.zeros(shape)
+    rate = np.zeros(shape)
     cyclic = np.zeros(shape, dtype=np.bool_)
     setup_seconds = np.array([timings.setup_seconds_of(assigned) for _, assigned in kinds], dtype=np.float64)
-    whole, zero = float(PAGE_BYTES + timings.page_overhead_bytes), float(timings.zero_page_bytes)
-    busy, idle = whole / timings.busy_compression, whole / timings.idle_compression
+    page_wire_bytes = float(PAGE_BYTES + timings.page_overhead_bytes)
+    zero = float(timings.zero_page_bytes)
+    busy = page_wire_bytes / timings.busy_compression
+    idle = page_wire_bytes / timings.idle_compression
     for (_, assigned), (row, memory) in kinds.items():
-        left, wire = float(assigned), 0.0
+        left = float(assigned)
+        wire = 0.0
         for column, region in enumerate(memory.regions):
             taken = min(float(region.size_bytes), left)
             if taken <= 0.0:
@@ -82,8 +87,8 @@ def guests_of(
             cyclic[row, column] = region.pattern is WritePattern.CYCLIC
         zero_share = max(memory.cold_zero_share, timings.least_zero_share)
         first[row] = wire + left / PAGE_BYTES * (idle + zero_share * (zero - idle))
-    each = np.array(rows, dtype=np.int64)
-    return GuestMemoryColumns(first[each], size[each], rate[each], cyclic[each], setup_seconds[each])
+    kind = np.array(rows, dtype=np.int64)
+    return GuestMemoryColumns(first[kind], size[kind], rate[kind], cyclic[kind], setup_seconds[kind])
 
 
 def dirtied_bytes(guests: GuestMemoryColumns, work_seconds: Column) -> Column:
@@ -134,8 +139,13 @@ class _Course:
 
     def __init__(self, guests: GuestMemoryColumns, rule: PassRule, timings: MigrationTimings, speed: Column) -> None:
         rows = len(guests.first_bytes)
-        self.guests, self.rule, self.timings, self.speed = guests, rule, timings, speed
-        self.seconds, self.sent, self.passes = np.zeros(rows), np.zeros(rows), np.zeros(rows)
+        self.guests = guests
+        self.rule = rule
+        self.timings = timings
+        self.speed = speed
+        self.seconds = np.zeros(rows)
+        self.sent = np.zeros(rows)
+        self.passes = np.zeros(rows)
         self.rest = np.zeros(rows)
         self.wire_share = (PAGE_BYTES + timings.page_overhead_bytes) / PAGE_BYTES / timings.busy_compression
         """Bytes on the wire per byte of written memory."""
@@ -197,7 +207,8 @@ def saved_memory_bytes(vm: VirtualMachine, timings: MigrationTimings) -> int:
 
     It only depends on what a saved VM keeps, so that as much is read as was written.
     """
-    memory_bytes, settings = vm.memory_bytes, vm.memory.settings
+    memory_bytes = vm.memory_bytes
+    settings = vm.memory.settings
     if settings.dynamic and memory_bytes > max(settings.least_bytes, settings.startup_bytes):
         return memory_bytes  # It has only got that much because it uses it.
     region_bytes = min(memory_bytes, sum(region.size_bytes for region in vm.memory.regions))

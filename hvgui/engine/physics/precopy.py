@@ -323,9 +323,12 @@ def _whole_memory(guest: GuestMemory, memory_pages: float, timings: MigrationTim
             first = end
     if first < memory_pages:
         parts.append((first, memory_pages, max(guest.cold_zero_share, timings.least_zero_share), False))
-    spans, zero_pages, plain_bytes = [], 0.0, PAGE_BYTES + timings.page_overhead_bytes
+    spans = []
+    zero_pages = 0.0
+    plain_bytes = PAGE_BYTES + timings.page_overhead_bytes
     for first, end, zeros, busy in parts:
-        page_bytes = plain_bytes / (timings.busy_compression if busy else timings.idle_compression)
+        compression = timings.busy_compression if busy else timings.idle_compression
+        page_bytes = plain_bytes / compression
         spans.append(DirtySpan(first, end, 1.0, (1.0 - zeros) * page_bytes + zeros * timings.zero_page_bytes))
         zero_pages += (end - first) * zeros
     return tuple(spans), zero_pages
@@ -338,16 +341,16 @@ def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float
 
 def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0) -> float:
     """Return how much data a pass must send before it can end."""
-    whole = dirty_pages.wire_bytes(walk)
+    total_bytes = dirty_pages.wire_bytes(walk)
     if course.rule.stop is _HYPER_V or bandwidth_bytes_per_second <= 0.0:
-        return whole
+        return total_bytes
     unsent = max(0.0, math.ceil(_threshold_pages(course.rule, bandwidth_bytes_per_second)) - 1.0)
-    needed = whole - dirty_pages.wire_bytes(dirty_pages.last_pages(walk, unsent))
+    needed = total_bytes - dirty_pages.wire_bytes(dirty_pages.last_pages(walk, unsent))
     look = bandwidth_bytes_per_second * course.look_seconds
     if sent > 0.0 and needed - sent < course.page_bytes:
         return sent
     looks = max(1.0, math.ceil((needed - sent) / look))
-    return min(whole, sent + looks * look)
+    return min(total_bytes, sent + looks * look)
 
 
 def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float, work_seconds: float) -> Step:
@@ -367,8 +370,13 @@ def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_secon
         bandwidth_bytes_per_second=bandwidth_bytes_per_second,
     )
     reason = _reason_to_stop(course, record)
-    cursor = left[0].first_page if left else (state.walk[-1].end_page if state.walk else 0.0)
-    walk = dirty if len(dirty) == 1 and dirty[0].end_page <= cursor else tuple(dirty_pages.walk_from(dirty, cursor))
+    cursor = 0.0
+    if left:
+        cursor = left[0].first_page
+    elif state.walk:
+        cursor = state.walk[-1].end_page
+    is_in_order = len(dirty) == 1 and dirty[0].end_page <= cursor
+    walk = dirty if is_in_order else tuple(dirty_pages.walk_from(dirty, cursor))
     planned = 0.0 if reason else _plan(course, walk, bandwidth_bytes_per_second)
     following = Precopy(
         course=course,

@@ -27,7 +27,8 @@ _INDEX_STEP = 0xA24BAED4963EE407
 _FIRST_FACTOR = 0xBF58476D1CE4E5B9
 _SECOND_FACTOR = 0x94D049BB133111EB
 _word = functools.partial(np.array, dtype=np.uint64)
-_ROUNDS, _LAST_SHIFT = ((_word(30), _word(_FIRST_FACTOR)), (_word(27), _word(_SECOND_FACTOR))), _word(31)
+_ROUNDS = ((_word(30), _word(_FIRST_FACTOR)), (_word(27), _word(_SECOND_FACTOR)))
+_LAST_SHIFT = _word(31)
 """As arrays, which numpy doesn't have to convert at each use."""
 
 
@@ -81,7 +82,8 @@ def uniform_rows(
 ) -> NDArray[np.float64]:
     """Return random values in [0, 1), with a row for each second (or one in `every`) and a column for each object."""
     values = np.empty((ticks, objects))
-    counter, key = [0, first_tick, 0, 0], [seed % _WORD, int(stream)]
+    counter = [0, first_tick, 0, 0]
+    key = [seed % _WORD, int(stream)]
     philox = _philox()
     bits, draw = philox.bits, philox.generator.random
     state: Any = {**philox.unused, "state": {"counter": counter, "key": key}}

@@ -26,7 +26,9 @@ from hvgui.cluster.values.portable_math import expm1
 Column = NDArray[np.float64]
 Rows = NDArray[np.int64]
 
-NO_WAY, DIRECT, REDIRECTED = 0, 1, 2
+NO_WAY = 0
+DIRECT = 1
+REDIRECTED = 2
 """Values of `StorageLayout.way`."""
 MAX_UTILISATION = 0.98
 """At this utilisation latency stops rising: fifty times the base."""
@@ -107,7 +109,8 @@ class Served(msgspec.Struct, frozen=True, eq=False):
 
 def wanted(layout: StorageLayout, vm_iops: Column, owner: Rows) -> Wanted:
     """Return what the guests need, given the operations per second and the owner of each."""
-    node, iops = owner[layout.vm], vm_iops[layout.vm] * layout.share
+    node = owner[layout.vm]
+    iops = vm_iops[layout.vm] * layout.share
     if layout.is_direct:
         way, server = layout.direct_ways, node
     else:
