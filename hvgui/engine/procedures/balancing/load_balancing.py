@@ -121,7 +121,8 @@ def forget_ended_tips(world: World) -> None:
     kept: list[Tip] = []
     for tip in world.cluster.tips.all:
         if tip.state is TipState.UNDER_WAY:
-            kept += [tip] if tip.task in world.cluster.tasks else []
+            if tip.task in world.cluster.tasks:
+                kept.append(tip)
             continue
         why = _why_over(world, tip)
         if not why:
@@ -136,15 +137,16 @@ def forget_ended_tips(world: World) -> None:
 def _why_over(world: World, tip: Tip) -> str:
     """Return why a recommendation no longer applies, or an empty string if it still does."""
     cluster = world.cluster
-    node, vm = cluster.nodes.get(tip.node), cluster.vms.get(tip.vm) if tip.vm is not None else None
+    node = cluster.nodes.get(tip.node)
+    vm = cluster.vms.get(tip.vm) if tip.vm is not None else None
     if node is None or not node.is_up:
         return (
             f"The recommendation for {node.name if node is not None else 'a node'} was withdrawn because the node "
             "isn't up"
         )
     if tip.state is TipState.OPEN and tip.vm is not None and (vm is None or vm.owner != tip.node):
-        gone = f"{vm.name} is on another node" if vm is not None else "its virtual machine was deleted"
-        return f"The recommendation for {node.name} was withdrawn because {gone}"
+        cause = f"{vm.name} is on another node" if vm is not None else "its virtual machine was deleted"
+        return f"The recommendation for {node.name} was withdrawn because {cause}"
     return ""
 
 
@@ -161,7 +163,8 @@ def _is_impossible(world: World, tip: Tip) -> bool:
 
 
 def _update_tips(world: World, watch: LoadWatch) -> None:
-    means, columns = world.watch.means(), world.watch
+    means = world.watch.means()
+    columns = world.watch
     limits = np.array(watch.limits)
     counts = columns.filled >= WINDOW_SAMPLES
     above = (means > limits[:, np.newaxis]) & counts
@@ -194,24 +197,27 @@ def _may_have_tip(world: World, node: NodeId) -> bool:
 
 def _withdraw(world: World, calm: Mask) -> None:
     """Remove recommendations for nodes that aren't overloaded anymore."""
-    gone = [
+    withdrawn = [
         tip
         for tip in world.cluster.tips.all
         if tip.state is not TipState.UNDER_WAY and calm[_RESOURCES.index(tip.resource), tip.node]
     ]
-    for tip in gone:
+    for tip in withdrawn:
         if tip.state is TipState.OPEN:
             name = world.cluster.nodes[tip.node].name
             world.log_event("tip-withdrawn", f"{name} is no longer overloaded ({label(tip.resource)})", node=tip.node)
-    if gone:
-        world.cluster.put(Tips(tuple(tip for tip in world.cluster.tips.all if tip not in gone)))
+    if withdrawn:
+        world.cluster.put(Tips(tuple(tip for tip in world.cluster.tips.all if tip not in withdrawn)))
 
 
 class _Adviser:
     """Finds the migrations to recommend. It examines the cluster only once for all nodes."""
 
     def __init__(self, world: World, watch: LoadWatch, means: Column, limits: Column) -> None:
-        self._world, self._watch, self._means, self._limits = world, watch, means, limits
+        self._world = world
+        self._watch = watch
+        self._means = means
+        self._limits = limits
 
     # A tip whose node has no full window is left as it is, and then nothing needs to be examined.
 
@@ -227,8 +233,10 @@ class _Adviser:
         """Create a recommendation for a node."""
         self._world.watch.last_tip += 1
         resource = _RESOURCES[watched]
-        share, limit = float(self._means[watched, node]), float(self._limits[watched])
-        name, minutes = self._world.cluster.nodes[node].name, self._watch.window_seconds / 60.0
+        share = float(self._means[watched, node])
+        limit = float(self._limits[watched])
+        name = self._world.cluster.nodes[node].name
+        minutes = self._watch.window_seconds / 60.0
         span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
         over = f"over the last {span}, which exceeds {limit:.0%}"
         text = f"{name} has used {share:.0%} of its {label(resource)} {over}"
@@ -252,28 +260,29 @@ class _Adviser:
         tip = self._world.cluster.tips.of(node)
         if tip is not None and self._world.watch.filled[node] >= WINDOW_SAMPLES:
             watched = _RESOURCES.index(tip.resource)
-            share, evidence = float(self._means[watched, node]), self._evidence(node, watched)
+            share = float(self._means[watched, node])
+            evidence = self._evidence(node, watched)
             fresh = self._with_move(msgspec.structs.replace(tip, vm=None, target=None, share=share, evidence=evidence))
             if fresh != tip:
-                self._keep(tuple(fresh if other.id == tip.id else other for other in self._world.cluster.tips.all))
+                _replace_tip(self._world, fresh)
 
     def _evidence(self, node: NodeId, watched: int) -> tuple[float, ...]:
         return tuple(self._world.watch.samples[:, watched, node].tolist())
 
     def _with_move(self, tip: Tip) -> Tip:
-        found = self._find(tip)
-        if found is None:
+        relief = self._find(tip)
+        if relief is None:
             return tip
-        step = found.step
+        step = relief.step
         return msgspec.structs.replace(
             tip,
             vm=self._of.vm_ids[step.vm],
             target=self._of.node_ids[step.target],
-            seconds=found.seconds,
-            blackout_seconds=found.blackout_seconds,
-            source_after=found.source_after,
-            target_before=found.target_before,
-            target_after=found.target_after,
+            seconds=relief.seconds,
+            blackout_seconds=relief.blackout_seconds,
+            source_after=relief.source_after,
+            target_before=relief.target_before,
+            target_after=relief.target_after,
         )
 
     def _find(self, tip: Tip) -> Relief | None:
@@ -281,7 +290,8 @@ class _Adviser:
         if tip.node not in nodes:
             return None
         targets = self._world.watch.filled[list(nodes)] >= WINDOW_SAMPLES
-        watched, margin = _RESOURCES.index(tip.resource), PATIENCE[self._watch.aggressiveness].margin
+        watched = _RESOURCES.index(tip.resource)
+        margin = PATIENCE[self._watch.aggressiveness].margin
         return self._finder.find(nodes.index(tip.node), watched, self._limits, margin, targets)
 
     def _keep(self, tips: tuple[Tip, ...]) -> None:
@@ -309,7 +319,7 @@ def implement_tip(world: World, tip: Tip | None) -> TaskId | None:
     task = dispatch.begin(world, LiveMigrate(vm=tip.vm, to=tip.target, queue=True))
     make_optional(world, task)
     begun = msgspec.structs.replace(tip, state=TipState.UNDER_WAY, task=task)
-    world.cluster.put(Tips(tuple(begun if other.id == tip.id else other for other in world.cluster.tips.all)))
+    _replace_tip(world, begun)
     nodes = [int(node) for node in (tip.node, tip.target) if node < len(world.watch.filled)]
     world.watch.start_anew(nodes)
     return task
@@ -318,7 +328,8 @@ def implement_tip(world: World, tip: Tip | None) -> TaskId | None:
 @handles(SetLoadWatch)
 def _set_watch(world: World, request: SetLoadWatch) -> None:
     """Change the settings. Measurements and open recommendations are reset if they depend on them."""
-    before, watch = world.cluster.load_watch, request.load_watch
+    before = world.cluster.load_watch
+    watch = request.load_watch
     world.cluster.put(watch)
     if msgspec.structs.replace(before, placement=watch.placement, power=watch.power) != watch:
         world.watch = world.watch.emptied()
@@ -336,8 +347,13 @@ def _dismiss(world: World, request: DismissTip) -> None:
     if tip is None:
         raise AssertionError("a tip that is not open is dismissed")
     quiet = msgspec.structs.replace(tip, state=TipState.DISMISSED)
-    world.cluster.put(Tips(tuple(quiet if other.id == tip.id else other for other in world.cluster.tips.all)))
+    _replace_tip(world, quiet)
     world.log_event("tip-dismissed", f"Recommendation dismissed: {tip.reason}", node=tip.node)
+
+
+def _replace_tip(world: World, changed: Tip) -> None:
+    tips = (changed if tip.id == changed.id else tip for tip in world.cluster.tips.all)
+    world.cluster.put(Tips(tuple(tips)))
 
 
 handles(ImplementTip)(lambda world, request: implement_tip(world, request.found(world.cluster)))
@@ -356,7 +372,8 @@ def by_resource(loads: Loads) -> Column:
 
 def sums_by_node(world: World, wants: Column) -> Column:
     """Return the total demand of each node's VMs, with nodes instead of VMs as the last axis."""
-    nodes, rows = node_rows(world.cluster), prod(wants.shape[:-1])
+    nodes = node_rows(world.cluster)
+    rows = prod(wants.shape[:-1])
     places = (np.arange(rows)[:, np.newaxis] * nodes + world.guests.owner).ravel()
     return summed(places, wants.ravel(), rows * nodes).reshape(*wants.shape[:-1], nodes)
 
@@ -408,7 +425,8 @@ def tick_auto_balancer(world: World) -> None:
 def auto_balancer_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which the cluster detects a membership change or balances the
     nodes."""
-    cluster, next_check = world.cluster, world.next_multiple(_JOIN_CHECK_SECONDS)
+    cluster = world.cluster
+    next_check = world.next_multiple(_JOIN_CHECK_SECONDS)
     if next_check >= latest or not cluster.profile.features.auto_balancing:
         return latest
     if tuple(world.balanced_nodes) != taking_vms(cluster):
@@ -447,14 +465,16 @@ def _balance(world: World, settings: AutoBalancer) -> None:
         watched = int(np.argmax(shares[:, row] - limits))
         share = float(shares[watched, row])
         for _ in range(world.cluster.profile.balanced_at_once):
-            found = finder.choose(row, watched, every, 0.0, takes & (excess < 0.0)) if share > limits[watched] else None
-            if found is None:
+            if share <= limits[watched]:
                 break
-            move = LiveMigrate(of.vm_ids[found.step.vm], of.node_ids[found.step.target], queue=True)
+            relief = finder.choose(row, watched, every, 0.0, takes & (excess < 0.0))
+            if relief is None:
+                break
+            move = LiveMigrate(of.vm_ids[relief.step.vm], of.node_ids[relief.step.target], queue=True)
             if not _begin(world, move, _WATCHED[watched], share):
                 break
-            finder.begun(found.step)
-            share = found.source_after
+            finder.begun(relief.step)
+            share = relief.source_after
 
 
 def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale: Column) -> bool:
@@ -462,7 +482,8 @@ def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale
 
     In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
     """
-    owner, active = world.guests.owner, world.guests.running
+    owner = world.guests.owner
+    active = world.guests.running
     is_full = (room < 0.0).any(axis=0)
     overloaded = [int(nodes[row].id) for row in np.flatnonzero(is_full).tolist()]
     vms = np.flatnonzero(np.isin(owner, overloaded) & (active > 0.0))
@@ -478,7 +499,8 @@ def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool
     if obstacles(move.check(world.cluster)):
         return False
     vm = world.cluster.vms[move.vm]
-    source, target = world.cluster.nodes[vm.owner].name, world.cluster.nodes[move.to].name
+    source = world.cluster.nodes[vm.owner].name
+    target = world.cluster.nodes[move.to].name
     # Guests may demand more than the capacity, but a node never uses more.
     text = f"{source} uses {min(share, 1.0):.0%} of its {resource}, so the cluster moves {vm.name} to {target}"
     world.log_event("vm-balanced", text, vm=vm.id, node=vm.owner)
@@ -488,7 +510,9 @@ def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool
 
 def _pressure(world: World) -> Loads:
     """Return the processor load of the last minutes and the present memory use of each node."""
-    active, vcpus, assigned = world.guests.running, world.guests.vcpus, world.guests.assigned_bytes
+    active = world.guests.running
+    vcpus = world.guests.vcpus
+    assigned = world.guests.assigned_bytes
     tick = world.guests.tick
     moments = [max(0, tick - MEAN_SECONDS * number // SAMPLES) for number in range(SAMPLES)]
     wanted = world.guests.curve_values_at(Use.CPU, moments, world.cluster, world.random_key)
@@ -501,15 +525,16 @@ def _loads_of_nodes(world: World, loads: Loads, nodes: list[Node]) -> Column:
     owner = world.guests.owner
     size = max(world.cluster.nodes) + 1
     sums = [np.bincount(owner, weights=load, minlength=size) for load in (loads.processors, loads.memory_bytes)]
-    found: Column = np.array(sums, dtype=np.float64)[:, [node.id for node in nodes]]
-    return found
+    by_node: Column = np.array(sums, dtype=np.float64)[:, [node.id for node in nodes]]
+    return by_node
 
 
 @handles(SetAutoBalancer)
 def _set_balancer(world: World, request: SetAutoBalancer) -> None:
     before = world.cluster.auto_balancer
     mode = before.mode if request.mode is None else request.mode
-    settings = replace(before, mode=mode, level=before.level if request.level is None else request.level)
+    level = before.level if request.level is None else request.level
+    settings = replace(before, mode=mode, level=level)
     world.cluster.put(settings)
     text = f"VM load balancing of {world.cluster.name}: {label(settings.mode)}, level {label(settings.level)}"
     world.log_event("balancer-set", text)

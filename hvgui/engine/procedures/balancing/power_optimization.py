@@ -85,7 +85,8 @@ NOTHING: Need = ((), "")
 def tick(world: World) -> None:
     """Continue power optimization in this second."""
     cluster = world.cluster
-    off, course = _turned_off(cluster), cluster.power
+    off = _turned_off(cluster)
+    course = cluster.power
     if not (off or cluster.load_watch.saves_power or course.step is not PowerStep.NONE or course.woken):
         return
     _forget_who_stays(world)
@@ -98,9 +99,13 @@ def tick(world: World) -> None:
 
 def next_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which power optimization may do something."""
-    cluster, course, watch = world.cluster, world.cluster.power, world.cluster.load_watch
-    following, is_any_off = world.guests.tick + 1, bool(_turned_off(cluster))
-    if course.step is not PowerStep.NONE or course.woken or (course.kept_on and (is_any_off or watch.saves_power)):
+    cluster = world.cluster
+    course = world.cluster.power
+    watch = world.cluster.load_watch
+    following = world.guests.tick + 1
+    is_any_off = bool(_turned_off(cluster))
+    is_in_progress = course.step is not PowerStep.NONE or course.woken
+    if is_in_progress or (course.kept_on and (is_any_off or watch.saves_power)):
         return following
     due = min(latest, world.next_multiple(watch.sample_seconds)) if watch.saves_power else latest
     if not is_any_off:
@@ -129,7 +134,8 @@ def _samples_now(world: World) -> bool:
 
 def _forget_who_stays(world: World) -> None:
     """Allow nodes that were kept on during the last scheduled hours to be turned off again."""
-    course, settings = world.cluster.power, world.cluster.load_watch.power
+    course = world.cluster.power
+    settings = world.cluster.load_watch.power
     if course.kept_on:
         all_day = settings.from_hour is None or settings.until_hour is None
         if not settings.may_act_at(world.now_ns) or (all_day and hour_of(world.now_ns) == 0.0):
@@ -142,23 +148,23 @@ def _forget_who_stays(world: World) -> None:
 def _begin_emptying(world: World) -> None:
     if not is_time_to_save(world):
         return
-    found = choose_node_to_empty(world)
+    choice = choose_node_to_empty(world)
     cluster = world.cluster
-    if found is None:
+    if choice is None:
         cluster.put(replace(cluster.power, tried_ns=world.now_ns))
         return
-    name = cluster.nodes[found.node].name
-    count = len(found.targets)
+    name = cluster.nodes[choice.node].name
+    count = len(choice.targets)
     vms = (
         "has no virtual machines and will be turned off"
         if not count
         else f"is being drained ({count} {plural(count, 'virtual machine', 'virtual machines')})"
     )
-    world.log_event("power-emptying", f"{name} {vms} for power optimization: {found.reason}", node=found.node)
-    serving = tuple(node for node in in_service(world) if node != found.node)
-    step = replace(cluster.power, step=PowerStep.EMPTYING, node=found.node, reason=found.reason, serving=serving)
+    world.log_event("power-emptying", f"{name} {vms} for power optimization: {choice.reason}", node=choice.node)
+    serving = tuple(node for node in in_service(world) if node != choice.node)
+    step = replace(cluster.power, step=PowerStep.EMPTYING, node=choice.node, reason=choice.reason, serving=serving)
     cluster.put(replace(step, covered_ns=world.now_ns))
-    pause_and_drain.drain(world, found.node, DrainKind.SAVE_POWER, found.targets)
+    pause_and_drain.drain(world, choice.node, DrainKind.SAVE_POWER, choice.targets)
 
 
 def _advance_emptying(world: World) -> None:
@@ -181,7 +187,8 @@ def _advance_emptying(world: World) -> None:
 def _finish(world: World, node: NodeId) -> None:
     """Turn off a node that is empty, if that is still possible."""
     cluster = world.cluster
-    record, held = cluster.nodes[node], [volume for volume in cluster.volumes.values() if volume.coordinator == node]
+    record = cluster.nodes[node]
+    held = [volume for volume in cluster.volumes.values() if volume.coordinator == node]
     if any(volume.moving_to is not None for volume in held) or cluster.tasks_on(node):
         return
     if cluster.vms_on(node) or held:
@@ -233,9 +240,9 @@ def _need(world: World, off: tuple[NodeId, ...]) -> Need:
     if watch.saves_power and watch.power.seconds_left(world.now_ns) <= NODE_BOOT_SECONDS:
         return off, "the hours for power optimization have ended"
     for need in (pending_need, quorum_need, _cover_need):
-        found = need(world, off)
-        if found[0]:
-            return found
+        result = need(world, off)
+        if result[0]:
+            return result
     if watch.saves_power and _samples_now(world):
         return load_need(world, off)
     return NOTHING
@@ -243,10 +250,13 @@ def _need(world: World, off: tuple[NodeId, ...]) -> Need:
 
 def _cover_need(world: World, off: tuple[NodeId, ...]) -> Need:
     """Return the nodes that are needed for N-1 capacity. It's only checked from time to time."""
-    course, serving = world.cluster.power, in_service(world)
+    course = world.cluster.power
+    serving = in_service(world)
     is_lost = lost_from(course.serving, serving)
     if course.step is PowerStep.EMPTYING:
-        return (off[:1], "another node has left the cluster") if is_lost else NOTHING
+        if is_lost:
+            return (off[:1], "another node has left the cluster")
+        return NOTHING
     if not is_lost and seconds_since(world, course.covered_ns) < COVER_SECONDS:
         return NOTHING
     world.cluster.put(replace(course, serving=serving, covered_ns=world.now_ns))
@@ -275,7 +285,8 @@ def end_saving(world: World, why: str) -> None:
 
 def _give_to_woken(world: World) -> None:
     """Move VMs to the nodes that have been turned on."""
-    cluster, course = world.cluster, world.cluster.power
+    cluster = world.cluster
+    course = world.cluster.power
     if not course.woken:
         return
     waits = [node for node in course.woken if cluster.nodes[node].state in (NodeState.JOINING, NodeState.ISOLATED)]
@@ -297,13 +308,7 @@ def _fill(world: World, joined: list[NodeId]) -> None:
     steps = fill(ChangingOwners(of), rows, MAX_FILLING * len(rows))
     for node in joined:
         count = sum(of.node_ids[step.target] == node for step in steps)
-        vms = (
-            "no virtual machines are moved"
-            if not count
-            else "one virtual machine is moved"
-            if count == 1
-            else f"{count} virtual machines are moved"
-        )
+        vms = "one virtual machine is moved" if count == 1 else f"{count or 'no'} virtual machines are moved"
         world.log_event("power-filling", f"{cluster.nodes[node].name} is available again, and {vms} to it", node=node)
     for step in steps:
         request = LiveMigrate(of.vm_ids[step.vm], of.node_ids[step.target], queue=True)
@@ -322,7 +327,8 @@ class NodeToEmpty(msgspec.Struct, frozen=True):
 
 def is_time_to_save(world: World) -> bool:
     """Return whether a node may be turned off at the moment."""
-    watch, course = world.cluster.load_watch, world.cluster.power
+    watch = world.cluster.load_watch
+    course = world.cluster.power
     settings = watch.power
     # A pool needs the drives of every node.
     if not settings.may_act_at(world.now_ns) or world.cluster.pool.exists:
@@ -361,7 +367,8 @@ def may_be_off(world: World, node: NodeId) -> bool:
 
 def choose_node_to_empty(world: World) -> NodeToEmpty | None:
     """Return the next node to turn off, with the targets of its VMs. None: there is none."""
-    cluster, watch = world.cluster, world.cluster.load_watch
+    cluster = world.cluster
+    watch = world.cluster.load_watch
     serving = list(in_service(world))
     able = {node for node in serving if _can_be_given_up(world, node) and may_be_off(world, node)}
     if not able or not set(serving) <= set(quorum_status(cluster).active):
@@ -373,10 +380,10 @@ def choose_node_to_empty(world: World) -> NodeToEmpty | None:
     most = FILLED_TO.copy()
     most[list(MEASURES_WATCHED)] = ceilings(watch) / swell
     mask = np.array([node in able for node in of.node_ids], dtype=np.bool_)
-    found = emptiest(ChangingOwners(of), mask, most)
-    if found is None:
+    choice = emptiest(ChangingOwners(of), mask, most)
+    if choice is None:
         return None
-    row, steps = found
+    row, steps = choice
     targets = tuple(sorted((of.vm_ids[step.vm], of.node_ids[step.target]) for step in steps))
     return NodeToEmpty(of.node_ids[row], targets, _why(world, serving))
 
@@ -405,8 +412,8 @@ def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | No
     if any(node >= len(columns.filled) or columns.filled[node] < WINDOW_SAMPLES for node in serving):
         return None
     shares = columns.samples[:, :, serving]
-    whole = shares.sum(axis=2)
-    swell: Column = np.maximum(1.0, whole.max(axis=0) / np.maximum(whole.mean(axis=0), 1e-9))
+    totals = shares.sum(axis=2)
+    swell: Column = np.maximum(1.0, totals.max(axis=0) / np.maximum(totals.mean(axis=0), 1e-9))
     at_ease = near(watch) - watch.hysteresis
     rest = watch.power.rest_seconds + AHEAD_SECONDS
     ahead = ahead_of(shares, watch.sample_seconds, rest, _STANDARD_ERRORS_TO_TURN_OFF)
@@ -419,7 +426,8 @@ def _why(world: World, serving: list[NodeId]) -> str:
     """Return a description of the fullest node."""
     means = world.watch.means()[:, serving]
     row, column = np.unravel_index(int(np.argmax(means)), means.shape)
-    resource, node = list(WatchedResource)[int(row)], world.cluster.nodes[serving[int(column)]]
+    resource = list(WatchedResource)[int(row)]
+    node = world.cluster.nodes[serving[int(column)]]
     minutes = world.cluster.load_watch.window_seconds / 60.0
     span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
     return f"over the last {span}, no node used more than {means.max():.0%} ({label(resource)} of {node.name})"
@@ -458,7 +466,9 @@ def pending_need(world: World, off: tuple[NodeId, ...]) -> Need:
             wanted[to] = None
             waiting.append(vm_id)
     nodes = tuple(node for node in wanted if node in off)
-    return (nodes, f"no node can host {vm_names(cluster, waiting)}") if nodes else NOTHING
+    if nodes:
+        return (nodes, f"no node can host {vm_names(cluster, waiting)}")
+    return NOTHING
 
 
 def quorum_need(world: World, off: tuple[NodeId, ...]) -> Need:
@@ -523,7 +533,8 @@ def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
 
 def hottest(world: World, watch: LoadWatch) -> list[str]:
     """Return why each node is overloaded or soon will be, as a sentence fragment."""
-    samples, filled = world.watch.samples, world.watch.filled
+    samples = world.watch.samples
+    filled = world.watch.filled
     names = world.cluster.nodes
     nodes = [node for node in in_service(world) if node < len(filled) and filled[node] >= _RECENT]
     if not nodes:
@@ -532,17 +543,17 @@ def hottest(world: World, watch: LoadWatch) -> list[str]:
     recent = samples[-_RECENT:, :, nodes].mean(axis=0)
     risen = ahead_of(samples[:, :, nodes], watch.sample_seconds, AHEAD_SECONDS, _STANDARD_ERRORS_TO_TURN_ON)
     ahead = np.where(filled[nodes] >= WINDOW_SAMPLES, risen, recent)
-    found = []
+    reasons = []
     for column, node in enumerate(nodes):
         for row, resource in enumerate(WatchedResource):
             uses = f"{names[node].name} uses {recent[row, column]:.0%} of its {label(resource)}"
             if recent[row, column] > most[row]:
-                found.append(uses)
+                reasons.append(uses)
                 break
             if ahead[row, column] > most[row]:
-                found.append(f"{uses}, and will soon use {min(ahead[row, column], 9.99):.0%}")
+                reasons.append(f"{uses}, and will soon use {min(ahead[row, column], 9.99):.0%}")
                 break
-    return found
+    return reasons
 
 
 def ahead_of(samples: Column, sample_seconds: int, seconds: float, doubt: float) -> Column:
@@ -571,8 +582,8 @@ def ceilings(watch: LoadWatch) -> Column:
     It's low enough that the node isn't needed again immediately.
     """
     margin = PATIENCE[watch.aggressiveness].margin
-    found = [max(0.05, limit - margin - watch.hysteresis) for limit in watch.limits]
-    return np.array(found)
+    shares = [max(0.05, limit - margin - watch.hysteresis) for limit in watch.limits]
+    return np.array(shares)
 
 
 def seconds_since(world: World, moment_ns: int) -> float:

@@ -47,14 +47,15 @@ def can_follow(world: World, request: LiveMigrate) -> bool:
 def _companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm) -> list[VmId]:
     """Return the running VMs that must follow the VM from its node or fault domain."""
     cluster = world.cluster
-    vm, domains = cluster.vms[request.vm], fault_domains(cluster)
+    vm = cluster.vms[request.vm]
+    domains = fault_domains(cluster)
     by_node = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
     by_domain = cluster.affinity.of(vm.id, AffinityKind.SAME_FAULT_DOMAIN)
-    found = [other for other in by_node if other in cluster.vms and cluster.vms[other].owner == vm.owner]
+    companions = [other for other in by_node if other in cluster.vms and cluster.vms[other].owner == vm.owner]
     if domains[request.to] != domains[vm.owner]:
-        there = (other for other in by_domain if other in cluster.vms and other not in found)
-        found += [other for other in there if domains[cluster.vms[other].owner] == domains[vm.owner]]
-    return [other for other in found if cluster.vms[other].state.holds_memory and cluster.vms[other].task is None]
+        there = (other for other in by_domain if other in cluster.vms and other not in companions)
+        companions += [other for other in there if domains[cluster.vms[other].owner] == domains[vm.owner]]
+    return [other for other in companions if cluster.vms[other].state.holds_memory and cluster.vms[other].task is None]
 
 
 def _move_companion(world: World, other: VmId, request: LiveMigrate | QuickMigrate | MoveVm) -> None:
@@ -90,7 +91,9 @@ def _set_rule(world: World, request: SetAffinityRule) -> None:
     before = next(rule for rule in rules if rule.name.casefold() == request.name.casefold())
     after = request.rule(before)
     _keep(world, tuple(after if rule is before else rule for rule in rules))
-    how = "changed" if after.enabled is before.enabled else "turned on" if after.enabled else "turned off"
+    how = "changed"
+    if after.enabled is not before.enabled:
+        how = "turned on" if after.enabled else "turned off"
     world.log_event("affinity-changed", f"The affinity rule {before.name} was {how}")
 
 

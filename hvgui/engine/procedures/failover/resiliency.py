@@ -30,8 +30,10 @@ def _set_vm(world: World, request: SetVmResiliency) -> None:
     vm = world.cluster.vms[request.vm]
     if request.resiliency_seconds is not None:
         vm = replace(vm, resiliency_seconds=request.resiliency_seconds)
-        own = f"for {format_seconds(vm.resiliency_seconds)}" if vm.resiliency_seconds else "as long as the cluster says"
-        world.log_event("resiliency-set", f"{vm.name} stays with an isolated node {own}", vm=vm.id)
+        period = (
+            f"for {format_seconds(vm.resiliency_seconds)}" if vm.resiliency_seconds else "as long as the cluster says"
+        )
+        world.log_event("resiliency-set", f"{vm.name} stays with an isolated node {period}", vm=vm.id)
     if request.storage_pause_seconds is not None:
         vm = replace(vm, storage_pause_seconds=request.storage_pause_seconds)
         text = f"{vm.name} isn't paused when it loses its storage"

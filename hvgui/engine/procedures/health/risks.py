@@ -15,5 +15,5 @@ if TYPE_CHECKING:
 def accept_risk(world: World, request: AcceptRisk) -> None:
     """Add the finding to the accepted ones, or remove it."""
     world.cluster.put(request.risks_after(world.cluster.accepted_risks))
-    what = "was accepted as a risk" if request.accepted else "is no longer accepted"
-    world.log_event("risk-accepted", f"The finding '{request.subject}' {what}")
+    change = "was accepted as a risk" if request.accepted else "is no longer accepted"
+    world.log_event("risk-accepted", f"The finding '{request.subject}' {change}")

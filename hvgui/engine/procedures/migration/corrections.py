@@ -71,7 +71,8 @@ def _stretched(cluster: Cluster, link_rate: float, stretch: float) -> MigrationT
 
 
 def _seconds(cluster: Cluster, vm: VirtualMachine, link_rate: float) -> float:
-    timings, rate = migration_timings(cluster, vm), link_rate
+    timings = migration_timings(cluster, vm)
+    rate = link_rate
     cores = cores_to_compress(cluster, vm, inf, link_rate)
     if cores and timings.idle_compression > 1.0:
         rate = min(rate, cores * timings.compression_core_bytes_per_second / timings.idle_compression)

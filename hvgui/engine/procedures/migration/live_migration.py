@@ -168,12 +168,12 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
 
     def node_lost(self, world: World, node: NodeId) -> None:
         """See Procedure.node_lost and the table of this module."""
-        gone = _gone(world, node)
+        cause = _node_fate(world, node)
         if node == self.target:
-            self._target_lost(world, gone)
+            self._target_lost(world, cause)
         elif self.step not in (LiveStep.HANDOVER, LiveStep.ARP):
             register.lose_vm(world, self.vm)
-            fail(world, self, f"{title(world, self)} failed: {gone}, together with the virtual machine", lost=True)
+            fail(world, self, f"{title(world, self)} failed: {cause}, together with the virtual machine", lost=True)
 
     def storage_lost(self, world: World, cause: str) -> None:
         """See Procedure.storage_lost and the table of this module."""
@@ -185,7 +185,9 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
 
     @property
     def new_files(self) -> tuple[VirtualDisk, ...]:
-        return () if self.files is None or self.step is LiveStep.ARP else tuple(file for _, file in self.files.files)
+        if self.files is None or self.step is LiveStep.ARP:
+            return ()
+        return tuple(file for _, file in self.files.files)
 
     def new_files_lost(self, world: World, cause: str) -> None:
         """See Procedure.new_files_lost: also during the blackout."""
@@ -201,7 +203,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
                 lost=True,
             )
 
-    def _target_lost(self, world: World, gone: str) -> None:
+    def _target_lost(self, world: World, cause: str) -> None:
         if self.step is LiveStep.ARP:
             register.lose_vm(world, self.vm)
             succeed(world, self)
@@ -209,7 +211,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         if not world.cluster.nodes[self.source].is_up:
             register.lose_vm(world, self.vm)
             text = (
-                f"{title(world, self)} failed: {gone} before the virtual machine was running there, and the source "
+                f"{title(world, self)} failed: {cause} before the virtual machine was running there, and the source "
                 "node was down"
             )
             fail(world, self, text, lost=True)
@@ -217,7 +219,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         if self.step is LiveStep.COPYING:
             _stun(world, self)
         elif self.step is not LiveStep.STUNNED:
-            fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
+            fail(world, self, f"{title(world, self)} failed: {cause}{where_left(world, self)}")
 
 
 # The steps of a live migration
@@ -277,7 +279,8 @@ def _cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> fl
     """Return how many processors may compress memory. Guests have priority, so a busy source sends it uncompressed."""
     if not max_cores(world, procedure):
         return 0.0
-    vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
+    vm = world.cluster.vms[procedure.vm]
+    idle = world.guests.idle_processors(procedure.source)
     cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, links))
     if not cores:
         source = world.cluster.nodes[procedure.source].name
@@ -294,8 +297,10 @@ def _line_rate(world: World, links: tuple[int, ...]) -> float:
 
 def _copy(world: World, procedure: LiveMigration) -> None:
     """Begin the first pass."""
-    vm, flow = world.cluster.vms[procedure.vm], _flow(procedure)
-    sharing, timings = world.flows.sharing, register.timings_for(world.cluster, vm)
+    vm = world.cluster.vms[procedure.vm]
+    flow = _flow(procedure)
+    sharing = world.flows.sharing
+    timings = register.timings_for(world.cluster, vm)
     compresses = max_cores(world, procedure) > 0.0
     copy = precopy.begin(
         vm.memory,
@@ -343,7 +348,8 @@ def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy
 
 def _end_pass(world: World, procedure: LiveMigration) -> None:
     """Continue after a part was sent: with the same pass, the next one, or the switchover."""
-    flow, now_ns = _flow(procedure), world.now_ns
+    flow = _flow(procedure)
+    now_ns = world.now_ns
     mark = world.guests.work_seconds(procedure.vm, now_ns)
     step = precopy.end_flow(_copy_of(procedure), world.flows.rate[flow], mark - procedure.work_mark)
     copy, blackout = step.state, step.blackout
@@ -414,11 +420,12 @@ def _hand_over(world: World, procedure: LiveMigration) -> None:
 def _stun(world: World, procedure: LiveMigration) -> None:
     """Interrupt the guest for a moment because the target failed while memory was being copied. It then continues on
     the source."""
-    flow, copy = _flow(procedure), _copy_of(procedure)
+    flow = _flow(procedure)
+    copy = _copy_of(procedure)
     walked = copy.planned_bytes - world.flows.left_bytes(flow, world.now_ns)
     world.flows.close(flow)
     register.halt(world, procedure.vm)
-    register.enter(world, procedure.task, Phase.BLACKOUT, _gone(world, procedure.target))
+    register.enter(world, procedure.task, Phase.BLACKOUT, _node_fate(world, procedure.target))
     stunned = replace(
         procedure,
         step=LiveStep.STUNNED,
@@ -431,16 +438,17 @@ def _stun(world: World, procedure: LiveMigration) -> None:
 
 
 def _end_stun(world: World, procedure: LiveMigration) -> None:
-    gone = _gone(world, procedure.target)
-    fail(world, procedure, f"{title(world, procedure)} failed: {gone}{where_left(world, procedure)}")
+    cause = _node_fate(world, procedure.target)
+    fail(world, procedure, f"{title(world, procedure)} failed: {cause}{where_left(world, procedure)}")
 
 
 def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
-    found = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
+    concerns = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
     if procedure.files is not None:
-        found, vm = (), growth.relocated(world, vm, procedure.files)
-    if found and (problems := blockers(found)):
+        concerns = ()
+        vm = growth.relocated(world, vm, procedure.files)
+    if concerns and (problems := blockers(concerns)):
         source_up = world.cluster.nodes[procedure.source].is_up
         if not source_up:
             register.lose_vm(world, procedure.vm)
@@ -458,7 +466,7 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     keep_until(world, replace(procedure, step=LiveStep.ARP), blackout_of(procedure).arp_seconds)
 
 
-def _gone(world: World, node: NodeId) -> str:
+def _node_fate(world: World, node: NodeId) -> str:
     """Return a sentence fragment that describes what happened to a node."""
     return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
 
@@ -488,7 +496,8 @@ def _copy_of(procedure: LiveMigration) -> Precopy:
 
 def migrate_to_files(world: World, begun: Procedure, network: NetworkId, files: Relocation) -> None:
     """Live migrate a VM to the node where its files have been copied, in the same task."""
-    vm, task = world.cluster.vms[begun.vm], world.cluster.tasks[begun.task]
+    vm = world.cluster.vms[begun.vm]
+    task = world.cluster.tasks[begun.task]
     waits = bool(concurrency_problems(world.cluster, vm, begun.target, may_queue=True))
     world.cluster.put(
         replace(
@@ -502,7 +511,8 @@ def migrate_to_files(world: World, begun: Procedure, network: NetworkId, files: 
         )
     )
     shared = {name: getattr(begun, name) for name in Procedure.__struct_fields__}
-    procedure = LiveMigration(**shared, step=LiveStep.QUEUED if waits else LiveStep.SETUP, network=network, files=files)
+    step = LiveStep.QUEUED if waits else LiveStep.SETUP
+    procedure = LiveMigration(**shared, step=step, network=network, files=files)
     if waits:
         _wait(world, procedure)
     else:
@@ -555,7 +565,8 @@ def make_optional(world: World, task: TaskId | None) -> None:
 
 def path_seconds(world: World, procedure: LiveMigration) -> float:
     """Return the latency between source and target."""
-    links, network = world.cluster.links, procedure.network
+    links = world.cluster.links
+    network = procedure.network
     return links[(procedure.source, network)].latency_seconds + links[(procedure.target, network)].latency_seconds
 
 
@@ -574,11 +585,15 @@ def _sending_limit(
     limited by the processors, and SMB has a limit per node. `smb_shares` keeps each node's share of it between calls.
     """
     vm = world.cluster.vms[procedure.vm]
-    timings, round_trip = migration_timings(world.cluster, vm), 2.0 * path_seconds(world, procedure)
-    rate = timings.in_flight_bytes / round_trip if timings.in_flight_bytes > 0 and round_trip > 0.0 else inf
+    timings = migration_timings(world.cluster, vm)
+    round_trip = 2.0 * path_seconds(world, procedure)
+    rate = inf
+    if timings.in_flight_bytes > 0 and round_trip > 0.0:
+        rate = timings.in_flight_bytes / round_trip
     limit = SpeedLimit.LATENCY
     if 0.0 < timings.stream_bytes_per_second < rate:
-        rate, limit = timings.stream_bytes_per_second, SpeedLimit.STREAM
+        rate = timings.stream_bytes_per_second
+        limit = SpeedLimit.STREAM
     cores = max_cores(world, procedure)
     if cores and (compressed := cores * timings.compression_core_bytes_per_second / timings.idle_compression) < rate:
         rate, limit = compressed, SpeedLimit.COMPRESSION
@@ -594,13 +609,16 @@ def _sending_limit(
 
 def speed_limit(world: World, procedure: LiveMigration) -> SpeedLimit:
     """Return what limits a migration that is copying its passes."""
-    sharing, flow = world.flows.sharing, _flow(procedure)
+    sharing = world.flows.sharing
+    flow = _flow(procedure)
     rate = sharing.rates[flow]
     if rate < sharing.caps[flow]:
         has_link = rate >= _WHOLE_LINK * _line_rate(world, sharing.links_of[flow])
         return SpeedLimit.LINK if has_link else SpeedLimit.SHARED_LINK
     is_capped = rate == world.cluster.profile.timings.bandwidth_cap_bytes_per_second
-    return SpeedLimit.PLATFORM if is_capped else _sending_limit(world, procedure, None)[1]
+    if is_capped:
+        return SpeedLimit.PLATFORM
+    return _sending_limit(world, procedure, None)[1]
 
 
 def _smb_share(world: World, node: NodeId) -> float:
@@ -615,7 +633,9 @@ def max_cores(world: World, procedure: LiveMigration) -> float:
         return procedure.most_cores
     vm = world.cluster.vms[procedure.vm]
     is_compressed = migration_timings(world.cluster, vm).idle_compression > 1.0
-    return max_cores_to_compress(world.cluster, procedure.source) if is_compressed else 0.0
+    if is_compressed:
+        return max_cores_to_compress(world.cluster, procedure.source)
+    return 0.0
 
 
 def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: float) -> float:
@@ -629,7 +649,8 @@ def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: fl
 
 def pass_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
     """Return the maximum speed while memory is copied, which may be lower."""
-    cap, rate = world.cluster.profile.timings.bandwidth_cap_bytes_per_second, max_rate(world, procedure, smb_shares)
+    cap = world.cluster.profile.timings.bandwidth_cap_bytes_per_second
+    rate = max_rate(world, procedure, smb_shares)
     return cap if 0.0 < cap < rate else rate
 
 
@@ -674,8 +695,8 @@ def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
 
 def _copying(world: World, node: NodeId) -> list[LiveMigration]:
     """Return the live migrations of a node that are sending data."""
-    found = map(world.procedures.get, world.cluster.task_ids_on(node))
-    return [procedure for procedure in found if type(procedure) is LiveMigration and procedure.flow is not None]
+    procedures = map(world.procedures.get, world.cluster.task_ids_on(node))
+    return [procedure for procedure in procedures if type(procedure) is LiveMigration and procedure.flow is not None]
 
 
 def succeed(world: World, procedure: LiveMigration) -> None:
@@ -683,7 +704,8 @@ def succeed(world: World, procedure: LiveMigration) -> None:
     result = _result(world, procedure, seconds_since(world, procedure.halted_ns), _blackout_bytes(procedure))
     register.make_reachable(world, procedure.vm)
     announce_new_port(world, procedure)
-    took, dark = format_seconds(result.duration_seconds), format_seconds(result.blackout_seconds)
+    took = format_seconds(result.duration_seconds)
+    dark = format_seconds(result.blackout_seconds)
     passes = "1 pass" if result.passes == 1 else f"{result.passes} passes"
     network = world.cluster.networks[procedure.network].name
     text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {dark}"
@@ -727,7 +749,8 @@ def fail(
 
 
 def _result(world: World, procedure: LiveMigration, blackout_seconds: float, more_bytes: int) -> MigrationResult:
-    vm, copy = world.cluster.vms[procedure.vm], procedure.copy
+    vm = world.cluster.vms[procedure.vm]
+    copy = procedure.copy
     sent = precopy.sent_bytes(copy, _flow_left(world, procedure)) if copy is not None else 0.0
     if procedure.files is not None:
         sent += procedure.files.size_bytes
@@ -770,7 +793,8 @@ def where_left(world: World, procedure: LiveMigration) -> str:
     cluster = world.cluster
     if procedure.step is LiveStep.QUEUED:
         return " while it was queued"
-    name, node = cluster.vms[procedure.vm].name, cluster.nodes[procedure.source].name
+    name = cluster.vms[procedure.vm].name
+    node = cluster.nodes[procedure.source].name
     in_blackout = procedure.vm in world.halted and procedure.step is not LiveStep.STUNNED
     return f". {name} {'was resumed' if in_blackout else 'keeps running'} on {node}"
 

@@ -58,7 +58,8 @@ def start_waiting(world: World, nodes: Iterable[NodeId]) -> None:
 
 def _start(world: World, task: Task) -> bool:
     """Start a waiting migration if nothing prevents it. Returns whether it started."""
-    cluster, vm = world.cluster, world.cluster.vms[task.vm]
+    cluster = world.cluster
+    vm = world.cluster.vms[task.vm]
     procedure = world.procedures[task.id]
     if vm.state is not VmState.RUNNING or not isinstance(procedure, LiveMigration):
         return False

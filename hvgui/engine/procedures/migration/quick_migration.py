@@ -254,9 +254,9 @@ def _succeed(world: World, procedure: QuickMigration) -> None:
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-def _fail(world: World, procedure: QuickMigration, what: str, node: NodeId) -> None:
+def _fail(world: World, procedure: QuickMigration, consequence: str, node: NodeId) -> None:
     record = world.cluster.nodes[node]
-    _fail_for(world, procedure, f"{record.name} {record.fate}{what}")
+    _fail_for(world, procedure, f"{record.name} {record.fate}{consequence}")
 
 
 def _fail_for(world: World, procedure: QuickMigration, why: str) -> None:
@@ -278,7 +278,8 @@ def _saved(world: World, procedure: QuickMigration) -> str:
 
 def _result(world: World, procedure: QuickMigration) -> MigrationResult:
     """Return the measurements of a quick migration. The VM is unavailable throughout."""
-    vm, seconds = world.cluster.vms[procedure.vm], seconds_since(world, procedure.started_ns)
+    vm = world.cluster.vms[procedure.vm]
+    seconds = seconds_since(world, procedure.started_ns)
     return MigrationResult(
         duration_seconds=seconds,
         passes=0,
@@ -289,8 +290,8 @@ def _result(world: World, procedure: QuickMigration) -> MigrationResult:
     )
 
 
-def _log_step(world: World, procedure: QuickMigration, code: str, what: str) -> None:
-    text = f"{_title(world, procedure)}: {what}"
+def _log_step(world: World, procedure: QuickMigration, code: str, step_text: str) -> None:
+    text = f"{_title(world, procedure)}: {step_text}"
     world.log_event(code, text, Level.INFORMATION, vm=procedure.vm, node=procedure.target, task=procedure.task)
 
 
@@ -451,14 +452,14 @@ def _arrive(world: World, procedure: Move) -> None:
 
 def _succeed_move(world: World, procedure: Move) -> None:
     result = _result_of_move(world, procedure)
-    dark = f", with {format_seconds(result.blackout_seconds)} of downtime" if procedure.ran else ""
-    text = f"{_title_of_move(world, procedure)} succeeded{dark}"
+    downtime = f", with {format_seconds(result.blackout_seconds)} of downtime" if procedure.ran else ""
+    text = f"{_title_of_move(world, procedure)} succeeded{downtime}"
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-def _fail_move(world: World, procedure: Move, node: NodeId, what: str) -> None:
+def _fail_move(world: World, procedure: Move, node: NodeId, consequence: str) -> None:
     record = world.cluster.nodes[node]
-    _fail_move_for(world, procedure, f"{record.name} {record.fate}{what}")
+    _fail_move_for(world, procedure, f"{record.name} {record.fate}{consequence}")
 
 
 def _fail_move_for(world: World, procedure: Move, why: str) -> None:
@@ -473,7 +474,8 @@ def _fail_move_for(world: World, procedure: Move, why: str) -> None:
 
 def _result_of_move(world: World, procedure: Move) -> MigrationResult:
     """Return the measurements of a move. The VM is unavailable throughout, and clients are disconnected."""
-    vm, seconds = world.cluster.vms[procedure.vm], seconds_since(world, procedure.started_ns)
+    vm = world.cluster.vms[procedure.vm]
+    seconds = seconds_since(world, procedure.started_ns)
     dark = seconds if procedure.ran else 0.0
     lost = max(connections_lost(vm.clients, dark, world.cluster.profile), vm.clients.connections * procedure.ran)
     return MigrationResult(

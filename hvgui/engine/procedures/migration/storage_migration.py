@@ -64,10 +64,12 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     def limiting_links(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
         """See FileWriting.limiting_links: the bottleneck on the reading side and the one on the writing side."""
         if self.network is not None:
-            up, down = world.rows.up((self.source, self.network)), world.rows.down((self.target, self.network))
+            up = world.rows.up((self.source, self.network))
+            down = world.rows.down((self.target, self.network))
             return None if up is None or down is None else (up, down)
         old = self._original(world, disk)
-        read, written = links_to(world, self.source, old), links_to(world, self.source, disk)
+        read = links_to(world, self.source, old)
+        written = links_to(world, self.source, disk)
         if read is None or written is None or set(read) & set(written):
             return read or written
         return _narrow_place(world, read), _narrow_place(world, written)
@@ -92,7 +94,9 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     def elsewhere_lost(self, world: World) -> str:
         """See Procedure.elsewhere_lost: files that go to another node are written there."""
         disk = self.now
-        return lost_disk(world.cluster, self.target, disk) if disk is not None else ""
+        if disk is not None:
+            return lost_disk(world.cluster, self.target, disk)
+        return ""
 
     def _original(self, world: World, disk: VirtualDisk) -> VirtualDisk:
         vm = world.cluster.vms[self.vm]
@@ -147,13 +151,16 @@ def _narrow_place(world: World, rows: tuple[int, int]) -> int:
 def _storage_rate(cluster: Cluster, node: NodeId, file: VirtualDisk) -> float:
     """Return how fast a node reads or writes a file."""
     lun = cluster.volumes[file.volume].lun if file.volume is not None else file.lun
-    return LOCAL_DISK_BYTES_PER_SECOND if lun is None else path_bytes_per_second(cluster, node, cluster.luns[lun].san)
+    if lun is None:
+        return LOCAL_DISK_BYTES_PER_SECOND
+    return path_bytes_per_second(cluster, node, cluster.luns[lun].san)
 
 
 @handles(MoveStorage)
 def _move_storage(world: World, request: MoveStorage) -> TaskId:
     """Begin a storage migration, or put it into the queue."""
-    cluster, vm = world.cluster, world.cluster.vms[request.vm]
+    cluster = world.cluster
+    vm = world.cluster.vms[request.vm]
     target = vm.owner if request.to is None else request.to
     waits = bool(busy_nodes(cluster, vm.owner, target))
     going = relocation(cluster, vm, request)
@@ -220,7 +227,8 @@ def start_next(world: World, node: NodeId) -> None:
 
 def _migrate_to_files(world: World, procedure: StorageMigration) -> None:
     """Live migrate the VM to the node to which its files have been copied."""
-    cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
+    cluster = world.cluster
+    vm = world.cluster.vms[procedure.vm]
     problems = blockers(
         (*target_problems(cluster, vm, procedure.target), *memory_problems(cluster, vm, procedure.target))
     )
@@ -256,7 +264,8 @@ def _place(cluster: Cluster, file: VirtualDisk) -> str:
 
 
 def _title(world: World, procedure: StorageMigration) -> str:
-    cluster, name = world.cluster, world.cluster.vms[procedure.vm].name
+    cluster = world.cluster
+    name = world.cluster.vms[procedure.vm].name
     if procedure.network is None:
         return f"Moving the storage of {name} to {_place(cluster, procedure.files[0])}"
     network = cluster.networks[procedure.network].name

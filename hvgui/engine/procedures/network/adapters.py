@@ -51,8 +51,8 @@ def add_adapter(world: World, request: AddAdapter) -> None:
     """Add an adapter with a free MAC address of its node."""
     vm = world.cluster.vms[request.vm]
     (mac,) = free_macs(world.cluster, vm.owner, 1)
-    made = NetworkAdapter(request.name, mac, None, legacy=request.legacy, vlan=request.vlan)
-    adapter = connected(world.cluster, made, request.switch)
+    unconnected = NetworkAdapter(request.name, mac, None, legacy=request.legacy, vlan=request.vlan)
+    adapter = connected(world.cluster, unconnected, request.switch)
     register.keep_vm(world, replace(vm, adapters=(*vm.adapters, adapter), without_adapters=False))
     where = f"connected to {request.switch}{_in_vlan(adapter)}" if request.switch else "not connected"
     world.log_event(
@@ -68,10 +68,10 @@ def add_adapter(world: World, request: AddAdapter) -> None:
 def remove_adapter(world: World, request: RemoveAdapter) -> None:
     """Remove an adapter. Its MAC address becomes free."""
     vm = world.cluster.vms[request.vm]
-    gone = vm.adapters[request.adapter]
+    removed = vm.adapters[request.adapter]
     adapters = (*vm.adapters[: request.adapter], *vm.adapters[request.adapter + 1 :])
     register.keep_vm(world, replace(vm, adapters=adapters, without_adapters=not adapters))
-    world.log_event("adapter-removed", f"{gone.name} was removed from {vm.name}", vm=vm.id, node=vm.owner)
+    world.log_event("adapter-removed", f"{removed.name} was removed from {vm.name}", vm=vm.id, node=vm.owner)
 
 
 def _in_vlan(adapter: NetworkAdapter) -> str:

@@ -24,14 +24,14 @@ if TYPE_CHECKING:
 @handles(AddSwitch)
 def add_switch(world: World, request: AddSwitch) -> None:
     """Add a switch to nodes. Waiting VMs are examined again."""
-    made = request.made(world.cluster)
-    _put(world, made, made.name)
+    new_switch = request.made(world.cluster)
+    _put(world, new_switch, new_switch.name)
     where = node_names(world.cluster, request.nodes) if request.nodes else "All nodes"
     verb = plural(len(request.nodes), "has", "have")
     world.log_event(
         "switch-added",
-        f"{where} {verb} the virtual switch {made.name}",
-        details=about_switches(made.network, made.name),
+        f"{where} {verb} the virtual switch {new_switch.name}",
+        details=about_switches(new_switch.network, new_switch.name),
     )
 
 
@@ -41,15 +41,15 @@ def set_switch(world: World, request: SetSwitch) -> None:
     before = switch_named(world.cluster, request.switch)
     if before is None:
         return
-    made = request.made(before)
-    if made.name != before.name:
+    changed_switch = request.made(before)
+    if changed_switch.name != before.name:
         world.cluster.put(replace(before, nodes=()))
-    _put(world, made, before.name)
-    renamed = f" and renamed to {made.name}" if made.name != before.name else ""
+    _put(world, changed_switch, before.name)
+    renamed = f" and renamed to {changed_switch.name}" if changed_switch.name != before.name else ""
     world.log_event(
         "switch-changed",
         f"The virtual switch {before.name} was changed{renamed}",
-        details=about_switches(before.network, before.name, made.name),
+        details=about_switches(before.network, before.name, changed_switch.name),
     )
 
 

@@ -88,7 +88,8 @@ _STOP_ACTIONS = {Unmovable.SHUT_DOWN: StopAction.SHUT_DOWN, Unmovable.SAVE: Stop
 @handles(PatchNodes)
 def begin(world: World, request: PatchNodes) -> None:
     """Begin a plan with its first nodes."""
-    wanted, before = request.meant(world.cluster), world.cluster.maintenance
+    wanted = request.meant(world.cluster)
+    before = world.cluster.maintenance
     release = _release(world, request)
     plan = MaintenancePlan(
         PlanState.RUNNING,
@@ -155,14 +156,16 @@ def _begin_step(world: World, step: PlanStep, nodes: Iterable[NodeId] | None = N
     world.cluster.put(replace(plan, step=step, step_since_ns=world.now_ns))
     for node in plan.batch:
         _end_step(world, node)
-    for node in plan.batch if nodes is None else nodes:
+    beginning = plan.batch if nodes is None else nodes
+    for node in beginning:
         turn = world.cluster.maintenance.turn_of(node)
         _note(world, replace(turn, steps=(*turn.steps, StepTime(step, world.now_ns)), outcome=NodeOutcome.RUNNING))
 
 
 def _end_step(world: World, node: NodeId) -> None:
     """Note that a node has finished its step, unless that is known."""
-    turn, vms = world.cluster.maintenance.turn_of(node), world.cluster.vms
+    turn = world.cluster.maintenance.turn_of(node)
+    vms = world.cluster.vms
     if turn.step is None:
         return
     if turn.step is PlanStep.DRAINING:
@@ -173,7 +176,8 @@ def _end_step(world: World, node: NodeId) -> None:
 
 def _end_turn(world: World, node: NodeId, outcome: NodeOutcome, message: str = "") -> None:
     _end_step(world, node)
-    turn, vms = world.cluster.maintenance.turn_of(node), world.cluster.vms
+    turn = world.cluster.maintenance.turn_of(node)
+    vms = world.cluster.vms
     returned = tuple(vm for vm in turn.moved if vm in vms and vms[vm].owner == node)
     _note(world, replace(turn, outcome=outcome, message=message, returned=returned, held_back=()))
 
@@ -197,7 +201,8 @@ def _note_stopped(world: World, node: NodeId, vms: Iterable[VmId]) -> None:
 
 def _begin_batch(world: World) -> None:
     """Drain the next nodes, as soon as the pool is healthy."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     if (unhealthy := unhealthy_problems(cluster, plan.batch)) and heals_by_itself(cluster, plan.batch):
         if plan.step is not PlanStep.WAITING:
             _begin_step(world, PlanStep.WAITING)
@@ -213,13 +218,15 @@ def _begin_batch(world: World) -> None:
         vms = tuple(sorted(vm.id for vm in still_there(cluster, node)))
         _note(world, replace(cluster.maintenance.turn_of(node), vms=vms))
         pause_and_drain.drain(world, node, DrainKind.PAUSE)
-    for node in plan.batch if plan.unmovable is not Unmovable.STOP_PLAN else ():
-        _stop_unmovable(world, node, bound_vms(cluster, node))
+    if plan.unmovable is not Unmovable.STOP_PLAN:
+        for node in plan.batch:
+            _stop_unmovable(world, node, bound_vms(cluster, node))
 
 
 def _why_not_drained(world: World) -> dict[NodeId, str]:
     """Return the nodes that keep the batch from beginning, with the reasons."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     for node in plan.batch:
         if problems := obstacles(DrainNode(node).check(cluster)):
             return {node: problems[0].message}
@@ -233,7 +240,8 @@ def _why_not_drained(world: World) -> dict[NodeId, str]:
 
 def _after_drain(world: World) -> None:
     """Continue the plan if the drains of all of its nodes have ended."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     for node in plan.batch:
         record = cluster.nodes[node]
         if record.drain is DrainState.NONE or (record.drain is DrainState.COMPLETED and not _is_paused(world, node)):
@@ -258,7 +266,8 @@ def _is_paused(world: World, node: NodeId) -> bool:
 
 def _drain_again(world: World, node: NodeId) -> bool:
     """Stop the VMs that a drain has left behind, if the plan may. Returns False if the plan has failed instead."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     left = still_there(cluster, node)
     if protected := [vm for vm in left if vm.id in plan.protected]:
         why = interruption_text(cluster, {vm.id: why_it_stays(cluster, vm, world.silent_nodes) for vm in protected})
@@ -276,8 +285,10 @@ def _drain_again(world: World, node: NodeId) -> bool:
 
 def _stop_unmovable(world: World, node: NodeId, vms: Iterable[VmId]) -> bool:
     """Shut down or save VMs for the turn of their node. Each is tried once. Returns whether any is being stopped."""
-    cluster, plan = world.cluster, world.cluster.maintenance
-    action, spared = _STOP_ACTIONS.get(plan.unmovable), (*plan.protected, *plan.turn_of(node).stopped)
+    cluster = world.cluster
+    plan = world.cluster.maintenance
+    action = _STOP_ACTIONS.get(plan.unmovable)
+    spared = (*plan.protected, *plan.turn_of(node).stopped)
     stopped: list[VmId] = []
     for vm_id in vms:
         vm = cluster.vms[vm_id]
@@ -289,7 +300,8 @@ def _stop_unmovable(world: World, node: NodeId, vms: Iterable[VmId]) -> bool:
     if stopped:
         cluster.put(replace(plan, resting=(*plan.resting, *((vm, node) for vm in stopped))))
         _note_stopped(world, node, stopped)
-        they_are, name = plural(len(stopped), "it is", "they are"), cluster.nodes[node].name
+        they_are = plural(len(stopped), "it is", "they are")
+        name = cluster.nodes[node].name
         text = f"{vm_names(cluster, stopped)} can't leave {name}, so {they_are} stopped until the node is back"
         world.log_event("maintenance-stops-vms", text, Level.WARNING, node=node)
     return bool(stopped)
@@ -305,7 +317,8 @@ def _start_resting(world: World) -> None:
 
 def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
     """Start a VM on its node if possible. Returns whether it still has to wait."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     vm = cluster.vms.get(vm_id)
     if vm is None or vm.state not in (VmState.STOPPING, VmState.OFF, VmState.SAVING, VmState.SAVED):
         return False
@@ -389,10 +402,14 @@ def _after_install(world: World) -> None:
     plan = world.cluster.maintenance
     for node in plan.batch:
         record = world.cluster.nodes[node]
-        if record.has_power if plan.release else not _is_paused(world, node):
-            why = "was turned on" if plan.release else "was resumed" if record.is_up else record.fate
-            what = f"Windows Server {plan.release} was" if plan.release else "its updates were"
-            _fail(world, {node: f"{record.name} {why} while {what} being installed."})
+        is_disturbed = record.has_power if plan.release else not _is_paused(world, node)
+        if is_disturbed:
+            if plan.release:
+                why = f"was turned on while Windows Server {plan.release} was being installed"
+            else:
+                change = "was resumed" if record.is_up else record.fate
+                why = f"{change} while its updates were being installed"
+            _fail(world, {node: f"{record.name} {why}."})
             return
         if world.now_ns >= _installed_ns(world, node):
             _end_step(world, node)
@@ -416,7 +433,8 @@ def _may_switch_off(world: World) -> bool:
 
     Returns False if the plan has to wait, or has failed.
     """
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     if unhealthy_problems(cluster, plan.batch) and heals_by_itself(cluster, plan.batch):
         return False
     if reasons := _why_not_restarted(world):
@@ -432,7 +450,8 @@ def _may_switch_off(world: World) -> bool:
 
 def _why_not_restarted(world: World) -> dict[NodeId, str]:
     """Return the nodes that mustn't restart after all, with the reasons."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     if unhealthy := unhealthy_problems(cluster, plan.batch):
         return dict.fromkeys(plan.batch, f"Can't restart {batch_names(cluster, plan.batch)}. {unhealthy[0]}")
     volumes = turn_problems(cluster, plan.batch, restarts=True)
@@ -450,7 +469,8 @@ def _why_not_restarted(world: World) -> dict[NodeId, str]:
 def _switch_off(world: World, node: NodeId) -> None:
     """Shut down a node in an orderly way."""
     membership.switch_off(world, node, resumes_paused=True)
-    name, release = world.cluster.nodes[node].name, world.cluster.maintenance.release
+    name = world.cluster.nodes[node].name
+    release = world.cluster.maintenance.release
     if release:
         world.log_event("node-installed-anew", f"Windows Server {release} is being installed on {name}", node=node)
     else:
@@ -459,7 +479,8 @@ def _switch_off(world: World, node: NodeId) -> None:
 
 def _fail_another(world: World) -> None:
     """Crash the node that is meant to fail while one of the batch is off."""
-    plan, nodes = world.cluster.maintenance, world.cluster.nodes
+    plan = world.cluster.maintenance
+    nodes = world.cluster.nodes
     if plan.also_fails and plan.also_fails[0] in plan.batch:
         world.cluster.put(replace(plan, also_fails=()))
         if (other := plan.also_fails[-1]) in nodes and nodes[other].has_power:
@@ -482,9 +503,11 @@ def _restart(world: World) -> None:
 
 def _boot_later(world: World, node: NodeId, since_ns: int) -> None:
     """Let a node that is off boot so that it joins when its restart is over."""
-    plan, factor = world.cluster.maintenance, _factor(world, node, PlanStep.RESTARTING)
+    plan = world.cluster.maintenance
+    factor = _factor(world, node, PlanStep.RESTARTING)
     if plan.restart_seconds is None:
-        off_seconds, boot_seconds = plan.offline_seconds, NODE_BOOT_SECONDS
+        off_seconds = plan.offline_seconds
+        boot_seconds = NODE_BOOT_SECONDS
     else:
         boot_seconds = min(NODE_BOOT_SECONDS, plan.restart_seconds)
         off_seconds = plan.restart_seconds - boot_seconds
@@ -522,7 +545,8 @@ def patched(world: World, entry: PatchedDue) -> None:
 
 def _after_restart(world: World) -> None:
     """Continue the plan if all of its nodes are back, and stop it if one isn't by the time limit."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     away = [node for node in plan.batch if not cluster.nodes[node].is_up]
     for node in plan.batch:
         if node not in away:
@@ -530,7 +554,8 @@ def _after_restart(world: World) -> None:
     limit = plan.restart_limit_seconds
     is_late = limit is not None and world.now_ns >= plan.step_since_ns + nanoseconds(limit)
     if away and limit is not None and is_late:
-        verb, their = plural(len(away), "wasn't", "weren't"), plural(len(away), "its", "their")
+        verb = plural(len(away), "wasn't", "weren't")
+        their = plural(len(away), "its", "their")
         text = f"{batch_names(cluster, away)} {verb} back {format_seconds(limit)} after {their} restart began."
         _fail(world, dict.fromkeys(away, text), NodeOutcome.NOT_BACK)
     elif not away and (is_late or not any(shutdown.is_coming_back(world, node) for node in plan.batch)):
@@ -542,7 +567,8 @@ def _after_restart(world: World) -> None:
 
 def _resume(world: World) -> None:
     """Resume the nodes, start the VMs that were stopped for them, and continue with the repair or the way back."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     repairs_first = plan.repair_wait is RepairWait.BEFORE_FAILBACK and bool(unhealthy_problems(cluster))
     for node in plan.batch:
         _end_step(world, node)
@@ -560,7 +586,8 @@ def _resume(world: World) -> None:
 
 
 def _repair(world: World) -> None:
-    plan, unhealthy = world.cluster.maintenance, unhealthy_problems(world.cluster)
+    plan = world.cluster.maintenance
+    unhealthy = unhealthy_problems(world.cluster)
     _begin_step(world, PlanStep.REPAIRING)
     text = f"{plan.title()} waits for the repair after {batch_names(world.cluster, plan.batch)}."
     world.log_event(
@@ -574,7 +601,8 @@ def _repair(world: World) -> None:
 
 def _after_repair(world: World) -> None:
     """Continue the plan if the pool is healthy, and stop it if the pool can't get healthy by itself."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     if unhealthy := unhealthy_problems(cluster):
         if not heals_by_itself(cluster):
             _fail(world, dict.fromkeys(plan.batch, str(unhealthy[0])))
@@ -610,7 +638,8 @@ def _after_return(world: World) -> None:
 
 def _finish_batch(world: World) -> None:
     """Wait for the rest of the repair if the plan does that, and then begin with the next nodes."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     if plan.repair_wait is RepairWait.AFTER_FAILBACK and unhealthy_problems(cluster):
         _repair(world)
         return
@@ -624,7 +653,8 @@ def _finish_batch(world: World) -> None:
     if plan.nodes:
         _begin_batch(world)
         return
-    took, names = format_seconds((world.now_ns - plan.began_ns) / 1e9), node_names(cluster, plan.done)
+    took = format_seconds((world.now_ns - plan.began_ns) / 1e9)
+    names = node_names(cluster, plan.done)
     _end(world, PlanState.COMPLETED, f"{plan.title(names)} succeeded in {took}")
 
 
@@ -653,18 +683,20 @@ def _fail(world: World, reasons: Mapping[NodeId, str], outcome: NodeOutcome = No
 
 def _end(world: World, state: PlanState, text: str, about: NodeId | None = None) -> None:
     """End the plan. Its present nodes are resumed, or come back from their restart without being paused."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     for node in plan.batch:
         if plan.turn_of(node).outcome is NodeOutcome.RUNNING:
             _end_turn(world, node, NodeOutcome.CANCELLED)
     cluster.put(replace(cluster.maintenance, state=state, ended_ns=world.now_ns))
     level = Level.ERROR if state is PlanState.FAILED else Level.INFORMATION
-    details = (
-        about_unhealthy_volumes(cluster) if state is PlanState.FAILED and unhealthy_problems(cluster) else NO_DETAILS
-    )
+    details = NO_DETAILS
+    if state is PlanState.FAILED and unhealthy_problems(cluster):
+        details = about_unhealthy_volumes(cluster)
     node_id = plan.present if about is None else about
     world.log_event(f"maintenance-{state.value}", text, level, node=node_id, details=details)
-    for node in plan.batch if plan.step.keeps_node_out else ():
+    out_of_service = plan.batch if plan.step.keeps_node_out else ()
+    for node in out_of_service:
         record = cluster.nodes[node]
         if record.state is NodeState.PAUSED:
             pause_and_drain.resume(world, node)

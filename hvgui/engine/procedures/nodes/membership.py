@@ -75,7 +75,8 @@ def evict(world: World, node: NodeId) -> None:
     cluster = world.cluster
     count_power_saved(world, node)
     record = cluster.nodes[node]
-    had_power, was_in = record.has_power, connectivity.is_alive(cluster, node)
+    had_power = record.has_power
+    was_in = connectivity.is_alive(cluster, node)
     world.booting_nodes.pop(node, None)
     world.log_event("node-evicted", f"{record.name} was evicted from {cluster.name}", Level.WARNING, node=node)
     if had_power:

@@ -85,10 +85,10 @@ def _own_vms(world: World, node: NodeId) -> tuple[VmId, ...]:
     return tuple(sorted({*earlier, *there}))
 
 
-def _set_state(world: World, node: NodeId, state: NodeState, code: str, what: str) -> None:
+def _set_state(world: World, node: NodeId, state: NodeState, code: str, change: str) -> None:
     record = replace(world.cluster.nodes[node], state=state)
     world.cluster.put(record)
-    world.log_event(code, f"{record.name} {what}", node=node)
+    world.log_event(code, f"{record.name} {change}", node=node)
 
 
 handles(PauseNode)(lambda world, request: pause(world, request.node))

@@ -189,9 +189,12 @@ def _lun(cluster: Cluster, draw: Draw) -> Fault | None:
 
 
 def _path(cluster: Cluster, draw: Draw) -> Fault | None:
-    sans, node = sorted(cluster.sans), _node(cluster, draw)
+    sans = sorted(cluster.sans)
+    node = _node(cluster, draw)
     san = sans[draw(len(sans))] if sans else None
-    return None if san is None else (FailPath(node, san), RestorePath(node, san))
+    if san is None:
+        return None
+    return (FailPath(node, san), RestorePath(node, san))
 
 
 def _drive(cluster: Cluster, draw: Draw) -> Fault | None:

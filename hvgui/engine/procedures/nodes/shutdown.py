@@ -97,11 +97,15 @@ def _keep(world: World, shutdown: Shutdown) -> None:
 
 
 def _name(world: World, shutdown: Shutdown) -> str:
-    return world.cluster.name if shutdown.node is None else world.cluster.nodes[shutdown.node].name
+    if shutdown.node is None:
+        return world.cluster.name
+    return world.cluster.nodes[shutdown.node].name
 
 
 def _nodes(world: World, shutdown: Shutdown) -> tuple[NodeId, ...]:
-    return members(world.cluster) if shutdown.node is None else (shutdown.node,)
+    if shutdown.node is None:
+        return members(world.cluster)
+    return (shutdown.node,)
 
 
 def advance(world: World) -> None:
@@ -123,12 +127,16 @@ def advance(world: World) -> None:
 
 
 def _is_stopped_by(shutdown: Shutdown, vm: VirtualMachine) -> bool:
-    return shutdown.node is None if vm.highly_available else shutdown.powers_off
+    if vm.highly_available:
+        return shutdown.node is None
+    return shutdown.powers_off
 
 
 def _stop_vms(world: World, shutdown: Shutdown) -> None:
     """Stop the VMs that aren't busy, and continue with the next step once none is busy."""
-    cluster, stopped, is_busy = world.cluster, dict.fromkeys(shutdown.stopped), False
+    cluster = world.cluster
+    stopped = dict.fromkeys(shutdown.stopped)
+    is_busy = False
     for vm_id in [vm for node in _nodes(world, shutdown) for vm in cluster.vms_on(node)]:
         vm = cluster.vms[vm_id]
         if not _is_stopped_by(shutdown, vm):
@@ -216,7 +224,8 @@ def _stop_windows(world: World, shutdown: Shutdown) -> None:
 @handles(WindowsDue)
 def _windows_down(world: World, entry: WindowsDue) -> None:
     """Turn the servers off, even those whose Cluster service was started in the meantime."""
-    cluster, shutdown = world.cluster, world.shutdowns[entry.key]
+    cluster = world.cluster
+    shutdown = world.shutdowns[entry.key]
     for node in [node for node in _nodes(world, shutdown) if cluster.nodes[node].has_power]:
         if cluster.nodes[node].state is not NodeState.DOWN:
             membership.stop_cleanly(world, node)
@@ -235,9 +244,8 @@ def _succeed(world: World, shutdown: Shutdown) -> None:
 
 def _end(world: World, shutdown: Shutdown, state: TaskState, text: str) -> None:
     del world.shutdowns[_key(shutdown)]
-    world.log_event(
-        "shutdown-ended", text, Level.ERROR if state is TaskState.FAILED else Level.WARNING, node=shutdown.node
-    )
+    level = Level.ERROR if state is TaskState.FAILED else Level.WARNING
+    world.log_event("shutdown-ended", text, level, node=shutdown.node)
     request = "shut-down-cluster" if shutdown.node is None else "shut-down-node"
     operations.end_on_node(world, request, shutdown.node, state, text)
     for vm in shutdown.stopped:
@@ -250,7 +258,11 @@ def _start_later(world: World, vm_id: VmId) -> None:
     vm = world.cluster.vms.get(vm_id)
     if vm is None or vm.state not in (VmState.OFF, VmState.SAVED) or vm.task is not None or not vm.can_run:
         return
-    if vm.priority is Priority.NO_AUTO_START if vm.highly_available else vm.automatic.start is StartAction.NOTHING:
+    if vm.highly_available:
+        stays_off = vm.priority is Priority.NO_AUTO_START
+    else:
+        stays_off = vm.automatic.start is StartAction.NOTHING
+    if stays_off:
         text = f"{vm.name} stays {label(vm.state)} because it isn't started automatically"
         world.log_event("not-started", text, Level.WARNING, vm=vm.id, node=vm.owner)
     else:
@@ -259,7 +271,8 @@ def _start_later(world: World, vm_id: VmId) -> None:
 
 def save_rest(world: World, node: NodeId) -> bool:
     """Save or stop the VMs on a node that is about to restart. Returns whether some aren't finished yet."""
-    cluster, saved = world.cluster, list[VmId]()
+    cluster = world.cluster
+    saved = list[VmId]()
     for vm_id in not_clustered(cluster, node):
         vm = cluster.vms[vm_id]
         request = stop_of(cluster, vm, vm.automatic.stop)
@@ -281,7 +294,8 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
     Returns None if it can't be stopped.
     """
     wanted: tuple[Request, ...] = (SaveVm(vm.id),)
-    action = StopAction.SHUT_DOWN if action is StopAction.SAVE and restarts_to_move(vm) else action
+    if action is StopAction.SAVE and restarts_to_move(vm):
+        action = StopAction.SHUT_DOWN
     if action is StopAction.TURN_OFF:
         wanted = (TurnOffVm(vm.id), *wanted)
     elif action is StopAction.SHUT_DOWN:
@@ -292,7 +306,9 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
 def _stop_action(vm: VirtualMachine) -> StopAction:
     """Return what happens to a VM when its node stops. A VM with a host device can't be saved."""
     stop = vm.automatic.stop
-    return StopAction.SHUT_DOWN if stop is StopAction.SAVE and restarts_to_move(vm) else stop
+    if stop is StopAction.SAVE and restarts_to_move(vm):
+        return StopAction.SHUT_DOWN
+    return stop
 
 
 def start_again(world: World) -> None:
@@ -305,7 +321,8 @@ def start_again(world: World) -> None:
 
 def _is_still_to_start(world: World, vm_id: VmId) -> bool:
     """Start a VM if possible. Returns whether it still has to wait."""
-    cluster, plan = world.cluster, world.cluster.maintenance
+    cluster = world.cluster
+    plan = world.cluster.maintenance
     vm = cluster.vms.get(vm_id)
     if vm is None or vm.state not in _stopped_states(vm):
         return False

@@ -44,7 +44,8 @@ def _enter_copy_time(world: World, request: EnterCopyTime) -> None:
 
 
 def _put_with_speed(world: World, san: San) -> None:
-    cluster, sharing = world.cluster, world.flows.sharing
+    cluster = world.cluster
+    sharing = world.flows.sharing
     before = cluster.sans[san.id]
     cluster.put(san)
     sharing.set_capacity(world.rows.san(san.id), san.bytes_per_second if san.up else 0.0)

@@ -194,8 +194,8 @@ def _end(world: World, procedure: AddDisksProcedure, state: TaskState, how: str)
 
 
 def _title(world: World, procedure: AddDisksProcedure) -> str:
-    what = plural(len(procedure.disks), "a disk", f"{len(procedure.disks)} disks")
-    return f"Adding {what} to {world.cluster.vms[procedure.vm].name}"
+    disks = plural(len(procedure.disks), "a disk", f"{len(procedure.disks)} disks")
+    return f"Adding {disks} to {world.cluster.vms[procedure.vm].name}"
 
 
 # Immediate changes
@@ -268,10 +268,10 @@ def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
     elif not sharers and real_path(vm, disk) == disk.path:
         loose = replace(with_path(world, vm, disk), shared=False, away=False)
         cluster.put(DetachedDisk(loose, vm.name))
-    gone = " and its file deleted" if delete_file else ""
+    deletion = " and its file deleted" if delete_file else ""
     world.log_event(
         "disk-removed",
-        f"{disk.name} was removed from {vm.name}{gone}",
+        f"{disk.name} was removed from {vm.name}{deletion}",
         vm=vm_id,
         node=vm.owner,
         details=about_disks(cluster, (disk,)),

@@ -103,7 +103,8 @@ def initialise_and_format(world: World, vm: VmId, slot: Slot) -> None:
     """Give a blank disk a partition table and one NTFS volume."""
     contents = guests.formatted(world.cluster.vms[vm], _disk(world, vm, slot))
     letter = contents.partitions[0].letter
-    how = f"was initialized and formatted{f' as {letter}:' if letter else ', without a drive letter'}"
+    how = "was initialized and formatted"
+    how += f" as {letter}:" if letter else ", without a drive letter"
     if guests.is_linux(world.cluster.vms[vm].guest):
         how = "was partitioned and formatted"
     _rewrite(world, vm, slot, lambda _: contents, how)
@@ -132,8 +133,8 @@ def _rewrite(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskConten
         held = next(shared for shared in other.disks if shared.key == disk.key)
         if held.contents is not None:
             rest = replace(other, disks=tuple(shared for shared in other.disks if shared.key != disk.key))
-            found = guests.arrived_disk(rest, replace(held, contents=change(held.contents)))
-            disks = tuple(found if shared.key == disk.key else shared for shared in other.disks)
+            arrived = guests.arrived_disk(rest, replace(held, contents=change(held.contents)))
+            disks = tuple(arrived if shared.key == disk.key else shared for shared in other.disks)
             register.keep_vm(world, replace(other, disks=disks))
 
 
@@ -150,7 +151,8 @@ def _change(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContent
 
 def _written(world: World, vm_id: VmId, slot: Slot) -> None:
     """Enlarge the file of a dynamically expanding disk by what was written."""
-    vm, disk = world.cluster.vms[vm_id], _disk(world, vm_id, slot)
+    vm = world.cluster.vms[vm_id]
+    disk = _disk(world, vm_id, slot)
     if disk.kind not in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING):
         return
     used = sum(part.used_bytes for part in disk.contents.partitions) if disk.contents is not None else 0

@@ -36,9 +36,11 @@ def create_volume(world: World, request: CreateVolume) -> None:
     lun, volume, pool = request.records(world.cluster)
     for record in (lun, volume, pool):
         world.cluster.put(record)
-    made = pool.volumes[-1]
-    text = f"{volume.name} was created with {format_bytes(volume.size_bytes)} as {made.resiliency.value}"
-    taken = "space of the pool as it fills" if made.is_thin else f"{format_bytes(made.footprint_bytes)} of the pool"
+    created = pool.volumes[-1]
+    text = f"{volume.name} was created with {format_bytes(volume.size_bytes)} as {created.resiliency.value}"
+    taken = (
+        "space of the pool as it fills" if created.is_thin else f"{format_bytes(created.footprint_bytes)} of the pool"
+    )
     text += f", and takes {taken}"
     world.log_event("pool-volume-created", text, node=volume.coordinator, details=about_pool(world.cluster, lun.id))
     world.pending.storage_changed(lun.id)
@@ -55,11 +57,11 @@ def _drive(world: World, request: DriveRequest) -> Drive:
     return next(drive for drive in world.cluster.pool.drives if drive.key == (request.node, request.drive))
 
 
-def _put_and_log(world: World, drive: Drive, code: str, what: str, level: Level = Level.INFORMATION) -> None:
+def _put_and_log(world: World, drive: Drive, code: str, change: str, level: Level = Level.INFORMATION) -> None:
     world.cluster.put(world.cluster.pool.with_drive(drive))
     world.log_event(
         code,
-        f"{capitalized(drive_name(world.cluster, drive.key))} {what}",
+        f"{capitalized(drive_name(world.cluster, drive.key))} {change}",
         level,
         node=drive.node,
         details=about_drives(world.cluster, drive),

@@ -75,7 +75,8 @@ def set_lun(world: World, lun_id: LunId, *, up: bool) -> None:
 def set_path(world: World, node: NodeId, san: SanId, *, up: bool) -> None:
     """Fail or restore a node's path to a SAN."""
     _put_path(world, replace(_path(world, node, san), up=up))
-    where, target = world.cluster.nodes[node].name, world.cluster.sans[san].name
+    where = world.cluster.nodes[node].name
+    target = world.cluster.sans[san].name
     if up:
         world.log_event("path-restored", f"The path from {where} to {target} is up", node=node, details=about_san(san))
     else:

@@ -50,7 +50,8 @@ def enable(world: World) -> None:
 def add(world: World, lun_id: LunId, share: str = "") -> None:
     """Turn a LUN into a Cluster Shared Volume or an SMB 3 share. Files on it are kept."""
     stop_writing(world, f"{world.cluster.luns[lun_id].name} was put to another use", lun=lun_id)
-    cluster, lun = world.cluster, world.cluster.luns[lun_id]
+    cluster = world.cluster
+    lun = world.cluster.luns[lun_id]
     able = [node for node in cluster.nodes if is_working(cluster, node) and reaches_lun(cluster, node, lun)]
     coordinator = lun.owner if lun.owner in able and lun.owner is not None else able[0]
     used = cluster.lun_used_bytes(lun_id)
@@ -88,9 +89,11 @@ def remove(world: World, volume_id: VolumeId) -> None:
     world.volume_moves.pop(volume_id, None)
     cluster.put(replace(cluster.luns[volume.lun], use=LunUse.AVAILABLE, owner=volume.coordinator))
     world.pending.storage_changed(volume.lun)
-    what = f"{volume.share} is no longer shared" if volume.share else ""
+    share_text = f"{volume.share} is no longer shared" if volume.share else ""
     world.log_event(
-        "csv-removed", what or f"{volume.name} was removed from Cluster Shared Volumes", details=about_volumes(volume)
+        "csv-removed",
+        share_text or f"{volume.name} was removed from Cluster Shared Volumes",
+        details=about_volumes(volume),
     )
 
 
@@ -104,7 +107,8 @@ def _relocate(
     lun: LunId | None = None,
 ) -> None:
     """Change the path of a detached disk, also for the disks that depend on it."""
-    disk, old_path = detached.disk, detached.disk.path
+    disk = detached.disk
+    old_path = detached.disk.path
     rest = old_path[len(before) :] if old_path.lower().startswith(before.lower()) else f"\\{disk.name}"
     path = f"{after}{rest}"
     world.cluster.remove_detached_disk(detached.key)
@@ -123,12 +127,12 @@ def _free_name(world: World) -> str:
 def set_redirected(world: World, volume_id: VolumeId, *, on: bool) -> None:
     """Turn redirected access on or off."""
     volume = world.cluster.volumes[volume_id]
-    world.cluster.put(replace(volume, state=VolumeState.REDIRECTED if on else VolumeState.DIRECT))
+    state = VolumeState.REDIRECTED if on else VolumeState.DIRECT
+    world.cluster.put(replace(volume, state=state))
     world.pending.storage_changed(volume.lun)
     text = f"Redirected access was turned {'on' if on else 'off'} for {volume.name}"
-    world.log_event(
-        "redirected-access", text, Level.WARNING if on else Level.INFORMATION, details=about_volumes(volume)
-    )
+    level = Level.WARNING if on else Level.INFORMATION
+    world.log_event("redirected-access", text, level, details=about_volumes(volume))
 
 
 def bring_online(world: World, volume_id: VolumeId) -> None:
@@ -170,8 +174,8 @@ def _leave(world: World, request: LeaveRequest, state: VolumeState) -> None:
     volume = world.cluster.volumes[request.volume]
     world.cluster.put(replace(volume, going=state))
     world.pending.storage_changed(volume.lun)
-    what = "is changing to exclusive access" if state is VolumeState.MAINTENANCE else "is being taken offline"
-    world.log_event("volume-leaves", f"{volume.name} {what}", details=about_volumes(volume))
+    change = "is changing to exclusive access" if state is VolumeState.MAINTENANCE else "is being taken offline"
+    world.log_event("volume-leaves", f"{volume.name} {change}", details=about_volumes(volume))
     for vm in users_of(world.cluster, volume.id):
         if world.cluster.vms[vm].state in (VmState.RUNNING, VmState.PAUSED):
             lifecycle.save(world, vm)

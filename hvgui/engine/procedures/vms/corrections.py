@@ -23,9 +23,9 @@ if TYPE_CHECKING:
 def _correct_size(world: World, request: CorrectVmSize) -> None:
     vm = with_vm_size(world.cluster.vms[request.vm], request.memory_bytes, request.vcpus)
     register.keep_vm(world, vm)
-    for what, value in ((Input.VM_MEMORY, request.memory_bytes), (Input.VM_PROCESSORS, request.vcpus)):
+    for corrected, value in ((Input.VM_MEMORY, request.memory_bytes), (Input.VM_PROCESSORS, request.vcpus)):
         if value:
-            note_correction(world.cluster, what, vm)
+            note_correction(world.cluster, corrected, vm)
     if request.memory_bytes:
         mark_entered(world.cluster, Topic.VM_MEMORY, vm.id)
     world.pending.capacity_freed(vm.owner)

@@ -174,11 +174,11 @@ def _luns_of(vm: VirtualMachine) -> list[LunId]:
 
 def _occupied(vm: VirtualMachine) -> list[tuple[VirtualDisk, int]]:
     """Return every file with its size. The saved memory of snapshots counts with their first disk."""
-    found = [(disk, disk.file_bytes) for disk in vm.disks]
+    sizes = [(disk, disk.file_bytes) for disk in vm.disks]
     for snapshot in vm.snapshots:
-        found += [(disk, disk.file_bytes) for disk in snapshot.disks]
-        found += [(disk, snapshot.memory_bytes) for disk in snapshot.disks[:1]]
-    return found
+        sizes += [(disk, disk.file_bytes) for disk in snapshot.disks]
+        sizes += [(disk, snapshot.memory_bytes) for disk in snapshot.disks[:1]]
+    return sizes
 
 
 def _mark_original(world: World, machine: VirtualMachine) -> None:
@@ -259,16 +259,16 @@ def _origin_of(incoming: IncomingVm) -> ImportOrigin:
 @handles(RecordExport)
 def _record_export(world: World, request: RecordExport) -> None:
     vm = world.cluster.vms[request.vm]
-    what = f"'{one_line(request.snapshot_name)}' of {vm.name}" if request.snapshot_name else vm.name
-    world.log_event("vm-exported", f"{what} was exported to {one_line(request.folder)}", vm=vm.id, node=vm.owner)
+    exported = f"'{one_line(request.snapshot_name)}' of {vm.name}" if request.snapshot_name else vm.name
+    world.log_event("vm-exported", f"{exported} was exported to {one_line(request.folder)}", vm=vm.id, node=vm.owner)
 
 
 @handles(SetTemplate)
 def _set_template(world: World, request: SetTemplate) -> None:
     vm = replace(world.cluster.vms[request.vm], is_template=request.is_template)
     register.keep_vm(world, vm)
-    what = "a template" if vm.is_template else "a virtual machine"
-    world.log_event("template", f"{vm.name} was converted to {what}", vm=vm.id, node=vm.owner)
+    kind = "a template" if vm.is_template else "a virtual machine"
+    world.log_event("template", f"{vm.name} was converted to {kind}", vm=vm.id, node=vm.owner)
 
 
 @handles(Generalise)

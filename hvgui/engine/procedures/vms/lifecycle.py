@@ -225,19 +225,20 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         _power_on(world, replace(self, step=step), world.cluster.vms[vm.id])
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        vm, record = world.cluster.vms[self.vm], world.cluster.nodes[node]
-        gone = f"{record.name} {record.fate}"
+        vm = world.cluster.vms[self.vm]
+        record = world.cluster.nodes[node]
+        cause = f"{record.name} {record.fate}"
         _close(world, self.flow)
         if self.step in _NOT_BEGUN:
-            _stop_waiting(world, self, f"Starting {vm.name} failed because {gone}")
+            _stop_waiting(world, self, f"Starting {vm.name} failed because {cause}")
             _again(world, self)
             return
         if self.step is StartStep.READING:
             register.stop_vm(world, vm, VmState.SAVED)
-            what = f"Restoring {vm.name} failed because {gone}. The saved state is still available"
+            what = f"Restoring {vm.name} failed because {cause}. The saved state is still available"
         else:
             register.lose_vm(world, self.vm)
-            what = f"Starting {vm.name} failed because {gone}"
+            what = f"Starting {vm.name} failed because {cause}"
         register.end_task(world, self.task, TaskState.FAILED, what)
         _again(world, self)
 

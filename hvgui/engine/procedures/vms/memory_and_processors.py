@@ -28,23 +28,25 @@ def set_memory(world: World, request: SetMemory) -> None:
     register.keep_vm(world, resized(vm, settings))
     # It may now be able to release more memory for a waiting VM.
     world.retry_failed_vms()
-    what = f"{format_bytes(settings.startup_bytes)} startup memory"
+    summary = f"{format_bytes(settings.startup_bytes)} startup memory"
     if settings.dynamic:
-        what += f", {format_bytes(settings.least_bytes)} to {format_bytes(settings.most_bytes)}"
-        what += f", buffer {settings.buffer_percent} %, weight {settings.weight:,}"
-    world.log_event("memory-changed", f"The memory settings of {vm.name} were changed: {what}", vm=vm.id, node=vm.owner)
+        summary += f", {format_bytes(settings.least_bytes)} to {format_bytes(settings.most_bytes)}"
+        summary += f", buffer {settings.buffer_percent} %, weight {settings.weight:,}"
+    world.log_event(
+        "memory-changed", f"The memory settings of {vm.name} were changed: {summary}", vm=vm.id, node=vm.owner
+    )
 
 
 @handles(SetProcessors)
 def set_processors(world: World, request: SetProcessors) -> None:
     """Change the processor settings of a VM."""
     vm = world.cluster.vms[request.vm]
-    asked = request.scheduling
+    requested = request.scheduling
     vm = replace(vm, processor_compatibility=request.compatibility, minimum_features=request.minimum_features)
-    register.keep_vm(world, replace(vm, vcpus=request.vcpus, scheduling=asked))
+    register.keep_vm(world, replace(vm, vcpus=request.vcpus, scheduling=requested))
     text = (
         f"The processor settings of {vm.name} were changed: {request.vcpus} virtual processors, weight "
-        f"{asked.weight}, reserve {asked.reserve_percent} %, limit {asked.limit_percent} %"
+        f"{requested.weight}, reserve {requested.reserve_percent} %, limit {requested.limit_percent} %"
     )
     world.log_event("processors-changed", text, vm=vm.id, node=vm.owner)
 

@@ -59,9 +59,8 @@ def _change_tags(world: World, request: ChangeTags) -> None:
     vm = world.cluster.vms[request.vm]
     tags = request.tags_after(vm.tags)
     register.keep_vm(world, replace(vm, tags=tags))
-    world.log_event(
-        "tags-changed", f"The tags of {vm.name} are now {', '.join(tags) if tags else 'empty'}", vm=vm.id, node=vm.owner
-    )
+    listed = ", ".join(tags) if tags else "empty"
+    world.log_event("tags-changed", f"The tags of {vm.name} are now {listed}", vm=vm.id, node=vm.owner)
 
 
 @handles(InstallIntegrationServices)
@@ -86,7 +85,8 @@ def set_notes(world: World, request: SetNotes) -> None:
 @handles(SetDvdDrive)
 def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
     """Insert or eject a disc image."""
-    vm, path = world.cluster.vms[request.vm], request.path
+    vm = world.cluster.vms[request.vm]
+    path = request.path
     image = DvdImage(path, home_of(world.cluster, vm, path)) if path else None
     ejected = discs_to_eject(vm)
     discs = [disc for disc in vm.discs if disc not in ejected] if image is None else [image, *vm.more_dvds]

@@ -302,14 +302,14 @@ def _adapters(cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, 
     anymore are disconnected."""
     macs = [adapter.mac for adapter in vm.adapters]
     others = {adapter.mac for other in cluster.vms.values() if other.id != vm.id for adapter in other.adapters}
-    found = []
+    restored = []
     for number, adapter in enumerate(held):
         mac = macs[number] if number < len(macs) else adapter.mac
         if number >= len(macs) and (mac in others or mac in macs):
             mac = ""
         network = adapter.network if adapter.network in cluster.networks else None
-        found.append(replace(adapter, mac=mac, network=network))
-    return tuple(found)
+        restored.append(replace(adapter, mac=mac, network=network))
+    return tuple(restored)
 
 
 def revert(world: World, vm_id: VmId) -> None:
@@ -337,20 +337,20 @@ def rename(world: World, vm_id: VmId, snapshot_id: int, name: str) -> None:
 def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> None:
     """Delete a snapshot. Files that no other one depends on are deleted, others are merged later."""
     vm = world.cluster.vms[vm_id]
-    gone = {snapshot_id, *(snapshot.id for snapshot in descendants(vm.snapshots, snapshot_id) if subtree)}
+    deleted = {snapshot_id, *(snapshot.id for snapshot in descendants(vm.snapshots, snapshot_id) if subtree)}
     name = by_id(vm.snapshots)[snapshot_id].name
     for snapshot in vm.snapshots:
-        if snapshot.id in gone and snapshot.memory_bytes:
+        if snapshot.id in deleted and snapshot.memory_bytes:
             for disk in snapshot.disks[:1]:
                 occupy_files(world, disk, -snapshot.memory_bytes)
     marked = tuple(
-        replace(snapshot, is_deleted=True, memory_bytes=0) if snapshot.id in gone else snapshot
+        replace(snapshot, is_deleted=True, memory_bytes=0) if snapshot.id in deleted else snapshot
         for snapshot in vm.snapshots
     )
     left = _without_leaves(world, replace(vm, snapshots=marked))
     register.keep_vm(world, left)
     world.pending.vm_changed(vm_id)
-    more = f" and {len(gone) - 1} below it" if len(gone) > 1 else ""
+    more = f" and {len(deleted) - 1} below it" if len(deleted) > 1 else ""
     waits = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in left.snapshots) else ""
     world.log_event(
         "snapshot-deleted",
@@ -361,14 +361,15 @@ def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> Non
 
 def _without_leaves(world: World, vm: VirtualMachine) -> VirtualMachine:
     """Return the VM without deleted snapshots that no other one depends on."""
-    tree, known = vm.snapshots, by_id(vm.snapshots)
+    tree = vm.snapshots
+    known = by_id(vm.snapshots)
     while True:
-        gone = (
+        removable = (
             snapshot
             for snapshot in tree
             if snapshot.is_deleted and snapshot.id != vm.current_snapshot and not children(tree, snapshot.id)
         )
-        leaf = next(gone, None)
+        leaf = next(removable, None)
         if leaf is None:
             return vm if tree is vm.snapshots else replace(vm, snapshots=tree)
         below = {disk.path for disk in known[leaf.parent].disks} if leaf.parent else set[str]()
@@ -469,13 +470,13 @@ def vms_to_merge(world: World) -> tuple[VmId, ...]:
     """Return the VMs with snapshots whose state has just changed."""
     if not world.cluster.has_snapshots:
         return ()
-    found = dict.fromkeys(world.pending.changed_vms)
+    candidates = dict.fromkeys(world.pending.changed_vms)
     for lun in world.pending.changed_luns:
-        found.update(dict.fromkeys(vms_above(world.cluster, lun)))
+        candidates.update(dict.fromkeys(vms_above(world.cluster, lun)))
     for node in world.pending.freed_nodes:
-        found.update(dict.fromkeys(world.cluster.vms_on(node)))
+        candidates.update(dict.fromkeys(world.cluster.vms_on(node)))
     vms = world.cluster.vms
-    return tuple(sorted([vm for vm in found if vm in vms and vms[vm].snapshots]))
+    return tuple(sorted([vm for vm in candidates if vm in vms and vms[vm].snapshots]))
 
 
 def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
@@ -601,12 +602,16 @@ def _as_one(vm: VirtualMachine, merging: Merging) -> VirtualMachine:
 
 
 def _moved(disk: VirtualDisk, moved: dict[str, str]) -> VirtualDisk:
-    return replace(disk, parent=moved[disk.parent]) if disk.parent in moved else disk
+    if disk.parent in moved:
+        return replace(disk, parent=moved[disk.parent])
+    return disk
 
 
 def _on_moved(snapshot: Snapshot, moved: dict[str, str]) -> Snapshot:
     disks = tuple(_moved(disk, moved) for disk in snapshot.disks)
-    return replace(snapshot, disks=disks) if disks != snapshot.disks else snapshot
+    if disks != snapshot.disks:
+        return replace(snapshot, disks=disks)
+    return snapshot
 
 
 def disks_above_snapshot(disk: VirtualDisk, number: int) -> VirtualDisk:
