@@ -120,8 +120,10 @@ def check_references(cluster: ClusterRecord) -> None:
     """Check that owners, disks, volumes, links and tasks exist."""
     nodes = {node.id for node in cluster.nodes}
     networks = {network.id for network in cluster.networks}
-    luns, volumes = {lun.id for lun in cluster.luns}, {volume.id for volume in cluster.volumes}
-    sans, vms = {san.id for san in cluster.sans}, {vm.id for vm in cluster.vms}
+    luns = {lun.id for lun in cluster.luns}
+    volumes = {volume.id for volume in cluster.volumes}
+    sans = {san.id for san in cluster.sans}
+    vms = {vm.id for vm in cluster.vms}
     _all_in("a VM's owner", (vm.owner for vm in cluster.vms), nodes)
     _all_in("a VM's home", (vm.fails_back_to for vm in cluster.vms if vm.fails_back_to is not None), nodes)
     _all_in("a link's node", (link.node for link in cluster.links), nodes)
@@ -137,7 +139,8 @@ def check_references(cluster: ClusterRecord) -> None:
 
 def check_snapshots(cluster: ClusterRecord) -> None:
     """Check that the snapshots of every VM form a tree."""
-    volumes, luns = {volume.id for volume in cluster.volumes}, {lun.id for lun in cluster.luns}
+    volumes = {volume.id for volume in cluster.volumes}
+    luns = {lun.id for lun in cluster.luns}
     for vm in (vm for vm in cluster.vms if vm.snapshots or vm.current_snapshot):
         ids = {snapshot.id for snapshot in vm.snapshots}
         if len(ids) != len(vm.snapshots) or not all(
@@ -166,9 +169,10 @@ def check_figures(cluster: ClusterRecord) -> None:
     if not all(0 <= figure < _MAX_FIGURE for figure in figures):
         raise ContradictionError("a value of its profile is out of range")
     for vm in cluster.vms:
-        found = out_of_range(vm)
-        if found:
-            raise ContradictionError(f"{found} {'are' if ' or ' in found else 'is'} out of range")
+        fields = out_of_range(vm)
+        if fields:
+            verb = "are" if " or " in fields else "is"
+            raise ContradictionError(f"{fields} {verb} out of range")
 
 
 def check_seed(seed: int) -> None:
@@ -198,7 +202,8 @@ def check_under_way(
     redirected: AbstractSet[tuple[int, int]],
 ) -> None:
     """Check that every task has a procedure, and every data transfer an owner."""
-    tasks, vms = {task.id for task in cluster.tasks}, {vm.id for vm in cluster.vms}
+    tasks = {task.id for task in cluster.tasks}
+    vms = {vm.id for vm in cluster.vms}
     by_task = {procedure.task: procedure for procedure in procedures}
     if len(by_task) != len(procedures) or set(by_task) != tasks:
         raise ContradictionError("its tasks don't match its procedures")
@@ -231,10 +236,12 @@ def check_under_way(
 
 def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterable[tuple[NodeId, VolumeId]]) -> None:
     """Check coordinators, owners, paths, detached disks and the pool."""
-    if found := next(pool_inconsistencies(cluster), ""):
-        raise ContradictionError(found[0].lower() + found[1:].removesuffix("."))
-    nodes, sans = {node.id for node in cluster.nodes}, {san.id for san in cluster.sans}
-    luns, volumes = {lun.id for lun in cluster.luns}, {volume.id for volume in cluster.volumes}
+    if inconsistency := next(pool_inconsistencies(cluster), ""):
+        raise ContradictionError(inconsistency[0].lower() + inconsistency[1:].removesuffix("."))
+    nodes = {node.id for node in cluster.nodes}
+    sans = {san.id for san in cluster.sans}
+    luns = {lun.id for lun in cluster.luns}
+    volumes = {volume.id for volume in cluster.volumes}
     vms = {vm.id for vm in cluster.vms}
     owners = [*(volume.coordinator for volume in cluster.volumes), *(volume.moving_to for volume in cluster.volumes)]
     owners += [*(lun.owner for lun in cluster.luns), *(lun.moving_to for lun in cluster.luns)]
@@ -314,7 +321,8 @@ def _check_plan(cluster: ClusterRecord) -> None:
 
 def check_entries(entries: Iterable[AgendaEntry], cluster: ClusterRecord, plain: PlainState) -> None:
     """Check that scheduled events refer to existing VMs and nodes."""
-    vms, nodes = {vm.id for vm in cluster.vms}, {node.id for node in cluster.nodes}
+    vms = {vm.id for vm in cluster.vms}
+    nodes = {node.id for node in cluster.nodes}
     _all_in("a halted VM", (*plain.halted, *plain.unreachable), vms)
     _all_in("a node that boots", plain.booting_nodes, nodes)
     for entry in entries:
@@ -329,7 +337,7 @@ def _flow_of(procedure: Procedure) -> int | None:
     return flow
 
 
-def _all_in(what: str, wanted: Iterable[int], there: Iterable[int]) -> None:
+def _all_in(subject: str, wanted: Iterable[int], there: Iterable[int]) -> None:
     missing = set(wanted).difference(there)
     if missing:
-        raise ContradictionError(f"{what} (number {min(missing)}) is missing")
+        raise ContradictionError(f"{subject} (number {min(missing)}) is missing")

@@ -116,7 +116,8 @@ def _written(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
     """Return the name, type and default with which a field is saved. Sets become lists."""
     if get_args(field.type)[1:] == (None,):
         return field.encode_name, list[get_args(field.type)[0]], []  # type: ignore[misc]  # known at run time only
-    return field.encode_name, field.type, field.default if field.default_factory is msgspec.NODEFAULT else {}
+    default = field.default if field.default_factory is msgspec.NODEFAULT else {}
+    return field.encode_name, field.type, default
 
 
 _FIELDS = [field for field in msgspec.structs.fields(PlainState) if field.name != "pending"]
@@ -170,12 +171,14 @@ def _pieces(world: World, vms_a_piece: int) -> Iterator[bytes]:
         yield b""
     encoded = {name: getattr(cluster, name) for name in cluster.__struct_fields__} | {"vms": vms}
     record = _record(world, ClusterRecord())
-    whole = {name: getattr(record, name) for name in record.__struct_fields__} | {"cluster": encoded}
-    yield _ENCODER.encode(whole)
+    values = {name: getattr(record, name) for name in record.__struct_fields__} | {"cluster": encoded}
+    yield _ENCODER.encode(values)
 
 
 def _record(world: World, cluster: ClusterRecord) -> _Columns:
-    flows, sharing, guests = world.flows, world.flows.sharing, world.guests
+    flows = world.flows
+    sharing = world.flows.sharing
+    guests = world.guests
     plain = {field.encode_name: getattr(world, field.name) for field in _FIELDS}
     record: _Columns = _WorldRecord(
         **plain | {name: list(plain[name]) for name in _SETS},
@@ -326,7 +329,8 @@ def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
     guests = Guests(cluster)
     size = len(guests.work)
     guests.tick = record.tick
-    delivered, pace = _figures(record.delivered, size, "delivered"), _figures(record.pace, size, "pace")
+    delivered = _figures(record.delivered, size, "delivered")
+    pace = _figures(record.pace, size, "pace")
     guests.restore(delivered, pace, _figures(record.work, size, "work"))
     for vm in plain.halted:
         guests.update_state(cluster.vms[vm], stands_still=True)
@@ -337,11 +341,11 @@ def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
 
 def _burdens(record: _Columns) -> dict[NodeId, float]:
     """Return the processor time that compression for live migrations takes, by node."""
-    found: dict[NodeId, float] = {}
+    cores_by_node: dict[NodeId, float] = {}
     for procedure in sorted(record.procedures, key=lambda procedure: procedure.task):
         if isinstance(procedure, LiveMigration) and procedure.cores:
-            found[procedure.source] = found.get(procedure.source, 0.0) + procedure.cores
-    return found
+            cores_by_node[procedure.source] = cores_by_node.get(procedure.source, 0.0) + procedure.cores
+    return cores_by_node
 
 
 def _memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColumns:
@@ -458,7 +462,8 @@ def restored_watch(record: WatchRecord | None, cluster: ClusterRecord) -> LoadCo
     _check_settings(cluster)
     if record is None:
         return LoadColumns()
-    nodes, vms = len(record.filled) // 8, len(record.vm_means) // (8 * RESOURCES)
+    nodes = len(record.filled) // 8
+    vms = len(record.vm_means) // (8 * RESOURCES)
     most_nodes = max((node.id for node in cluster.nodes), default=-1) + 1
     most_vms = max(int(cluster.last_vm_id), max((int(vm.id) for vm in cluster.vms), default=-1)) + 1
     sizes = (
@@ -498,7 +503,9 @@ def _check_settings(cluster: ClusterRecord) -> None:
     if not (known and len({tip.node for tip in tips}) == len(tips)):
         raise ValueError("The saved state contradicts itself: a recommendation refers to a node that is missing.")
     course = cluster.power
-    named = {*course.serving, *course.woken, *course.kept_on, *(() if course.node is None else (course.node,))}
+    named = {*course.serving, *course.woken, *course.kept_on}
+    if course.node is not None:
+        named.add(course.node)
     moments = [course.changed_ns, course.tried_ns, course.covered_ns, course.saved_ns]
     moments += [0 if node.saving_since_ns is None else node.saving_since_ns for node in cluster.nodes]
     if not named <= nodes or not all(-1 <= moment < _MAX_NS for moment in moments):

@@ -17,7 +17,8 @@ MAX_PART_BYTES = 8 * 1024
 _ENCODED_PER_STEP = 256
 
 _ENCODER = msgspec.msgpack.Encoder()
-_MAP, _ARRAY = (0x80, b"\xde", b"\xdf"), (0x90, b"\xdc", b"\xdd")
+_MAP = (0x80, b"\xde", b"\xdf")
+_ARRAY = (0x90, b"\xdc", b"\xdd")
 """How MessagePack begins a map and an array whose length has 4, 16 and 32 bits."""
 
 
@@ -35,15 +36,15 @@ class PartsEncoder:
         encoded = 0
         for before, value in _values(world_record(world), b""):
             key = (before, id(value))
-            found = self._known.get(key)
-            if found is None:
+            entry = self._known.get(key)
+            if entry is None:
                 data = before + _ENCODER.encode(value)
-                found = value, [data[start : start + MAX_PART_BYTES] for start in range(0, len(data), MAX_PART_BYTES)]
+                entry = value, [data[start : start + MAX_PART_BYTES] for start in range(0, len(data), MAX_PART_BYTES)]
                 encoded += 1
                 if encoded % _ENCODED_PER_STEP == 0:
                     yield
-            known[key] = found
-            parts += found[1]
+            known[key] = entry
+            parts += entry[1]
         self._known = known
         return parts
 
@@ -67,4 +68,6 @@ def _values(record: msgspec.Struct, before: bytes) -> Iterator[tuple[bytes, obje
 def _head(kind: tuple[int, bytes, bytes], length: int) -> bytes:
     if length < 2**4:
         return bytes([kind[0] + length])
-    return kind[1] + length.to_bytes(2, "big") if length < 2**16 else kind[2] + length.to_bytes(4, "big")
+    if length < 2**16:
+        return kind[1] + length.to_bytes(2, "big")
+    return kind[2] + length.to_bytes(4, "big")
