@@ -82,7 +82,9 @@ def read_layout(cluster: Cluster, guest_disks: GuestDisks) -> StorageLayout:
     """Add to the guests' disks how each node reaches each LUN, and how fast the SANs and paths are."""
     carried = {volume.lun: volume for volume in cluster.volumes.values()}
     rows = max(cluster.luns, default=-1) + 1
-    san_of, volume_of, coordinator_of = np.full(rows, 0), np.full(rows, -1), np.full(rows, 0)
+    san_of = np.full(rows, 0)
+    volume_of = np.full(rows, -1)
+    coordinator_of = np.full(rows, 0)
     for lun in cluster.luns.values():
         san_of[lun.id] = lun.san
         if (volume := carried.get(lun.id)) is not None:

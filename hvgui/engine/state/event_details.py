@@ -141,7 +141,9 @@ def _about_hardware_of(cluster: Cluster, task: Task) -> EventDetails:
     lost = about_lost_disks(cluster, vm, task.target)
     if lost is NO_DETAILS:
         lost = about_lost_disks(cluster, vm, vm.owner)
-    return details if lost is NO_DETAILS else replace(lost, networks=details.networks)
+    if lost is NO_DETAILS:
+        return details
+    return replace(lost, networks=details.networks)
 
 
 def about_request(request: Request) -> EventDetails:

@@ -66,10 +66,15 @@ class Flows:
         """Return an independent copy."""
         copy = Flows.__new__(Flows)
         copy.sharing = self.sharing.fork()
-        copy.remaining, copy.rate = self.remaining.copy(), self.rate.copy()
-        copy.since_ns, copy.end_ns = self.since_ns.copy(), self.end_ns.copy()
-        copy.owners, copy._free = self.owners.copy(), self._free.copy()
-        copy.channels, copy._flow_of, copy._unsummed = self.channels.copy(), self._flow_of.copy(), self._unsummed.copy()
+        copy.remaining = self.remaining.copy()
+        copy.rate = self.rate.copy()
+        copy.since_ns = self.since_ns.copy()
+        copy.end_ns = self.end_ns.copy()
+        copy.owners = self.owners.copy()
+        copy._free = self._free.copy()
+        copy.channels = self.channels.copy()
+        copy._flow_of = self._flow_of.copy()
+        copy._unsummed = self._unsummed.copy()
         copy._used, copy._first = self._used, self._first
         return copy
 
@@ -88,16 +93,23 @@ class Flows:
         used: int,
     ) -> None:
         """Load saved flows."""
-        self.remaining, self.rate, self.since_ns = remaining.tolist(), rate.tolist(), since_ns.tolist()
+        self.remaining = remaining.tolist()
+        self.rate = rate.tolist()
+        self.since_ns = since_ns.tolist()
         self.end_ns = end_ns
-        self._free, self._used, self._first = free, used, None
+        self._free = free
+        self._used = used
+        self._first = None
 
     # Opening and closing
 
     def open(self, owner: int, links: FlowLinks, cap_bytes_per_second: float = inf) -> int:
         """Begin a flow that has nothing to send yet, and return its row."""
         row = self._free.pop() if self._free else self._next_row()
-        self.remaining[row], self.rate[row], self.since_ns[row], self.end_ns[row] = inf, 0.0, 0, NEVER
+        self.remaining[row] = inf
+        self.rate[row] = 0.0
+        self.since_ns[row] = 0
+        self.end_ns[row] = NEVER
         self.owners[row] = owner
         self.sharing.open(row, links, cap_bytes_per_second)
         return row
@@ -152,13 +164,19 @@ class Flows:
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
         """Assign data to a flow."""
-        self.remaining[row], self.since_ns[row], rate = float(size_bytes), from_ns, self.rate[row]
-        span = 0.0 if size_bytes <= 0.0 else size_bytes / rate * 1e9 if rate > 0.0 else inf
-        self._set_end(row, from_ns + ceil(span) if span < _LONGEST_NS else NEVER)
+        self.remaining[row] = float(size_bytes)
+        self.since_ns[row] = from_ns
+        rate = self.rate[row]
+        span_ns = 0.0
+        if size_bytes > 0.0:
+            span_ns = size_bytes / rate * 1e9 if rate > 0.0 else inf
+        self._set_end(row, from_ns + ceil(span_ns) if span_ns < _LONGEST_NS else NEVER)
 
     def park(self, row: int) -> None:
         """Let a flow keep its share of the links, with nothing to send."""
-        self.remaining[row], self.end_ns[row], self._first = inf, NEVER, None
+        self.remaining[row] = inf
+        self.end_ns[row] = NEVER
+        self._first = None
 
     def left_bytes(self, row: int, now_ns: int) -> float:
         """Return how much a flow still has to send."""
@@ -176,8 +194,10 @@ class Flows:
 
     def _with_channels(self, changed: dict[int, float]) -> dict[int, float]:
         """Return the changed rates, with the sum in place of a flow's own rate if it has channels."""
-        rates, summed = self.sharing.rates, changed.copy()
-        unsummed, self._unsummed = self._unsummed, set()
+        rates = self.sharing.rates
+        summed = changed.copy()
+        unsummed = self._unsummed
+        self._unsummed = set()
         unsummed.update(map(self._flow_of.__getitem__, changed.keys() & self._flow_of.keys()))
         for row in unsummed:
             rate = rates[row]
@@ -198,7 +218,9 @@ class Flows:
 
     def _move(self, rates: dict[int, float], now_ns: int) -> None:
         """Account for what these flows have sent at their old rates, and apply the new rates."""
-        remaining, rate, since_ns = self.remaining, self.rate, self.since_ns
+        remaining = self.remaining
+        rate = self.rate
+        since_ns = self.since_ns
         end_ns = self.end_ns.data  # Writing through numpy takes twice as long.
         for row, new_rate in rates.items():
             left, from_ns = remaining[row], since_ns[row]
@@ -314,8 +336,8 @@ class LinkRows:
             (self._san, other._san),
             (self._path, other._path),
         )
-        found = {row: there.get(key) for here, there in ways for key, row in here.items()}
-        return [found[row] for row in range(len(found))]
+        places = {row: there.get(key) for here, there in ways for key, row in here.items()}
+        return [places[row] for row in range(len(places))]
 
     def client_links_first(self, cluster: Cluster) -> list[int]:
         """Return the positions of all links, with those of networks for clients first."""
@@ -336,8 +358,8 @@ class LinkRows:
         networks = {san.network for san in cluster.sans.values() if san.network is not None}
         if not networks:
             return frozenset()
-        found = (row for key, row in self._up.items() if key[1] in networks)
-        return frozenset(side for row in found for side in (row, row + 1))
+        sending_sides = (row for key, row in self._up.items() if key[1] in networks)
+        return frozenset(side for row in sending_sides for side in (row, row + 1))
 
     def link_of(self, row: int) -> LinkKey | None:
         """Return the network link with this number. None: it's a SAN or a path."""

@@ -79,7 +79,9 @@ class SharingTerms(NamedTuple):
 
     def wanted_processors(self, demand: Column) -> Column:
         """Return how many logical processors each VM asks for, given its demand as a share of its virtual ones."""
-        return (demand if self.limit is None else np.minimum(demand, self.limit)) * self.running_vcpus
+        if self.limit is not None:
+            demand = np.minimum(demand, self.limit)
+        return demand * self.running_vcpus
 
     def share(self, demand: Column) -> Column:
         """Return how many logical processors each VM gets."""
@@ -165,7 +167,8 @@ class Guests(VmColumns):
         self._pace = terms.pace(self._delivered)
 
     def _sharing_terms(self, curves: Curves) -> SharingTerms:
-        settings, running_vcpus = self._sharing_settings(curves), self.vcpus * self.running
+        settings = self._sharing_settings(curves)
+        running_vcpus = self.vcpus * self.running
         # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
         left = self._capacities - np.minimum(self.own_processors, settings.half_capacities)
         if settings.some_are_emulated:
@@ -257,7 +260,9 @@ class Guests(VmColumns):
 
     def within_most_iops(self, iops: Column) -> Column:
         """Return disk operations per second, limited to `most_iops`."""
-        return iops if np.count_nonzero(self.with_drivers) == len(iops) else np.minimum(iops, self.most_iops)
+        if np.count_nonzero(self.with_drivers) == len(iops):
+            return iops
+        return np.minimum(iops, self.most_iops)
 
     @property
     def most_network_bytes_per_second(self) -> Column:
@@ -311,7 +316,9 @@ class Guests(VmColumns):
 
     def restore(self, delivered: Column, pace: Column, work: Column) -> None:
         """Set the values of the present second."""
-        self._delivered, self._pace, self.work = delivered, pace, work
+        self._delivered = delivered
+        self._pace = pace
+        self.work = work
 
     def grow(self, rows: int) -> None:
         """Add empty rows for new VMs, up to this number."""
@@ -339,7 +346,9 @@ def load_curves(use: Use, cluster: Cluster, vms: Rows | None = None) -> Curves:
 def demand_in(curves: Curves, ticks: range, seed: int) -> Column:
     """Return the demand at some seconds (row: second, column: VM). No guest can keep a processor more than busy."""
     values = curves.values(seed, ticks.start, len(ticks), ticks.step)
-    return np.minimum(values, 1.0, out=values) if curves.use is Use.CPU else values
+    if curves.use is Use.CPU:
+        return np.minimum(values, 1.0, out=values)
+    return values
 
 
 def _resized(column: Column, size: int) -> Column:

@@ -45,13 +45,15 @@ class LoadColumns:
         self._grow(shares.shape[2], wants.shape[2])
         self.samples = np.concatenate([self.samples[len(shares) :], shares[-WINDOW_SAMPLES:]])
         self.filled = np.minimum(self.filled + len(shares), WINDOW_SAMPLES)
-        means, wants_any = self.vm_means, wants.any(axis=(0, 1))
+        means = self.vm_means
+        wants_any = wants.any(axis=(0, 1))
         awaits_first = True
         for want in wants:
             if awaits_first:
                 # The first sample of a VM counts as its mean.
                 known = means.any(axis=0)
-                part, awaits_first = np.where(known, 1.0 / WINDOW_SAMPLES, 1.0), bool((wants_any & ~known).any())
+                part = np.where(known, 1.0 / WINDOW_SAMPLES, 1.0)
+                awaits_first = bool((wants_any & ~known).any())
             means = means + part * (want - means)
         self.vm_means = means
 
@@ -62,7 +64,8 @@ class LoadColumns:
 
     def start_anew(self, nodes: list[int]) -> None:
         """Discard the samples of nodes that have changed."""
-        self.filled, self.held = self.filled.copy(), self.held.copy()
+        self.filled = self.filled.copy()
+        self.held = self.held.copy()
         self.filled[nodes] = 0
         self.held[:, nodes] = 0
 
@@ -70,7 +73,8 @@ class LoadColumns:
         """Discard the data of removed servers."""
         # Keep the arrays contiguous, as they are when restored, because sums over views may run in another order.
         self.samples = np.ascontiguousarray(self.samples[:, :, :nodes])
-        self.filled, self.held = self.filled[:nodes].copy(), np.ascontiguousarray(self.held[:, :nodes])
+        self.filled = self.filled[:nodes].copy()
+        self.held = np.ascontiguousarray(self.held[:, :nodes])
 
     def _grow(self, nodes: int, vms: int) -> None:
         more = nodes - len(self.filled)

@@ -66,7 +66,8 @@ class MemoryColumns(VmColumns):
         """Record the demand of a second, and return the VMs whose demand is the same as in the second before."""
         is_steady: Mask = demand == self.last_demand
         average = balloon.effective_demand(self.average, demand, self.last_demand, assigned)
-        self._average, self._last_demand = average * self.has_dynamic_memory, demand
+        self._average = average * self.has_dynamic_memory
+        self._last_demand = demand
         return is_steady
 
     @property
@@ -133,7 +134,9 @@ class MemoryColumns(VmColumns):
 
     def restore(self, average: Column, last_demand: Column, visible: Column) -> None:
         """Set the values that were saved."""
-        self._average, self._last_demand, self.visible = average, last_demand, visible
+        self._average = average
+        self._last_demand = last_demand
+        self.visible = visible
 
     def narrow(self, rows: int, kept: Container[int] | None = None) -> None:
         """Remove the rows after this number. The memory of other VMs that aren't `kept` stops changing."""

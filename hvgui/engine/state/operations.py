@@ -124,7 +124,9 @@ def _subject(cluster: Cluster, request: Request) -> str:
         return lun_name(cluster, lun)
     if isinstance(request, ShutDownCluster | StartCluster):
         return cluster.name
-    return node_name(cluster, node) if node is not None else node_names(cluster, cluster.maintenance.nodes, 3)
+    if node is not None:
+        return node_name(cluster, node)
+    return node_names(cluster, cluster.maintenance.nodes, 3)
 
 
 def end_finished(world: World) -> None:
@@ -175,7 +177,9 @@ def _failed_back(world: World, operation: Operation) -> End | None:
     node = _node(world, operation)
     if node is None:
         return _GONE
-    return None if node.id in world.returns else (TaskState.SUCCEEDED, f"{node.name} was resumed.")
+    if node.id in world.returns:
+        return None
+    return (TaskState.SUCCEEDED, f"{node.name} was resumed.")
 
 
 def _ended_elsewhere(_world: World, _operation: Operation) -> End | None:
@@ -244,7 +248,9 @@ def _maintained(world: World, operation: Operation) -> End | None:
 
 
 def _node(world: World, operation: Operation) -> Node | None:
-    return None if operation.node is None else world.cluster.nodes.get(operation.node)
+    if operation.node is None:
+        return None
+    return world.cluster.nodes.get(operation.node)
 
 
 # Storage
@@ -321,12 +327,18 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
     if operation.node is None and cluster.maintenance.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         return " ".join(map(str, unhealthy_problems(cluster)))
     if node.drain is DrainState.IN_PROGRESS:
-        left = [vm.id for vm in still_there(cluster, node.id)]
-        verb = plural(len(left), "is", "are")
-        return f"{vm_names(cluster, left)} {verb} still on {node.name}." if left else ""
+        return _remaining_vms_text(cluster, node)
     if node.state is NodeState.ISOLATED:
         return why_node_waits(cluster, node.id)
     return "" if node.has_power else f"{node.name} is {node.state_text}."
+
+
+def _remaining_vms_text(cluster: Cluster, node: Node) -> str:
+    remaining = [vm.id for vm in still_there(cluster, node.id)]
+    if not remaining:
+        return ""
+    verb = plural(len(remaining), "is", "are")
+    return f"{vm_names(cluster, remaining)} {verb} still on {node.name}."
 
 
 ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
@@ -376,11 +388,11 @@ def _drop_first(world: World, vm: VmId) -> None:
 
 def with_passes(ended: Iterable[EndedTask]) -> dict[VmId, tuple[TaskId, ...]]:
     """Return the migrations of each VM whose passes are remembered, oldest first."""
-    found: dict[VmId, tuple[TaskId, ...]] = {}
+    by_vm: dict[VmId, tuple[TaskId, ...]] = {}
     for entry in ended:
         if _has_passes(entry.task):
-            found[entry.task.vm] = (*found.get(entry.task.vm, ()), entry.task.id)
-    return found
+            by_vm[entry.task.vm] = (*by_vm.get(entry.task.vm, ()), entry.task.id)
+    return by_vm
 
 
 def _has_passes(task: Task) -> bool:
@@ -388,7 +400,9 @@ def _has_passes(task: Task) -> bool:
 
 
 def _without_passes(task: Task) -> Task:
-    return task if task.result is None else replace(task, result=replace(task.result, memory_passes=()))
+    if task.result is None:
+        return task
+    return replace(task, result=replace(task.result, memory_passes=()))
 
 
 def ended_by_now(world: World) -> tuple[EndedTask, ...]:
@@ -406,14 +420,14 @@ def _named(world: World, task: Task) -> EndedTask:
 
 def ended_task_by_id(ended: Sequence[EndedTask], last_task: int) -> dict[TaskId, EndedTask]:
     """Return the remembered tasks by ID. Raises ValueError if they are invalid."""
-    found = {entry.task.id: entry for entry in ended}
+    by_id = {entry.task.id: entry for entry in ended}
     if (
-        len(found) != len(ended)
-        or len(found) > MAX_ENDED
+        len(by_id) != len(ended)
+        or len(by_id) > MAX_ENDED
         or not all(_makes_sense(entry.task, last_task) for entry in ended)
     ):
         raise ValueError("The saved state is damaged: a finished task isn't valid.")
-    return found
+    return by_id
 
 
 def _makes_sense(task: Task, last_task: int) -> bool:

@@ -79,6 +79,8 @@ class PendingWork(msgspec.Struct, kw_only=True, eq=False):
     def fork(self) -> PendingWork:
         """Return an independent copy."""
         fork = copy(self)
-        fork.changed_luns, fork.changed_vms = self.changed_luns.copy(), self.changed_vms.copy()
-        fork.freed_nodes, fork.retry_placement = self.freed_nodes.copy(), self.retry_placement.copy()
+        fork.changed_luns = self.changed_luns.copy()
+        fork.changed_vms = self.changed_vms.copy()
+        fork.freed_nodes = self.freed_nodes.copy()
+        fork.retry_placement = self.retry_placement.copy()
         return fork

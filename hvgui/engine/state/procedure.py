@@ -160,7 +160,8 @@ def announce_new_port(world: World, procedure: Procedure) -> None:
     cluster = world.cluster
     if not cluster.surroundings.switch:
         return
-    vm, plugged = cluster.vms[procedure.vm], ports(cluster)
+    vm = cluster.vms[procedure.vm]
+    plugged = ports(cluster)
     for adapter in vm.adapters:
         if adapter.network is None:
             continue

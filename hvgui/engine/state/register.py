@@ -89,7 +89,7 @@ def _keep_with_task(world: World, vm: VirtualMachine) -> None:
 
 def _recheck_witness(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
     """Count the votes again if the VM with the file share witness has come, gone, stopped, started or moved."""
-    if before and after and before.state is after.state and before.owner == after.owner and before.name == after.name:
+    if before and after and (before.state, before.owner, before.name) == (after.state, after.owner, after.name):
         return
     if any(vm is not None and is_witness_name(world.cluster, vm.name) for vm in (before, after)):
         world.pending.connectivity_changed()
@@ -144,7 +144,8 @@ def remove_vm(world: World, vm: VmId) -> None:
         if isinstance(news, Task) and news.vm == vm:
             world.ended_tasks[news.id] = EndedTask(news, world.cluster.vms[vm].name)
     world.cluster.remove_vm(vm)
-    rules, sets = world.cluster.affinity, world.cluster.group_sets
+    rules = world.cluster.affinity
+    sets = world.cluster.group_sets
     if any(vm in rule.vms for rule in rules.rules) or any(vm in group_set.vms for group_set in sets.sets):
         world.cluster.put(rules.without(vm=vm))
         world.cluster.put(sets.without(vm))
@@ -162,7 +163,8 @@ def halt(world: World, vm: VmId) -> None:
 
 def resume(world: World, vm: VirtualMachine) -> None:
     """Let the processors of a VM continue. Clients have no contact yet. `vm` is its new record."""
-    was_halted, has_moved = vm.id in world.halted, vm.owner != world.cluster.vms[vm.id].owner
+    was_halted = vm.id in world.halted
+    has_moved = vm.owner != world.cluster.vms[vm.id].owner
     world.halted.pop(vm.id, None)
     keep_vm(world, vm)
     if was_halted and not has_moved:
@@ -353,7 +355,8 @@ def open_task(
         )
     )
     # A VM that is moved on purpose doesn't fail back.
-    home, follows = (None, None) if kind.is_migration else (vm.fails_back_to, vm.follows_storage_ns)
+    home = None if kind.is_migration else vm.fails_back_to
+    follows = None if kind.is_migration else vm.follows_storage_ns
     keep = _keep_with_task if vm is world.cluster.vms.get(vm.id) else keep_vm
     keep(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))
     return task
@@ -391,10 +394,8 @@ def end_task(
     vm = world.cluster.vms.get(task.vm)
     if vm is not None and vm.task == task_id:
         _keep_with_task(world, replace(vm, task=None))
-    code, level = (
-        f"{task.kind._value_}-{state._value_}",
-        Level.ERROR if state is TaskState.FAILED else Level.INFORMATION,
-    )
+    code = f"{task.kind._value_}-{state._value_}"
+    level = Level.ERROR if state is TaskState.FAILED else Level.INFORMATION
     details = about_ended_task(world.cluster, task)
     world.log_event(code, message, level, vm=task.vm, node=task.target, task=task_id, details=details)
     streams.task_ended(world, task, procedure.stalls_before)
@@ -405,12 +406,15 @@ def end_task(
 
 def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
     """Return how long it takes to move the VM's dedicated LUNs to another node."""
-    return cluster.profile.timings.lun_move_seconds if own_luns(cluster, vm) else 0.0
+    if own_luns(cluster, vm):
+        return cluster.profile.timings.lun_move_seconds
+    return 0.0
 
 
 def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
     """Return the durations of a migration, including the move of dedicated LUNs and the wait for slow storage."""
-    timings, more = migration_timings(cluster, vm), lun_move_seconds(cluster, vm)
+    timings = migration_timings(cluster, vm)
+    more = lun_move_seconds(cluster, vm)
     more += handover_delay_seconds(cluster, vm.disks)
     if not more:
         return timings
@@ -420,7 +424,8 @@ def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
 def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
     """Return the VM with another owner after a failure or a drain. It remembers the preferred owner that it came
     from."""
-    order, home = vm.preferred_owners, vm.fails_back_to
+    order = vm.preferred_owners
+    home = vm.fails_back_to
     if vm.owner == node or vm.owner not in order:
         return replace(vm, owner=node)
     if home is None or home not in order or order.index(vm.owner) < order.index(home):
@@ -459,7 +464,8 @@ def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] |
 def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
     """Begin to start a VM. Returns how long it will take, in seconds."""
     cluster = world.cluster
-    alone, rules = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks), cluster.profile.failures
+    alone = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
+    rules = cluster.profile.failures
     if not rules.starts_at_once:
         return alone
     san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
@@ -493,13 +499,14 @@ def has_boot_slot(world: World, node: NodeId) -> bool:
 
 def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
     volumes = world.cluster.volumes
-    found = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
-    return [lun for lun in found if lun is not None]
+    luns = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
+    return [lun for lun in luns if lun is not None]
 
 
 def update_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
     """Update the space used by a changed VM's memory file. None stands for a VM that was just added or removed."""
-    profile, vm = world.cluster.profile, after or before
+    profile = world.cluster.profile
+    vm = after or before
     if vm is None:
         return
     old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
@@ -538,7 +545,8 @@ def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_hel
     if volume is None or not more_bytes:
         return more_bytes
     used = book(world, volume, more_bytes)
-    before, after = volume.size_bytes - volume.used_bytes, volume.size_bytes - used
+    before = volume.size_bytes - volume.used_bytes
+    after = volume.size_bytes - used
     is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
     if is_awaited or (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES):
         world.pending.storage_changed(volume.lun)

@@ -53,7 +53,8 @@ def first_stream(world: World, vm: VirtualMachine, film: VideoStream) -> Stream:
 
 def update_vm(world: World, vm: VirtualMachine) -> None:
     """Connect or disconnect a VM's video stream, depending on its state, owner and clients."""
-    wanted, stream = vm.clients.video, world.streams.get(vm.id)
+    wanted = vm.clients.video
+    stream = world.streams.get(vm.id)
     if wanted is None:
         if stream is not None:
             _disconnect(world, vm.id, stream)
@@ -198,7 +199,8 @@ def recovery_due(world: World, entry: RecoveryDue) -> None:
 
 
 def _report_recovered_task(world: World, recovery: Recovery) -> None:
-    task, now = recovery.task, stream_before(world, recovery.task.vm)
+    task = recovery.task
+    now = stream_before(world, recovery.task.vm)
     if task.result is not None:
         # A stream that was removed in the meantime has no stalls.
         stalled = max(0.0, now.stall_seconds - recovery.before.stall_seconds)

@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 
 def book(world: World, volume: Volume, more_bytes: int) -> int:
     """Change the used space of a volume as far as there is room, and return what it uses then."""
-    cluster, before = world.cluster, world.cluster.pool
+    cluster = world.cluster
+    before = world.cluster.pool
     used_bytes = max(0, volume.used_bytes + min(more_bytes, room_bytes(cluster, volume)))
     cluster.put(replace(volume, used_bytes=used_bytes))
     pool = cluster.pool
