@@ -117,8 +117,8 @@ def replace_lost_coordinator(world: World, lun: LunId) -> None:
     if not able:
         return
     to = best_coordinator(cluster, volume, able)
-    what = "has lost its path to the storage" if is_working(cluster, was.id) else f"has {was.fate}"
-    text = f"{was.name}, the coordinator of {volume.name}, {what}. {cluster.nodes[to].name} takes over as coordinator"
+    cause = "has lost its path to the storage" if is_working(cluster, was.id) else f"has {was.fate}"
+    text = f"{was.name}, the coordinator of {volume.name}, {cause}. {cluster.nodes[to].name} takes over as coordinator"
     if cluster.profile.failures.isolates:
         text = f"Cluster Shared Volume {volume.name} has entered a paused state. {text}"
         world.log_event("volume-paused", text, Level.WARNING, node=was.id, details=about_volumes(volume))

@@ -56,7 +56,8 @@ def tick(world: World) -> None:
 
 def running_vms(world: World, turn: int = 0, turns: int = 1) -> list[VirtualMachine]:
     """Return the VMs whose guests run, or every `turns`th of them."""
-    vms, active = world.cluster.vms, world.guests.running
+    vms = world.cluster.vms
+    active = world.guests.running
     rows = map(VmId, (turn + turns * np.flatnonzero(active[turn::turns])).tolist())
     return [vms[row] for row in rows if row in vms]
 
@@ -76,13 +77,14 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
     growing = growing_disks(vm)
     if not growing:
         return
-    each = int(new_bytes_per_second * seconds / len(growing))
+    bytes_per_disk = int(new_bytes_per_second * seconds / len(growing))
     changed, finds_room = vm, True
     pauses_all = world.cluster.profile.failures.full_volume_pauses_all
     for disk in growing:
         over = _rewritten(vm, disk, seconds)
-        grown = with_room(world, disk, each + over, left_bytes=CRITICAL_FREE_BYTES - 1 if pauses_all else 0)
-        finds_room = finds_room and grown == min(each + over, disk.size_bytes - disk.file_bytes)
+        left_bytes = CRITICAL_FREE_BYTES - 1 if pauses_all else 0
+        grown = with_room(world, disk, bytes_per_disk + over, left_bytes=left_bytes)
+        finds_room = finds_room and grown == min(bytes_per_disk + over, disk.size_bytes - disk.file_bytes)
         if not grown:
             continue
         larger = replace(
@@ -143,7 +145,8 @@ def occupy(world: World, volume_id: VolumeId, more_bytes: int) -> None:
     """Count the space of files on a volume. A negative size releases it."""
     volume = world.cluster.volumes[volume_id]
     used = book(world, volume, more_bytes)
-    before, after = volume.size_bytes - volume.used_bytes, volume.size_bytes - used
+    before = volume.size_bytes - volume.used_bytes
+    after = volume.size_bytes - used
     if (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES) or more_bytes < 0:
         # A VM may be waiting for the space.
         world.pending.storage_changed(volume.lun)

@@ -61,17 +61,22 @@ def next_due(world: World, latest: int) -> int:
     following = world.guests.tick + 1
     if world.redirected or world.layouts.is_redirected(world.cluster) or _busy_sans(world):
         return following
-    return min(latest, max(following, _networks_due(world))) if _shares_network(world) else latest
+    if _shares_network(world):
+        return min(latest, max(following, _networks_due(world)))
+    return latest
 
 
 def _networks_due(world: World) -> int:
     """Return from which second on the networks follow the guests' disk traffic again."""
-    return world.pool_shared_tick + POOL_FOLLOWED_SECONDS if world.cluster.pool.exists else 0
+    if world.cluster.pool.exists:
+        return world.pool_shared_tick + POOL_FOLLOWED_SECONDS
+    return 0
 
 
 def _used_rows(world: World, *, with_repairs: bool) -> Collection[int]:
     """Return the links that transfers use. Repairs last for hours, so they don't follow the guests each second."""
-    members, repairs = world.flows.sharing.members, world.repair_flows
+    members = world.flows.sharing.members
+    repairs = world.repair_flows
     if with_repairs or not repairs:
         return members
     return {row for row, flows in members.items() if not flows.keys() <= repairs.keys()}
@@ -85,7 +90,9 @@ def _busy_sans(world: World, *, with_repairs: bool = False) -> list[SanId]:
 
 def _shares_network(world: World, *, with_repairs: bool = False) -> bool:
     """Return whether a transfer uses a network that iSCSI or a pool uses too."""
-    networks = _shared_networks(world.cluster, world.cluster.pool.exists) if world.flows.sharing.members else None
+    if not world.flows.sharing.members:
+        return False
+    networks = _shared_networks(world.cluster, world.cluster.pool.exists)
     if not networks:
         return False
     used = map(world.rows.link_of, _used_rows(world, with_repairs=with_repairs))
@@ -95,12 +102,15 @@ def _shares_network(world: World, *, with_repairs: bool = False) -> bool:
 @remembered
 def _shared_networks(cluster: Cluster, has_pool: bool) -> set[NetworkId]:
     networks = {san.network for san in cluster.sans.values() if san.network is not None}
-    return networks.union(network for _, network in storage_links(cluster)) if has_pool else networks
+    if has_pool:
+        return networks.union(network for _, network in storage_links(cluster))
+    return networks
 
 
 def share(world: World, *, with_repairs: bool = False) -> None:
     """Share the storage between guests and other transfers."""
-    members, rows = world.flows.sharing.members, world.rows
+    members = world.flows.sharing.members
+    rows = world.rows
     busy = _busy_sans(world, with_repairs=with_repairs)
     if not busy:
         return
@@ -141,34 +151,37 @@ def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
 
 def traffic_on_links(world: World, on_paths: Column) -> dict[LinkKey, tuple[float, float]]:
     """Return what is sent and received on each of these links, given the guests' traffic on each path to a SAN."""
-    found: dict[LinkKey, tuple[float, float]] = {}
+    traffic: dict[LinkKey, tuple[float, float]] = {}
     shared = {number: world.cluster.sans[san].network for number, san in enumerate(sorted(world.cluster.sans))}
     for number, network in shared.items():
         for node in world.cluster.nodes:
             if network is not None and (node, network) in world.cluster.links:
                 taken = float(on_paths[node * len(shared) + number])
-                sent, received = found.get((node, network), (0.0, 0.0))
-                found[(node, network)] = (sent + taken * (1.0 - _READ_SHARE), received + taken * _READ_SHARE)
+                sent, received = traffic.get((node, network), (0.0, 0.0))
+                traffic[(node, network)] = (sent + taken * (1.0 - _READ_SHARE), received + taken * _READ_SHARE)
     if world.cluster.pool.exists:
-        san, sharing = world.cluster.pool.san, world.flows.sharing
+        san = world.cluster.pool.san
+        sharing = world.flows.sharing
         by_node = on_paths[san :: len(shared)].tolist()
         for node in world.cluster.nodes:
             # Saved states, new disks and moved files count like the traffic of guests.
             by_node[node] += sum(map(sharing.rates.__getitem__, sharing.members.get(world.rows.path(node, san), ())))
-        _add_pool_traffic(world.cluster, by_node, found)
-    return found
+        _add_pool_traffic(world.cluster, by_node, traffic)
+    return traffic
 
 
-def _add_pool_traffic(cluster: Cluster, by_node: list[float], found: dict[LinkKey, tuple[float, float]]) -> None:
+def _add_pool_traffic(cluster: Cluster, by_node: list[float], traffic: dict[LinkKey, tuple[float, float]]) -> None:
     """Add what the guests of each node read from the drives of the others, and the copies that they write there."""
     links = storage_links(cluster)
-    nodes, everything = len({node for node, _ in links}), sum(by_node)
+    nodes = len({node for node, _ in links})
+    everything = sum(by_node)
     writes = (1.0 - _READ_SHARE) * written_copies(cluster)
     for key, part in links.items():
-        own, others = by_node[key[0]] * (1.0 - 1.0 / nodes), (everything - by_node[key[0]]) / nodes
-        sent, received = found.get(key, (0.0, 0.0))
+        own = by_node[key[0]] * (1.0 - 1.0 / nodes)
+        others = (everything - by_node[key[0]]) / nodes
+        sent, received = traffic.get(key, (0.0, 0.0))
         sent += part * (own * writes + others * _READ_SHARE)
-        found[key] = (sent, received + part * (own * _READ_SHARE + others * writes))
+        traffic[key] = (sent, received + part * (own * _READ_SHARE + others * writes))
 
 
 def _lessen(world: World, row: int, capacity: float, taken: float) -> None:
@@ -177,7 +190,8 @@ def _lessen(world: World, row: int, capacity: float, taken: float) -> None:
 
 def wanted_now(world: World, layout: StorageLayout) -> Wanted:
     """Return what every guest needs in the present second."""
-    owner, active = world.guests.owner, world.guests.running
+    owner = world.guests.owner
+    active = world.guests.running
     iops = world.guests.wanted_now(Use.DISK, world.cluster, world.random_key) * active
     return storage.wanted(layout, world.guests.within_most_iops(iops), owner)
 
@@ -253,13 +267,15 @@ class IoMetrics(msgspec.Struct, frozen=True, eq=False):
 def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float] | None = None) -> IoMetrics:
     """Return the disk access in the present second, and its latency. `new_bytes_per_second`: see DiskActivity."""
     layout = layout_of(world)
-    owner, active = world.guests.owner, world.guests.running
+    owner = world.guests.owner
+    active = world.guests.running
     vm_wanted = world.guests.wanted_now(Use.DISK, world.cluster, world.random_key) * active
     through = np.minimum(vm_wanted, world.guests.most_iops)
     want = storage.wanted(layout, through, owner)
     served = storage.serve(layout, want, *taken_by_transfers(world, layout), _network_part(world, layout, want))
     elsewhere = 1.0 - storage.summed(layout.vm, layout.share, len(vm_wanted))
-    iops, moved = want.iops * served.part, want.bytes_per_second * served.part
+    iops = want.iops * served.part
+    moved = want.bytes_per_second * served.part
     local_iops = through * np.maximum(elsewhere, 0.0)
     vm_iops = storage.summed(layout.vm, iops, len(vm_wanted)) + local_iops
     rows = len(layout.san)
@@ -297,7 +313,8 @@ def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float
 def taken_by_transfers(world: World, layout: StorageLayout) -> tuple[Column, Column]:
     """Return how much of each path, and of each SAN, isn't available to the guests, in bytes per second."""
     sharing, rows = world.flows.sharing, world.rows
-    on_paths, on_sans = np.zeros(len(layout.path_bytes_per_second)), np.zeros(len(layout.san_iops))
+    on_paths = np.zeros(len(layout.path_bytes_per_second))
+    on_sans = np.zeros(len(layout.san_iops))
     for number, san in enumerate(sorted(world.cluster.sans)):
         on_sans[number] = world.background.get(san, 0.0)
         for flow in sharing.members.get(rows.san(san), ()):
@@ -315,7 +332,8 @@ def _on_shared_link(world: World, node: NodeId, san: SanId, path_bytes_per_secon
 
     The network may be faster than the path, and reads and writes travel in opposite directions.
     """
-    network, sharing = world.cluster.sans[san].network, world.flows.sharing
+    network = world.cluster.sans[san].network
+    sharing = world.flows.sharing
     if world.cluster.pool.is_san(san):
         return _on_storage_links(world, node, path_bytes_per_second)
     if network is None:
@@ -332,7 +350,8 @@ def _on_shared_link(world: World, node: NodeId, san: SanId, path_bytes_per_secon
 
 def _on_storage_links(world: World, node: NodeId, path_bytes_per_second: float) -> float:
     """Return how much of a node's path to the pool migrations and repairs take on its storage networks."""
-    sharing, cluster = world.flows.sharing, world.cluster
+    sharing = world.flows.sharing
+    cluster = world.cluster
     free = 0.0
     for key in ((node, network) for network in cluster.networks if (node, network) in storage_links(cluster)):
         sides = (sharing.members.get(row, ()) for row in (world.rows.up(key), world.rows.down(key)) if row is not None)
@@ -352,27 +371,30 @@ def _network_part(world: World, layout: StorageLayout, want: Wanted) -> Column:
     for (node, volume), bytes_per_second in wants.items():
         row = world.redirected.get((node, volume))
         rate = world.flows.sharing.rates[row] if row is not None else 0.0
-        mine = through & (want.node == node) & (layout.volume[layout.lun] == volume)
-        part[mine] = min(1.0, rate / bytes_per_second)
+        in_flow = through & (want.node == node) & (layout.volume[layout.lun] == volume)
+        part[in_flow] = min(1.0, rate / bytes_per_second)
     return part
 
 
 def _detour_seconds(world: World, layout: StorageLayout, want: Wanted, served: Served, rows: int) -> Column:
     """Return the additional latency of redirected access for each LUN."""
-    added, weight = np.zeros(rows), storage.summed(layout.lun, want.iops * served.part, rows)
+    added = np.zeros(rows)
+    weight = storage.summed(layout.lun, want.iops * served.part, rows)
     for (node, volume), flow in world.redirected.items():
         lun = world.cluster.volumes[volume].lun
-        mine = (want.way == REDIRECTED) & (want.node == node) & (layout.lun == lun)
-        added[lun] += float((want.iops * served.part)[mine].sum()) * _crossing_seconds(world, flow)
+        in_flow = (want.way == REDIRECTED) & (want.node == node) & (layout.lun == lun)
+        added[lun] += float((want.iops * served.part)[in_flow].sum()) * _crossing_seconds(world, flow)
     return np.divide(added, weight, out=np.zeros(rows), where=weight > 0.0)
 
 
 def _crossing_seconds(world: World, flow: int) -> float:
     """Return the latency of a transfer's links. It grows when they are busy."""
-    sharing, links = world.flows.sharing, world.cluster.links
+    sharing = world.flows.sharing
+    links = world.cluster.links
     seconds, fullest = 0.0, 0.0
     for row in sharing.links_of[flow]:
-        used, capacity = sum(sharing.rates[flow] for flow in sharing.members[row]), sharing.capacities[row]
+        used = sum(sharing.rates[flow] for flow in sharing.members[row])
+        capacity = sharing.capacities[row]
         fullest = max(fullest, used / capacity if capacity > 0.0 else 1.0)
         key = world.rows.link_of(row)
         if key is not None:
@@ -391,9 +413,9 @@ class _Volumes:
         self._luns = np.array([volume.lun for volume in self._volumes.values()], dtype=np.int64)
 
     def column(self, by_lun: Column) -> Column:
-        made = np.zeros(self._size)
-        made[self._ids] = by_lun[self._luns]
-        return made
+        by_volume = np.zeros(self._size)
+        by_volume[self._ids] = by_lun[self._luns]
+        return by_volume
 
 
 def volumes_free_bytes(cluster: Cluster) -> Column:
@@ -426,5 +448,6 @@ def network_rows(world: World, node: NodeId, coordinator: NodeId) -> tuple[int, 
     network = redirection_network(world.cluster, node, coordinator)
     if network is None:
         return None
-    up, down = world.rows.up((node, network)), world.rows.down((coordinator, network))
+    up = world.rows.up((node, network))
+    down = world.rows.down((coordinator, network))
     return None if up is None or down is None else (up, down)

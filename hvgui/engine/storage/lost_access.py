@@ -71,16 +71,18 @@ def reevaluate(world: World) -> None:
         coordinators.replace_lost_coordinator(world, lun)
     if luns and manual_start_note(world.cluster):
         _time_outages(world, luns)
-    found = world.cluster.vms.keys() & vms.keys()
+    concerned = world.cluster.vms.keys() & vms.keys()
     if luns:
-        found.update(*(vms_above(world.cluster, lun) for lun in luns))
-        found.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
+        concerned.update(*(vms_above(world.cluster, lun) for lun in luns))
+        concerned.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
     known: dict[_Home, str] = {}
-    in_turn = sorted(found)
+    in_turn = sorted(concerned)
     later = in_turn[MAX_AT_ONCE:]
     # Sifting examines every node and volume, which doesn't pay for a few VMs.
     are_many = bool(luns) or len(in_turn) > len(world.cluster.nodes) + len(world.cluster.volumes)
-    for vm in _disturbed(world, in_turn[:MAX_AT_ONCE]) if are_many else in_turn[:MAX_AT_ONCE]:
+    batch = in_turn[:MAX_AT_ONCE]
+    to_check = _disturbed(world, batch) if are_many else batch
+    for vm in to_check:
         _check_access(world, vm, known)
     if later:
         world.pending.vm_changed(*later)
@@ -90,7 +92,8 @@ def reevaluate(world: World) -> None:
 
 def _time_outages(world: World, luns: Iterable[LunId]) -> None:
     """Warn when a volume is back after so long that a real cluster may not start its VMs. The lab starts them."""
-    cluster, since = world.cluster, world.offline_since_ns
+    cluster = world.cluster
+    since = world.offline_since_ns
     if not any(node.is_up for node in cluster.nodes.values()):
         since.clear()  # Nothing tries to start VMs, so nothing gives up.
         return
@@ -142,7 +145,8 @@ def waited_long_enough(world: World, entry: DiskDue) -> None:
     vm = entry.vm
     if world.now_ns < _end_ns(world, world.cluster.vms[vm]):
         return
-    name, owner = world.cluster.vms[vm].name, world.cluster.vms[vm].owner
+    name = world.cluster.vms[vm].name
+    owner = world.cluster.vms[vm].owner
     waited = in_seconds(world.now_ns - entry.since_ns)
     register.lose_vm(world, vm)
     lasted = f"{waited:.0f} seconds" if waited <= DISK_TIMEOUT_SECONDS else format_seconds(waited)

@@ -98,18 +98,19 @@ def _update_volumes(world: World) -> None:
             f"{pool_repair.volumes_are(cluster, back)} online again",
             details=about_pool(cluster, *back),
         )
-    gone = [lun for lun in changed if not cluster.luns[lun].up]
-    if gone and any(node.is_up for node in cluster.nodes.values()):
-        text = f"{pool_repair.volumes_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}"
+    offline = [lun for lun in changed if not cluster.luns[lun].up]
+    if offline and any(node.is_up for node in cluster.nodes.values()):
+        text = f"{pool_repair.volumes_are(cluster, offline)} offline because {why_offline(cluster, offline[0])}"
         if pool_quorum(cluster).has_quorum:
-            world.log_event("pool-volume-offline", text, Level.ERROR, details=about_pool(cluster, *gone))
+            world.log_event("pool-volume-offline", text, Level.ERROR, details=about_pool(cluster, *offline))
         else:
-            world.log_event("pool-quorum-lost", text, Level.ERROR, details=about_pool(cluster, *gone))
+            world.log_event("pool-quorum-lost", text, Level.ERROR, details=about_pool(cluster, *offline))
 
 
 def _update_speeds(world: World, outage: PoolOutage) -> None:
     """Give the pool and the paths to it the speed of the drives and links that are left."""
-    cluster, san = world.cluster, as_san(world.cluster, outage.nodes)
+    cluster = world.cluster
+    san = as_san(world.cluster, outage.nodes)
     paths = {node: min(san.bytes_per_second, storage_link_bytes_per_second(cluster, node)) for node in cluster.nodes}
     if san == cluster.sans[san.id] and paths == world.pool_paths:
         return
@@ -156,7 +157,8 @@ def _retire_drives(world: World, outage: PoolOutage) -> int:
 
     A drive isn't given up while a volume is offline, because it may be what that volume needs.
     """
-    cluster, later = world.cluster, list[int]()
+    cluster = world.cluster
+    later = list[int]()
     if not outage.drives or not all(cluster.luns[volume.lun].up for volume in cluster.pool.volumes):
         return -1
     lost = [drive for drive in cluster.pool.drives if drive.key in outage.drives and drive.node not in outage.nodes]

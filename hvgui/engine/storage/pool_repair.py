@@ -118,10 +118,10 @@ def lose_data(world: World, drive: Drive) -> None:
     """Let every volume rebuild what it had on a drive."""
     count_bytes(world)
     pool = world.cluster.pool
-    found = capacity(pool)
+    sizes = capacity(pool)
     share = data_shares(pool).get(drive.key, 0.0)
     if drive.is_cache:
-        share = min(1.0 / len(pool.nodes), UNWRITTEN_CACHE_SHARE * drive.size_bytes / max(1, found.footprint_bytes))
+        share = min(1.0 / len(pool.nodes), UNWRITTEN_CACHE_SHARE * drive.size_bytes / max(1, sizes.footprint_bytes))
     repairs: dict[LunId, Iterable[Repair]] = {}
     for volume in pool.volumes:
         others = (repair for repair in volume.repairs if (repair.node, repair.drive) != drive.key)
@@ -158,7 +158,7 @@ def count_bytes(world: World) -> None:
     seconds = in_seconds(world.now_ns - pool.counted_ns)
     used = used_bytes_by_lun(world.cluster) if world.pool_writes else {}
     drives = [drive for drive in pool.drives if not drive.is_cache] if world.pool_writes else []
-    whole = sum(drive.size_bytes for drive in drives)
+    total_bytes = sum(drive.size_bytes for drive in drives)
     raw = {
         (node, number): sum(drive.size_bytes for drive in drives if drive.node == node and number in (0, drive.number))
         for node, number in {(repair.node, repair.drive) for volume in pool.volumes for repair in volume.repairs}
@@ -171,8 +171,10 @@ def count_bytes(world: World) -> None:
         if repair.is_rebuild or volume.lun not in world.pool_writes:
             return repair
         written_per_second, used_before = world.pool_writes[volume.lun]
-        part, size = raw[(repair.node, repair.drive)] / whole, world.cluster.luns[volume.lun].size_bytes
-        there, hot = volume.footprint_bytes * part, HOT_SHARE * used[volume.lun]
+        part = raw[(repair.node, repair.drive)] / total_bytes
+        size = world.cluster.luns[volume.lun].size_bytes
+        there = volume.footprint_bytes * part
+        hot = HOT_SHARE * used[volume.lun]
         share = volume.full_bytes(size) * part / size
         rewritten = -expm1(-spread * written_per_second * seconds / hot) if hot else 0.0
         more = max(0.0, hot * share - repair.left_bytes) * rewritten + max(0, used[volume.lun] - used_before) * share
@@ -209,8 +211,10 @@ def sample_writes(world: World) -> None:
     luns = [lun for lun in waiting if cluster.luns[lun].up]
     world.pool_writes = {}
     if luns:
-        layout, used = storage_io.layout_of(world), used_bytes_by_lun(cluster)
-        owner, is_active = world.guests.owner, world.guests.running
+        layout = storage_io.layout_of(world)
+        used = used_bytes_by_lun(cluster)
+        owner = world.guests.owner
+        is_active = world.guests.running
         wanted = storage_io.wanted_now(world, layout).bytes_per_second
         if (assumed_iops := ASSUMED_IOPS * is_active * (world.guests.usual_of(Use.DISK, cluster) == 0.0)).any():
             wanted = wanted + storage.wanted(layout, assumed_iops, owner).bytes_per_second
@@ -232,9 +236,10 @@ def _put_repairs(world: World, repairs: dict[LunId, Iterable[Repair]], pool: Sto
 
 def able_to_copy(cluster: Cluster, outage: PoolOutage) -> set[RepairKey]:
     """Return the repairs that can copy now."""
-    pool, found = cluster.pool, set[RepairKey]()
+    pool = cluster.pool
+    able = set[RepairKey]()
     if not any(volume.repairs for volume in pool.volumes):
-        return found
+        return able
     homes = {(node, 0) for node in pool.nodes}
     homes.update(drive.key for drive in pool.drives if drive.is_cache or drive.state is DriveState.OK)
     has_room = has_room_for_repair(pool)
@@ -244,8 +249,8 @@ def able_to_copy(cluster: Cluster, outage: PoolOutage) -> set[RepairKey]:
         for repair in volume.repairs:
             key = (repair.node, repair.drive)
             if repair.node not in outage.nodes and key not in outage.drives and (has_room or key in homes):
-                found.add((volume.lun, *key))
-    return found
+                able.add((volume.lun, *key))
+    return able
 
 
 def copying(pool: StoragePool) -> set[RepairKey]:
@@ -299,7 +304,8 @@ def _transfers(world: World, node: NodeId, drives: set[int], outage: PoolOutage)
             if sources and row is not None:
                 sent = sum(cluster.links[(source, network)].goodput_bytes_per_second for source in sources)
                 speeds[row] = min(sent, cluster.links[(target, network)].goodput_bytes_per_second)
-    san, together = world.rows.san(pool.san), sum(speeds.values())
+    san = world.rows.san(pool.san)
+    together = sum(speeds.values())
     return [((row, san), min(speed, most * speed / together)) for row, speed in speeds.items()] or [((san,), most)]
 
 
@@ -321,10 +327,12 @@ def repair_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int])
 def set_rates(world: World, running: set[RepairKey]) -> None:
     """Share the speed of each node's transfers evenly among its repairs. A new transfer counts with its maximum until
     its speed is known, which is at the same instant."""
-    pool, sharing = world.cluster.pool, world.flows.sharing
+    pool = world.cluster.pool
+    sharing = world.flows.sharing
     if not (running or pool.is_repairing or pool.rebalance):
         return
-    rates, counts = dict.fromkeys(world.repair_flows.values(), 0.0), Counter(key[1] for key in running)
+    rates = dict.fromkeys(world.repair_flows.values(), 0.0)
+    counts = Counter(key[1] for key in running)
     for row, node in sorted(world.repair_flows.items()):
         rates[node] += sharing.rates[row] or sharing.caps[row]
 
@@ -387,7 +395,8 @@ def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
         text = f"{volumes_are(cluster, degraded)} degraded because {why_unhealthy(cluster, degraded[0])}"
         world.log_event("pool-volume-degraded", text, Level.WARNING, details=about_pool(cluster, *degraded))
     going = {operation.lun: operation for operation in cluster.operations.running if operation.request == REPAIR}
-    began, healed = list[LunId](), list[LunId]()
+    began = list[LunId]()
+    healed = list[LunId]()
     repairing = {key[0] for key in copying(pool)}
     for volume in pool.volumes:
         if volume.lun in repairing and volume.lun not in going:

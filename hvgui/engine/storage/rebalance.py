@@ -31,7 +31,9 @@ SPEED_SHARE = 0.25
 def begins_ns(world: World) -> int | None:
     """Return when a planned rebalance begins. None: there is none, or that time has come."""
     planned = world.cluster.pool.rebalance
-    return planned.begins_ns if planned is not None and planned.begins_ns > world.now_ns else None
+    if planned is not None and planned.begins_ns > world.now_ns:
+        return planned.begins_ns
+    return None
 
 
 def filled_nodes(world: World) -> list[NodeId]:
@@ -40,13 +42,17 @@ def filled_nodes(world: World) -> list[NodeId]:
     if pool.rebalance is None or begins_ns(world) is not None or present_outage(cluster):
         return []
     is_healthy = all(not volume.repairs and cluster.luns[volume.lun].up for volume in pool.volumes)
-    return sorted({node for node, _, _ in pool.rebalance.drives}) if is_healthy else []
+    if is_healthy:
+        return sorted({node for node, _, _ in pool.rebalance.drives})
+    return []
 
 
 def seconds_left(world: World) -> list[float]:
     """Return the time that it still takes, if data is moving."""
     moving = world.cluster.pool.rebalance
-    return [moving.left_bytes / moving.bytes_per_second] if moving is not None and moving.bytes_per_second else []
+    if moving is not None and moving.bytes_per_second:
+        return [moving.left_bytes / moving.bytes_per_second]
+    return []
 
 
 def counted(pool: StoragePool, seconds: float) -> StoragePool:
@@ -54,13 +60,17 @@ def counted(pool: StoragePool, seconds: float) -> StoragePool:
     if pool.rebalance is None:
         return pool
     left_bytes = pool.rebalance.left_bytes - pool.rebalance.bytes_per_second * seconds
-    return replace(pool, rebalance=replace(pool.rebalance, left_bytes=left_bytes) if left_bytes >= 1.0 else None)
+    if left_bytes < 1.0:
+        return replace(pool, rebalance=None)
+    return replace(pool, rebalance=replace(pool.rebalance, left_bytes=left_bytes))
 
 
 def is_due(world: World, before: StoragePool) -> bool:
     """Return whether it begins at this moment, or has ended since the bytes of `before` were counted."""
     planned = world.cluster.pool.rebalance
-    return before.rebalance is not None if planned is None else planned.begins_ns == world.now_ns
+    if planned is None:
+        return before.rebalance is not None
+    return planned.begins_ns == world.now_ns
 
 
 def without(pool: StoragePool, node: NodeId) -> StoragePool:
@@ -69,12 +79,15 @@ def without(pool: StoragePool, node: NodeId) -> StoragePool:
         return pool
     drives = tuple(drive for drive in pool.rebalance.drives if drive[0] != node)
     left_bytes = sum(size for key, size in pool.rebalance.lacking_bytes.items() if key[0] != node)
-    return replace(pool, rebalance=replace(pool.rebalance, drives=drives, left_bytes=left_bytes) if drives else None)
+    if not drives:
+        return replace(pool, rebalance=None)
+    return replace(pool, rebalance=replace(pool.rebalance, drives=drives, left_bytes=left_bytes))
 
 
 def report(world: World) -> None:
     """Keep one operation from the first byte that moves to the last."""
-    cluster, moving = world.cluster, world.cluster.pool.rebalance
+    cluster = world.cluster
+    moving = world.cluster.pool.rebalance
     operation = next((operation for operation in cluster.operations.running if operation.request == REBALANCE), None)
     name = cluster.sans[cluster.pool.san].name
     if moving is None and operation is not None:

@@ -147,7 +147,9 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
 
     def elsewhere_lost(self, world: World) -> str:
         disk = self.now
-        return lost_disk(world.cluster, self.source, disk) if disk is not None else ""
+        if disk is not None:
+            return lost_disk(world.cluster, self.source, disk)
+        return ""
 
     def close_flow(self, world: World) -> None:
         """Stop writing."""
@@ -283,7 +285,8 @@ def reroute_state_flow(
 ) -> int | None:
     """Continue over another path or at another speed, because the access to the storage has changed."""
     vm = world.cluster.vms[procedure.vm]
-    links, most = _state_links(world, vm, offload), _state_cap(world, vm, offload)
+    links = _state_links(world, vm, offload)
+    most = _state_cap(world, vm, offload)
     if (
         flow is None
         or links is None
@@ -305,7 +308,8 @@ def _state_cap(world: World, vm: VirtualMachine, offload: Offload) -> float:
 
 def _state_links(world: World, vm: VirtualMachine, offload: Offload) -> FlowLinks | None:
     """Return the links that limit the speed: path and SAN, or the cluster network for redirected access."""
-    cluster, home = world.cluster, home_of(world.cluster, vm)
+    cluster = world.cluster
+    home = home_of(world.cluster, vm)
     if home is None:
         return None
     volume, lun = home
