@@ -71,8 +71,8 @@ class PlanInProgress:
         self._planner: Planner | None = None
         self._now_ns = 0
         self._news: Callable[[], bytes] = bytes
-        """Returns those of the run to the window's start, and then those of the first night."""
-        self._came: SimpleQueue[Future[Any] | None] = SimpleQueue()
+        """Returns the progress reports of the run to the window's start, and then those of the first night."""
+        self._finished: SimpleQueue[Future[Any] | None] = SimpleQueue()
 
     @property
     def forecast(self) -> MaintenanceForecast | None:
@@ -84,22 +84,25 @@ class PlanInProgress:
         so_far = None if self.forecast is not None else self._so_far()
         if so_far is None or self.cluster is None:
             return self.progress[0].activity, self.fraction
-        start_ns, count = window_of(self.choices)[0], len(self.choices.nodes)
+        start_ns = window_of(self.choices)[0]
+        count = len(self.choices.nodes)
         if so_far.time_ns < start_ns:
-            words = f"Simulating the time until {self.cluster.calendar.date_and_time(start_ns)}"
+            text = f"Simulating the time until {self.cluster.calendar.date_and_time(start_ns)}"
             share = _SHARE_BEFORE_START * (so_far.time_ns - self._now_ns) / (start_ns - self._now_ns)
         else:
-            words = f"Simulating node {min(count, len(so_far.nodes) + 1):,} of {count:,}"
+            text = f"Simulating node {min(count, len(so_far.nodes) + 1):,} of {count:,}"
             share = _SHARE_BEFORE_START + (1 - _SHARE_BEFORE_START) * len(so_far.nodes) / count
-        return words, _SHARES[Stage.FIRST_RUN] * share
+        return text, _SHARES[Stage.FIRST_RUN] * share
 
     def unfinished(self) -> MaintenanceForecast | None:
         """Return the estimate, or else the nodes that the first run has done, only for a chart. None: none yet."""
-        cluster, estimate = self.cluster, self.estimate
+        cluster = self.cluster
+        estimate = self.estimate
         so_far = self._so_far() if estimate is None else NightSoFar(estimate.end_ns, estimate.nodes)
         if so_far is None or cluster is None or not so_far.nodes:
             return None
-        (start_ns, end_ns), done = window_of(self.choices), {one.node: one for one in so_far.nodes}
+        start_ns, end_ns = window_of(self.choices)
+        done = {node_night.node: node_night for node_night in so_far.nodes}
         nodes = tuple(
             done.get(node) or NodeNight(node, cluster.nodes[node].name, NodeResult.NOT_REACHED)
             for node in self.choices.nodes
@@ -119,30 +122,36 @@ class PlanInProgress:
     def _so_far(self) -> NightSoFar | None:
         if self._planner is None:
             return None
-        news = _NEWS.decode_lines(self._news())
-        at_least_ns = window_of(self.choices)[0] if self.progress[2] else self._now_ns
-        nodes = tuple(node for one in news for node in one.nodes)
-        return NightSoFar(max([at_least_ns, *(one.time_ns for one in news)]), nodes)
+        reports = _NEWS.decode_lines(self._news())
+        _, _, job_count = self.progress
+        at_least_ns = window_of(self.choices)[0] if job_count else self._now_ns
+        nodes = tuple(node for report in reports for node in report.nodes)
+        times_ns = [report.time_ns for report in reports]
+        return NightSoFar(max([at_least_ns, *times_ns]), nodes)
 
     def cancel(self) -> None:
         """Cancel planning. Its results so far are kept."""
         self.is_called_off = True
-        self._came.put(None)
+        self._finished.put(None)
 
     # For the thread that plans
 
     def planner(self, world: World, calculate: _Calculate, workers: int) -> Planner:
         """Return what calculates this plan. Raises PlanError if the choices aren't valid."""
-        self.cluster, self.choices = world.cluster, filled_in(world.cluster, world.now_ns, self.choices)
+        self.choices = filled_in(world.cluster, world.now_ns, self.choices)
+        self.cluster = world.cluster
         self._now_ns = world.now_ns
         self._planner = Planner(world, self.choices, partial(self._results, calculate, workers), self._watch)
         return self._planner
 
-    def _watch(self, stage: Stage, done: int, whole: int) -> bool:
-        before = sum(_SHARES[one] for one in itertools.takewhile(lambda one: one is not stage, Stage))
-        self.progress = (stage, done, whole)
-        share = float(self.forecast is not None) if stage is Stage.FIRST_RUN else done / max(1, whole)
-        self.fraction = max(self.fraction, before + _SHARES[stage] * share)
+    def _watch(self, stage: Stage, done: int, total: int) -> bool:
+        earlier_stages = itertools.takewhile(lambda other: other is not stage, Stage)
+        earlier_share = sum(_SHARES[earlier] for earlier in earlier_stages)
+        self.progress = (stage, done, total)
+        share = done / max(1, total)
+        if stage is Stage.FIRST_RUN:
+            share = float(self.forecast is not None)  # Until then, `activity` follows the night's own reports.
+        self.fraction = max(self.fraction, earlier_share + _SHARES[stage] * share)
         return not self.is_called_off
 
     def _results(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
@@ -156,12 +165,13 @@ class PlanInProgress:
                     running[calculation.future] = (number, calculation)
                     if number == 0 and self.forecast is None:
                         self._news = calculation.news
-                    calculation.future.add_done_callback(self._came.put)
+                    calculation.future.add_done_callback(self._finished.put)
                 if not running:
                     return
-                come = self._came.get()
-                if come is not None and come in running:
-                    yield running.pop(come)[0], come.result()
+                finished = self._finished.get()  # None: `cancel` has woken this thread.
+                if finished is not None and finished in running:
+                    number, _ = running.pop(finished)
+                    yield number, finished.result()
             raise PlanCanceledError
         finally:
             for future, (_, calculation) in running.items():
@@ -211,7 +221,9 @@ class PlanRunner:
         return before is not None
 
     def _end_processes(self) -> None:
-        pool, self._pool, self._kept = self._pool, None, None
+        pool = self._pool
+        self._pool = None
+        self._kept = None
         if pool is not None:
             pool.shutdown()
 
@@ -233,12 +245,16 @@ class PlanRunner:
         if planning.is_called_off:
             raise PlanCanceledError
         is_cold = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
-        pool = self._pool = self._pool or WorkerPool(
-            self._workers, is_low_priority=True, closed_error=PlanCanceledError
-        )
-        warm = self._forecasts if is_cold and self._forecasts is not None and self._forecasts.are_in_processes else None
+        if self._pool is None:
+            self._pool = WorkerPool(self._workers, is_low_priority=True, closed_error=PlanCanceledError)
+        pool = self._pool
+        # While the plan's own processes start, that of the forecasts calculates the first result.
+        warm = None
+        if is_cold and self._forecasts is not None and self._forecasts.are_in_processes:
+            warm = self._forecasts
 
-        numbers, jobs_of_first_result = itertools.count(1), _JOBS_OF_FIRST_RESULT
+        numbers = itertools.count(1)
+        jobs_of_first_result = _JOBS_OF_FIRST_RESULT
 
         def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
             if warm is None or (number := next(numbers)) > jobs_of_first_result:
@@ -270,8 +286,8 @@ def _run_beside(job: Job, state: bytes, on_progress: ProgressCallback) -> object
 def _start_processes(pool: WorkerPool, count: int) -> None:
     with contextlib.suppress(RuntimeError):  # It has been closed.
         for _ in range(count):
-            pool.submit(_be_warm)
+            pool.submit(_do_nothing)
 
 
-def _be_warm() -> None:
+def _do_nothing() -> None:
     """Do nothing. Calling it makes a process start, and import everything that it needs."""

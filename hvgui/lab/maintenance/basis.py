@@ -19,8 +19,11 @@ from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS
 def usual_times(cluster: Cluster, *, is_upgrade: bool = False) -> tuple[PatchTime, PatchTime]:
     """Return the times to install and to restart of a plan in which none are entered."""
     nights = cluster.readings.nights
-    upgrade = PatchTime(INSTALLATION_SECONDS, "", "an estimate for a clean installation")
-    return upgrade if is_upgrade else install_time(oldest_release(cluster), nights), restart_time(nights)
+    if is_upgrade:
+        install = PatchTime(INSTALLATION_SECONDS, "", "an estimate for a clean installation")
+    else:
+        install = install_time(oldest_release(cluster), nights)
+    return install, restart_time(nights)
 
 
 def sources_of_plan(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
@@ -38,7 +41,9 @@ def sources_of_plan(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[s
     for step, seconds, usual in times:
         source = usual.source
         if seconds != usual.seconds:
-            source = "as entered" + (f"; on {usual.night}, it took {format_seconds(usual.seconds)}" * bool(usual.night))
+            source = "as entered"
+            if usual.night:
+                source += f"; on {usual.night}, it took {format_seconds(usual.seconds)}"
         yield f"{step} takes {format_seconds(seconds or 0.0)} per node, {source}."
     if cluster.pool.fit is not None:
         yield f"Storage repair is {fit_text(cluster, cluster.pool.fit)}."

@@ -7,6 +7,7 @@ quorum and the pool all count, and one node can be lost exactly if the cluster h
 from __future__ import annotations
 
 from collections.abc import Callable
+from operator import is_not
 
 import msgspec
 from msgspec.structs import replace
@@ -106,11 +107,14 @@ def _of_pairs(verdicts: FailureVerdicts) -> Tolerance:
 
 def _limit(cluster: Cluster, verdict: FailureVerdict) -> str:
     """Return the sentence on a failure that does harm, with the cause if a pool lacks something."""
-    sentence, offline = failure_sentence(cluster, verdict), verdict.reason(ReasonCode.VOLUMES_OFFLINE)
+    sentence = failure_sentence(cluster, verdict)
+    offline = verdict.reason(ReasonCode.VOLUMES_OFFLINE)
     if offline is None or cluster.pool.volume(offline.luns[0]) is None:
         return sentence
     cause = offline_cause(cluster, offline.luns[0], verdict.failure.nodes)
-    return sentence if cause.is_by_design else f"{sentence.removesuffix('.')}, because {cause.clause}."
+    if cause.is_by_design:
+        return sentence
+    return f"{sentence.removesuffix('.')}, because {cause.clause}."
 
 
 class CanLoseWatcher(Silent):
@@ -128,16 +132,16 @@ class CanLoseWatcher(Silent):
         """The lowest rank of the times that have been judged."""
         self._world, self._judge = world, judge
         self._band: list[CanLose] = []
-        self._has_news = False
+        self._has_cluster_event = False
         self._due_ns = 0
         self._seen: tuple[object, ...] = ()
-        self._at_first = world.cluster
+        self._at_start = world.cluster
         self._first_tolerance: Tolerance | None = None
-        """That of `_at_first`, if it's known."""
+        """That of `_at_start`, if it's known."""
         self._begin()
 
     def event(self, event: Event) -> None:
-        self._has_news = self._has_news or event.vm is None
+        self._has_cluster_event = self._has_cluster_event or event.vm is None
 
     def look(self) -> None:
         """Note what has changed. Call it after everything that happens."""
@@ -146,11 +150,13 @@ class CanLoseWatcher(Silent):
             return
         is_due = False
         if world.now_ns >= self._due_ns:
-            self._due_ns, is_due = world.now_ns + nanoseconds(_AGAIN_SECONDS), self._has_other_room()
+            self._due_ns = world.now_ns + nanoseconds(_AGAIN_SECONDS)
+            is_due = self._has_other_room()
         seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
-        if not (self._has_news or is_due or any(now is not was for now, was in zip(seen, self._seen, strict=True))):
+        # Records never change, so comparing their identities is enough.
+        if not (self._has_cluster_event or is_due or any(map(is_not, seen, self._seen))):
             return
-        self._has_news, self._seen = False, seen
+        self._has_cluster_event, self._seen = False, seen
         if _situation(world) != self._situation:
             self._end()
             self._begin()
@@ -167,11 +173,12 @@ class CanLoseWatcher(Silent):
 
     def _begin(self) -> None:
         world, cluster = self._world, self._world.cluster
-        self._since_ns, self._situation = world.now_ns, _situation(world)
+        self._since_ns = world.now_ns
+        self._situation = _situation(world)
         self._seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
         self._due_ns = world.now_ns + nanoseconds(_AGAIN_SECONDS)
-        self._lead_ns = 0 if world.silent_nodes else _lead_ns(self._at_first, cluster)
-        self._at_first = cluster.fork()
+        self._lead_ns = 0 if world.silent_nodes else _lead_ns(self._at_start, cluster)
+        self._at_start = cluster.fork()
         self._first_tolerance = None
         self._was_failing_over = bool(world.silent_nodes)
 
@@ -181,16 +188,16 @@ class CanLoseWatcher(Silent):
         if now_ns == self._since_ns:
             return None
         if self._was_failing_over:
-            found = Tolerance(None, "The cluster hasn't yet reacted to the failure of a node.")
+            lowest = Tolerance(None, "The cluster hasn't yet reacted to the failure of a node.")
         else:
-            found = self._first_tolerance or self._judge(self._at_first, self._since_ns)
-            last = None if found.nodes == 0 else self._at_last()
+            lowest = self._first_tolerance or self._judge(self._at_start, self._since_ns)
+            last = None if lowest.nodes == 0 else self._cluster_at_end()
             if last is not None:
                 then = self._judge(last, now_ns)
-            if then is not None and then.rank < found.rank:
-                found = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
-        self.least = min(self.least, found.rank)
-        new = _stretch(self._since_ns, now_ns, found)
+            if then is not None and then.rank < lowest.rank:
+                lowest = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
+        self.least = min(self.least, lowest.rank)
+        new = _band_part(self._since_ns, now_ns, lowest)
         self._warn_ahead(new)
         if self._band and replace(self._band[-1], start_ns=new.start_ns, end_ns=now_ns) == new:
             new = replace(new, start_ns=self._band.pop().start_ns)
@@ -199,7 +206,8 @@ class CanLoseWatcher(Silent):
 
     def _warn_ahead(self, new: CanLose) -> None:
         """Lower the end of the band so far to a new part, where the cluster wouldn't have reacted to a failure yet."""
-        from_ns, lowered = new.start_ns - self._lead_ns, list[CanLose]()
+        from_ns = new.start_ns - self._lead_ns
+        lowered = list[CanLose]()
         why = f"The next step begins before the cluster has reacted to a failure. {new.why}"
         while self._band and self._band[-1].end_ns > from_ns:
             old = self._band.pop()
@@ -212,15 +220,15 @@ class CanLoseWatcher(Silent):
         self._band += reversed(lowered)
 
     def _has_other_room(self) -> bool:
-        first, now = self._at_first, self._world.cluster
+        first, now = self._at_start, self._world.cluster
         return any(first.free_bytes_on(node) != now.free_bytes_on(node) for node in first.nodes)
 
-    def _at_last(self) -> Cluster | None:
+    def _cluster_at_end(self) -> Cluster | None:
         """Return the cluster just before the present change: its VMs are as they are now, and all else as it was.
 
         None: no VM has changed, or a failure has just changed them.
         """
-        first, now = self._at_first, self._world.cluster
+        first, now = self._at_start, self._world.cluster
         if not self._has_other_room() or _is_failing_over(self._world):
             return None
         last = now.fork()
@@ -231,9 +239,10 @@ class CanLoseWatcher(Silent):
         for task in now.tasks.values():
             if task.asked_ns == self._world.now_ns:
                 last.end_task(task.id)
-        for node in (one for one in first.nodes.values() if not one.is_up):
-            for vm in now.vms_on(node.id):
-                last.put(first.vms[vm])
+        for node in first.nodes.values():
+            if not node.is_up:
+                for vm in now.vms_on(node.id):
+                    last.put(first.vms[vm])
         last.put(first.pool)
         last.put(first.quorum)
         return last
@@ -246,13 +255,15 @@ def _lead_ns(before: Cluster, now: Cluster) -> int:
     """
     changes = [(node, now.nodes[node.id]) for node in before.nodes.values()]
     is_paused = any(was.takes_vms and not node.takes_vms for was, node in changes)
-    if now.pool.exists or not (is_paused or any(was.is_up and not node.is_up for was, node in changes)):
+    is_stopped = any(was.is_up and not node.is_up for was, node in changes)
+    if now.pool.exists or not (is_paused or is_stopped):
         return 0
+    heartbeat = now.heartbeat
     distances = {distance_of(now, node) for node in now.nodes}
-    seconds = max(now.heartbeat.detection_seconds(one) + now.heartbeat.delay_seconds(one) for one in distances)
+    seconds = max(heartbeat.detection_seconds(distance) + heartbeat.delay_seconds(distance) for distance in distances)
     if is_paused:
         periods = {0.0, *(vm.resiliency_seconds for vm in now.vms.values())}
-        seconds += max(isolation_seconds(now.profile, now.resiliency, one) for one in periods)
+        seconds += max(isolation_seconds(now.profile, now.resiliency, period) for period in periods)
         seconds += now.profile.timings.group_move_seconds + now.profile.timings.boot_seconds
     return nanoseconds(seconds + now.profile.failures.regroup_seconds)
 
@@ -267,16 +278,16 @@ def _situation(world: World) -> object:
     return (
         [(node.is_up, node.takes_vms, node.has_vote) for node in cluster.nodes.values()],
         cluster.quorum,
-        {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs},
+        {(repair.node, repair.drive) for volume in cluster.pool.volumes for repair in volume.repairs},
         present_outage(cluster),
         (bool(world.silent_nodes), bool(world.failed_vms), cluster.maintenance.present is None),
     )
 
 
-def _stretch(start_ns: int, end_ns: int, found: Tolerance) -> CanLose:
+def _band_part(start_ns: int, end_ns: int, limit: Tolerance) -> CanLose:
     """Return a part of the band. While maintenance is in progress, the nodes are counted besides its own."""
-    if found.nodes is None:
-        return CanLose(start_ns, end_ns, None, "unknown", Rating.UNKNOWN, found.why)
-    label = "1 node" if found.nodes == 1 else f"{found.nodes} nodes"
-    rating = Rating.GOOD if found.nodes and not found.has_price else Rating.WARNING
-    return CanLose(start_ns, end_ns, found.nodes, label, rating, found.why)
+    if limit.nodes is None:
+        return CanLose(start_ns, end_ns, None, "unknown", Rating.UNKNOWN, limit.why)
+    label = "1 node" if limit.nodes == 1 else f"{limit.nodes} nodes"
+    rating = Rating.GOOD if limit.nodes and not limit.has_price else Rating.WARNING
+    return CanLose(start_ns, end_ns, limit.nodes, label, rating, limit.why)

@@ -16,6 +16,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.rules.live_migration import live_migration_default, transport_of
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import plural
 from hvgui.lab.maintenance.choices import protected_vms
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.maintenance_checks import held_by_isos
@@ -23,14 +24,16 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_names
 
 MAX_OF_A_KIND = 3
-"""More findings of one kind than this are told as one."""
+"""More findings of one kind than this are merged into one."""
 
 
 class Candidates:
     """Proposes the other choices that an administrator would try. None of them is known to help."""
 
     def __init__(self, cluster: Cluster, choices: MaintenanceChoices) -> None:
-        self._cluster, self._choices, self._protected = cluster, choices, protected_vms(cluster, choices)
+        self._cluster = cluster
+        self._choices = choices
+        self._protected = protected_vms(cluster, choices)
 
     def for_other_runs(self, finding: NightFinding) -> Iterator[WayOut]:
         """Return those for a finding about the runs with other loads."""
@@ -57,21 +60,28 @@ class Candidates:
 
     def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[WayOut]:
         choices = self._choices
-        rest, out = tuple(n for n in choices.nodes if n not in nodes), [n for n in choices.nodes if n in nodes]
-        if rest and 0 < len(out) <= MAX_OF_A_KIND:
-            names = node_names(self._cluster, out)
-            stays_down = tuple(node for node in choices.stays_down if node in rest)
-            at_once = min(choices.nodes_at_once, len(rest))
-            is_not, done = "isn't" if len(out) == 1 else "aren't", "upgraded" if choices.is_upgrade else "patched"
-            then = f"{names} {is_not} {done}."
-            label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
-            also_fails = choices.also_fails if set(choices.also_fails[:1]) <= set(rest) else ()
-            other = replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down, also_fails=also_fails)
-            yield WayOut(label, other, then)
+        remaining = tuple(node for node in choices.nodes if node not in nodes)
+        left_out = [node for node in choices.nodes if node in nodes]
+        if not remaining or not 0 < len(left_out) <= MAX_OF_A_KIND:
+            return
+        other = replace(
+            choices,
+            nodes=remaining,
+            nodes_at_once=min(choices.nodes_at_once, len(remaining)),
+            stays_down=tuple(node for node in choices.stays_down if node in remaining),
+        )
+        if choices.also_fails and choices.also_fails[0] not in remaining:
+            other = replace(other, also_fails=())
+        names = node_names(self._cluster, left_out)
+        which = plural(len(left_out), names, f"{len(left_out)} nodes")
+        is_not = plural(len(left_out), "isn't", "aren't")
+        done = "upgraded" if choices.is_upgrade else "patched"
+        yield WayOut(f"Leave out {which}", other, f"{names} {is_not} {done}.")
 
     def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
         if vms:
-            label = f"Allow interrupting {self._cluster.vms[vms[0]].name if len(vms) == 1 else f'{len(vms):,} VMs'}"
+            which = plural(len(vms), self._cluster.vms[vms[0]].name, f"{len(vms):,} VMs")
+            label = f"Allow interrupting {which}"
             rest = tuple(sorted(self._protected.difference(vms)))
             yield WayOut(label, replace(self._choices, protected_vms=rest, protected_tags=()))
 
@@ -87,15 +97,15 @@ class Candidates:
         cluster = self._cluster
         has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
         if has_settings and any(is_saved_by_drains(cluster, cluster.vms[vm]) for vm in vms):
-            then = "Drains live-migrate VMs of every priority and move type from then on."
-            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), then)
+            effect = "Drains live-migrate VMs of every priority and move type from then on."
+            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), effect)
 
     def _ejecting(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
         held = held_by_isos(self._cluster, self._choices)
         if not self._choices.ejects_isos and not set(held).isdisjoint(vms):
             label = "Eject the ISO" if len(held) == 1 else "Eject the ISOs"
-            then = f"The night begins by emptying the DVD drive of {vm_names(self._cluster, held)}."
-            yield WayOut(label, replace(self._choices, ejects_isos=True), then)
+            effect = f"The night begins by emptying the DVD drive of {vm_names(self._cluster, held)}."
+            yield WayOut(label, replace(self._choices, ejects_isos=True), effect)
 
     def _shorter_blackouts(self) -> Iterator[WayOut]:
         cluster, choices = self._cluster, self._choices

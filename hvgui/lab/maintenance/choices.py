@@ -59,11 +59,11 @@ def filled_in(cluster: Cluster, now_ns: int, choices: MaintenanceChoices = _USUA
         moves_back=choices.moves_back and not choices.is_upgrade,
     )
     for mistakes in (
-        _in_window(calendar, now_ns, start_ns, end_ns),
-        _in_times(install, restart),
-        _in_nodes(cluster, filled),
-        _in_vms(cluster, filled),
-        _in_settings(cluster, filled),
+        _window_mistakes(calendar, now_ns, start_ns, end_ns),
+        _time_mistakes(install, restart),
+        _node_mistakes(cluster, filled),
+        _vm_mistakes(cluster, filled),
+        _setting_mistakes(cluster, filled),
     ):
         if mistake := next(mistakes, ""):
             raise PlanError(mistake)
@@ -88,15 +88,16 @@ def mistake_in_start(calendar: Calendar, now_ns: int, start_ns: int) -> str:
     """Return why a window can't start at that moment. Empty: it can."""
     if start_ns < now_ns:
         return f"The window can't start in the past. Enter a time after {calendar.date_and_time(now_ns)}."
-    if start_ns > (last_ns := calendar.present_ns(now_ns) + MAX_DAYS * DAY_NS):
-        earlier = (
-            "an earlier start" if calendar.first_day is None else f"a time before {calendar.date_and_time(last_ns)}"
-        )
+    last_ns = calendar.present_ns(now_ns) + MAX_DAYS * DAY_NS
+    if start_ns > last_ns:
+        earlier = "an earlier start"
+        if calendar.first_day is not None:
+            earlier = f"a time before {calendar.date_and_time(last_ns)}"
         return f"The window must start within a week. Enter {earlier}."
     return ""
 
 
-def _in_window(calendar: Calendar, now_ns: int, start_ns: int, end_ns: int) -> Iterator[str]:
+def _window_mistakes(calendar: Calendar, now_ns: int, start_ns: int, end_ns: int) -> Iterator[str]:
     if mistake := mistake_in_start(calendar, now_ns, start_ns):
         yield mistake
     if end_ns <= start_ns:
@@ -105,16 +106,17 @@ def _in_window(calendar: Calendar, now_ns: int, start_ns: int, end_ns: int) -> I
         yield "The window can't be longer than a week. Enter an earlier end."
 
 
-def _in_times(install_seconds: float, restart_seconds: float) -> Iterator[str]:
+def _time_mistakes(install_seconds: float, restart_seconds: float) -> Iterator[str]:
     if not 0.0 <= install_seconds <= MAX_STEP_SECONDS:
         yield f"Installing can't take {install_seconds / 60:,g} minutes. Enter 0 to 1,440."
     if not MIN_RESTART_SECONDS <= restart_seconds <= MAX_STEP_SECONDS:
         yield f"A restart can't take {restart_seconds / 60:,g} minutes. Enter 1 to 1,440."
 
 
-def _in_nodes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+def _node_mistakes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
     if not choices.nodes:
-        yield str(blockers((UpgradeNodes() if choices.is_upgrade else PatchNodes()).check(cluster))[0])
+        request = UpgradeNodes() if choices.is_upgrade else PatchNodes()
+        yield str(blockers(request.check(cluster))[0])
     for node, count in Counter(choices.nodes).items():
         if node not in cluster.nodes:
             yield f"{node_name(cluster, node)} wasn't found in this cluster."
@@ -133,7 +135,7 @@ def _in_nodes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
             yield f"No node can fail while {node_name(cluster, pair[0])} restarts because it isn't part of the plan."
 
 
-def _in_vms(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+def _vm_mistakes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
     """An unknown name must not silently protect nothing."""
     for vm in choices.protected_vms:
         if vm not in cluster.vms:
@@ -145,7 +147,7 @@ def _in_vms(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
             yield f"No virtual machine has the tag '{tag}'. {known}"
 
 
-def _in_settings(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+def _setting_mistakes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
     for request in _changes_of_settings(cluster, choices):
         yield from map(str, blockers(request.check(cluster)))
 
@@ -157,9 +159,10 @@ def tags_of(cluster: Cluster) -> list[str]:
 
 def protected_vms(cluster: Cluster, choices: MaintenanceChoices) -> set[VmId]:
     """Return the VMs that must not be interrupted."""
-    tags = {tag.casefold() for tag in choices.protected_tags}
-    tagged = (vm.id for vm in cluster.vms.values() if not tags.isdisjoint(map(str.casefold, vm.tags))) if tags else ()
-    return {*choices.protected_vms, *tagged}
+    protected = set(choices.protected_vms)
+    if tags := {tag.casefold() for tag in choices.protected_tags}:
+        protected.update(vm.id for vm in cluster.vms.values() if not tags.isdisjoint(map(str.casefold, vm.tags)))
+    return protected
 
 
 def plan_title(cluster: Cluster, choices: MaintenanceChoices) -> str:
@@ -173,7 +176,8 @@ def requests_of(cluster: Cluster, choices: MaintenanceChoices, spread: float = U
     """Return what to request when the window starts: changes of settings, and then the maintenance itself."""
     if choices.install_seconds is None or choices.restart_seconds is None:
         raise ValueError("the choices haven't been filled in")
-    maintenance = (UpgradeNodes if choices.is_upgrade else PatchNodes)(
+    request_type = UpgradeNodes if choices.is_upgrade else PatchNodes
+    maintenance = request_type(
         choices.nodes,
         failback=choices.moves_back,
         install_seconds=choices.install_seconds,
@@ -235,8 +239,9 @@ def node_nights(cluster: Cluster, now_ns: int) -> tuple[NodeNight, ...]:
 
 
 def _node_night(cluster: Cluster, turn: NodeTurn, now_ns: int) -> NodeNight:
-    spans = (
-        StepSpan(_STEPS[one.step], one.began_ns, now_ns if one.ended_ns is None else one.ended_ns) for one in turn.steps
-    )
-    steps = tuple(one for one in spans if one.end_ns > one.start_ns)
-    return NodeNight(turn.node, node_name(cluster, turn.node), _RESULTS[turn.outcome], steps, len(turn.moved))
+    spans = []
+    for step in turn.steps:
+        end_ns = now_ns if step.ended_ns is None else step.ended_ns
+        if end_ns > step.began_ns:
+            spans.append(StepSpan(_STEPS[step.step], step.began_ns, end_ns))
+    return NodeNight(turn.node, node_name(cluster, turn.node), _RESULTS[turn.outcome], tuple(spans), len(turn.moved))

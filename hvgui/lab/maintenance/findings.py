@@ -31,7 +31,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND, Candidates
@@ -113,7 +113,7 @@ def findings_of(
 ) -> tuple[NightFinding, ...]:
     """Return what to know about a night, the worst first. `after`: the cluster when maintenance ended."""
     maker = _FindingMaker(choices, night, watch, after)
-    found = (
+    findings = (
         *maker.stop(),
         *maker.lost_quorum(),
         *maker.offline_volumes(),
@@ -129,7 +129,7 @@ def findings_of(
         *_notes(watch.before, choices),
         *_simulated_failure(watch.before, choices),
     )
-    return with_runs(found, watch.before, choices, night, ())
+    return with_runs(findings, watch.before, choices, night, ())
 
 
 def new_troubles(before: Iterable[NightFinding], after: Iterable[NightFinding]) -> tuple[NightFinding, ...]:
@@ -162,7 +162,9 @@ class _FindingMaker(Candidates):
 
     def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
         super().__init__(watch.before, choices)
-        self._night, self._watch, self._after = night, watch, after
+        self._night = night
+        self._watch = watch
+        self._after = after
         left = [node_night.node for node_night in night.nodes if node_night.result is not NodeResult.DONE]
         self._threatened = interruptions(after, left, self._protected)
         """The protected VMs for which maintenance stops, or would stop if it got that far."""
@@ -173,7 +175,9 @@ class _FindingMaker(Candidates):
     # What prevents the plan
 
     def stop(self) -> Iterator[NightFinding]:
-        night, choices, cluster = self._night, self._choices, self._cluster
+        night = self._night
+        choices = self._choices
+        cluster = self._cluster
         failed = tuple(node_night.node for node_night in night.nodes if node_night.result is NodeResult.FAILED)
         if night.is_completed or any(self._after.vms[vm].owner in failed for vm in self._threatened):
             return
@@ -192,8 +196,9 @@ class _FindingMaker(Candidates):
             ways += self._allowing([vm for vm in sorted(self._protected) if self._after.vms[vm].owner in failed])
         else:
             ways += self._leaving_out([node for node in choices.nodes if not cluster.nodes[node].takes_vms])
-        has_begun = night.end_ns > night.start_ns
-        text = f"Maintenance stops at {self._clock(night.end_ns)}. {night.stopped}" if has_begun else night.stopped
+        text = night.stopped
+        if night.end_ns > night.start_ns:
+            text = f"Maintenance stops at {self._clock(night.end_ns)}. {text}"
         yield NightFinding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
 
     def lost_quorum(self) -> Iterator[NightFinding]:
@@ -203,8 +208,10 @@ class _FindingMaker(Candidates):
 
     def offline_volumes(self) -> Iterator[NightFinding]:
         if spells := self._watch.offline:
-            names, when = list_names(sorted(spells)), self._when(spells.values())
-            text = f"{names} {'is' if len(spells) == 1 else 'are'} offline {when}."
+            names = list_names(sorted(spells))
+            when = self._when(spells.values())
+            verb = plural(len(spells), "is", "are")
+            text = f"{names} {verb} offline {when}."
             ways = tuple(self._one_at_a_time())
             yield self._during(NightFinding(FindingKind.VOLUME_OFFLINE, Rating.BAD, text, ways), spells.values())
 
@@ -215,14 +222,17 @@ class _FindingMaker(Candidates):
             return
         first = by_priority(cluster, vms)[0]
         name = cluster.vms[first].name
-        text = f"{vm_names(cluster, vms)} must not be interrupted, but{' would be. For example,' * (len(vms) > 1)}"
+        text = f"{vm_names(cluster, vms)} must not be interrupted, but"
+        if len(vms) > 1:
+            text += " would be. For example,"
         if self._threatened:
             text = interruption_text(self._after, self._threatened)
         elif first in self._watch.downtimes:
-            text += f" {'it' if len(vms) == 1 else name} is unavailable {self._times(self._watch.downtimes[first])}."
+            subject = plural(len(vms), "it", name)
+            text += f" {subject} is unavailable {self._times(self._watch.downtimes[first])}."
         else:
-            text += f" {'its clients' if len(vms) == 1 else f'clients of {name}'} notice"
-            text += f" {self._what_clients_notice(first)}."
+            subject = plural(len(vms), "its clients", f"clients of {name}")
+            text += f" {subject} notice {self._what_clients_notice(first)}."
         nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
         ways = (
             *self._ejecting(vms),
@@ -239,36 +249,42 @@ class _FindingMaker(Candidates):
         by_cause: defaultdict[StopCause, dict[VmId, Stop]] = defaultdict(dict)
         for vm, stop in self._watch.stops.items():
             by_cause[stop.cause][vm] = stop
-        found: list[NightFinding] = []
+        findings: list[NightFinding] = []
         for cause, stops in by_cause.items():
             by_node: defaultdict[NodeId, dict[VmId, Stop]] = defaultdict(dict)
             for vm, stop in stops.items():
                 by_node[stop.node][vm] = stop
             if cause in _ON_THEIR_NODE and len(by_node) <= MAX_OF_A_KIND:
-                found += (self._downtime(cause, some, f"{cause.value} {node}") for node, some in by_node.items())
+                for node, stops_there in by_node.items():
+                    findings.append(self._downtime(cause, stops_there, f"{cause.value} {node}"))
             else:
-                found.append(self._downtime(cause, stops, cause.value))
+                findings.append(self._downtime(cause, stops, cause.value))
         # A database that is off for an hour comes before test VMs that pause for seconds.
-        yield from sorted(found, key=self._longest_downtime_seconds, reverse=True)
+        yield from sorted(findings, key=self._longest_downtime_seconds, reverse=True)
 
     def _longest_downtime_seconds(self, finding: NightFinding) -> float:
         times = (downtime for vm in finding.vms for downtime in self._watch.downtimes[vm])
         return max(inf if downtime.end_ns is None else downtime_seconds(downtime) for downtime in times)
 
     def _downtime(self, cause: StopCause, stops: dict[VmId, Stop], subject: str) -> NightFinding:
-        cluster, vms = self._cluster, sorted(stops)
+        cluster = self._cluster
+        vms = sorted(stops)
         nodes = tuple(dict.fromkeys(stop.node for stop in stops.values()))
         times = [downtime for vm in vms for downtime in self._watch.downtimes[vm]]
-        is_one, first = len(vms) == 1, by_priority(cluster, vms)[0]
-        text, stay = f"{vm_names(cluster, vms)} {_CAUSES[cause][not is_one]}.", stops[first].stay
+        is_one = len(vms) == 1
+        first = by_priority(cluster, vms)[0]
+        text = f"{vm_names(cluster, vms)} {plural(len(vms), *_CAUSES[cause])}."
+        stay = stops[first].stay
         if stay is not None:
             why = (
                 f"{cluster.vms[first].name} can't leave {node_name(cluster, stops[first].node)} because {stay.reason}."
             )
             text = why if is_one else f"{text} For example, {why}"
         ends = [downtime.end_ns for downtime in times if downtime.end_ns is not None]
-        start_ns, end_ns = min(downtime.start_ns for downtime in times), max(ends) if len(ends) == len(times) else None
-        word = "off" if cause is StopCause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN else "unavailable"
+        start_ns = min(downtime.start_ns for downtime in times)
+        end_ns = max(ends) if len(ends) == len(times) else None
+        is_shut_down = cause is StopCause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN
+        word = "off" if is_shut_down else "unavailable"
         if is_one:
             text += f" It's {word} {self._times(times)}."
         elif end_ns is None:
@@ -278,10 +294,16 @@ class _FindingMaker(Candidates):
         else:
             longest = max(map(downtime_seconds, times))
             length = format_seconds(longest) if longest < SHORT_DOWNTIME_SECONDS else format_minutes(longest)
-            each = " per move" if cause in _WHILE_MOVING else " at a time" * (len(times) > len(vms))
-            text += f" Each is {word} for up to {length}{each}. The first stops at {self._clock(start_ns)},"
+            occasion = ""
+            if cause in _WHILE_MOVING:
+                occasion = " per move"
+            elif len(times) > len(vms):
+                occasion = " at a time"
+            text += f" Each is {word} for up to {length}{occasion}. The first stops at {self._clock(start_ns)},"
             text += f" and the last runs again at {self._clock(end_ns)}."
-        ways = [*self._live_migrating(vms)] if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE) else []
+        ways: list[WayOut] = []
+        if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE):
+            ways += self._live_migrating(vms)
         if cause is StopCause.STAYS:
             ways += (*self._ejecting(vms), *self._gentler())
         if not ways or cause is StopCause.STAYS:
@@ -295,11 +317,12 @@ class _FindingMaker(Candidates):
         )
 
     def paused(self) -> Iterator[NightFinding]:
-        """Tell of VMs that have no downtime because they aren't running, but that are stopped all the same."""
+        """Report VMs that have no downtime because they aren't running, but that are stopped all the same."""
         paused = (vm for vm in self._cluster.vms.values() if vm.state is VmState.PAUSED)
         stopped = {vm.id for vm in paused if self._after.vms.get(vm.id, vm).state is not VmState.PAUSED}
         if vms := sorted(stopped - self._watch.stops.keys()):
-            verb, its = ("is", "its node") if len(vms) == 1 else ("are", "their nodes")
+            verb = plural(len(vms), "is", "are")
+            its = plural(len(vms), "its node", "their nodes")
             text = f"{vm_names(self._cluster, vms)} {verb} paused, and {verb} stopped for the restart of {its}."
             nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
@@ -314,18 +337,20 @@ class _FindingMaker(Candidates):
         if len(times) > 2:
             between = f"between {self._clock(times[0].start_ns)} and {self._clock(last.end_ns)}"
             return f"{len(times)} times {between}, for {format_minutes(sum(map(downtime_seconds, times)))} in total"
-        return " and ".join(
-            f"for {format_seconds(downtime_seconds(downtime))} at {self._clock(downtime.start_ns)}"
-            if downtime.end_ns is None or downtime_seconds(downtime) < SHORT_DOWNTIME_SECONDS
-            else f"from {self._clock(downtime.start_ns)} to {self._clock(downtime.end_ns)}"
-            for downtime in times
-        )
+        return " and ".join(map(self._time, times))
+
+    def _time(self, downtime: Downtime) -> str:
+        seconds = downtime_seconds(downtime)
+        if downtime.end_ns is None or seconds < SHORT_DOWNTIME_SECONDS:
+            return f"for {format_seconds(seconds)} at {self._clock(downtime.start_ns)}"
+        return f"from {self._clock(downtime.start_ns)} to {self._clock(downtime.end_ns)}"
 
     def clients(self) -> Iterator[NightFinding]:
         cluster, watch = self._cluster, self._watch
         if vms := sorted(watch.noticed):
             worst = max(vms, key=lambda vm: watch.blackouts[vm])
-            moments, names = [task.ended_ns or task.asked_ns for task in self._noticed(*vms)], vm_names(cluster, vms)
+            moments = [task.ended_ns or task.asked_ns for task in self._noticed(*vms)]
+            names = vm_names(cluster, vms)
             text = f"Clients of {names} notice {self._what_clients_notice(worst)}."
             if len(vms) > 1:
                 text = f"Clients of {names} notice {len(moments):,} live migrations, the first at"
@@ -349,16 +374,18 @@ class _FindingMaker(Candidates):
         tasks = self._noticed(vm)
         results = [task.result for task in tasks if task.result is not None]
         is_only_video = all(result.streams_stalled and not result.connections_lost for result in results)
-        stall = f"{'up to ' * (len(tasks) > 1)}{format_seconds(max(result.stall_seconds for result in results))}"
-        each = [
+        stall = format_seconds(max(result.stall_seconds for result in results))
+        if len(tasks) > 1:
+            stall = f"up to {stall}"
+        blackouts = [
             f"{format_seconds(result.blackout_seconds)} at {self._clock(task.ended_ns or task.asked_ns)}"
             for task, result in zip(tasks, results, strict=True)
         ]
         if len(tasks) == 1:
             effect = f"stalls a video for {stall}" if is_only_video else "ends connections"
-            return f"a blackout of {each[0]}, which {effect}"
+            return f"a blackout of {blackouts[0]}, which {effect}"
         effect = f"stall a video for {stall}" if is_only_video else "end connections"
-        return f"{len(tasks):,} blackouts, which {effect}: {list_names(each, _MAX_BLACKOUTS)}"
+        return f"{len(tasks):,} blackouts, which {effect}: {list_names(blackouts, _MAX_BLACKOUTS)}"
 
     def _noticed(self, *vms: VmId) -> list[Task]:
         """Return the live migrations of these VMs that their clients notice, in the order of time."""
@@ -369,88 +396,92 @@ class _FindingMaker(Candidates):
 
     def troubles(self) -> Iterator[NightFinding]:
         for aspect in (Aspect.RULES, Aspect.MEMORY, Aspect.PROCESSORS):
-            found = [trouble for trouble in self._watch.troubles.values() if trouble.worst.aspect is aspect]
-            if aspect is Aspect.RULES and len(found) <= MAX_OF_A_KIND:
-                yield from (self._trouble([trouble], trouble.worst.subject) for trouble in found)
-            elif found:
-                yield self._trouble(found, aspect.value)
+            troubles = [trouble for trouble in self._watch.troubles.values() if trouble.worst.aspect is aspect]
+            if aspect is Aspect.RULES and len(troubles) <= MAX_OF_A_KIND:
+                yield from (self._trouble([trouble], trouble.worst.subject) for trouble in troubles)
+            elif troubles:
+                yield self._trouble(troubles, aspect.value)
 
-    def _trouble(self, found: Sequence[Trouble], subject: str) -> NightFinding:
-        worst = max(found, key=lambda trouble: (trouble.worst.badness, trouble.spell.total_ns))
+    def _trouble(self, troubles: Sequence[Trouble], subject: str) -> NightFinding:
+        worst = max(troubles, key=lambda trouble: (trouble.worst.badness, trouble.spell.total_ns))
         is_rule = worst.worst.aspect is Aspect.RULES
-        nodes = tuple(sorted({trouble.worst.node for trouble in found if trouble.worst.node is not None}))
+        nodes = tuple(sorted({trouble.worst.node for trouble in troubles if trouble.worst.node is not None}))
         when = self._when([worst.spell])
-        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'This lasts'} {when}."
-        if more := [trouble.worst for trouble in found if trouble is not worst]:
+        lasts = "The rule is broken" if is_rule else "This lasts"
+        text = f"{worst.worst.sentence} {lasts} {when}."
+        if more := [trouble.worst for trouble in troubles if trouble is not worst]:
             others = list_names(sorted(statement.subject for statement in more))
             text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
-        kind, vms = (
-            FindingKind.RULE if is_rule else FindingKind.OVERLOAD,
-            {vm for trouble in found for vm in trouble.vms},
-        )
-        ways = (*self._gentler(), *self._leaving_out({node for trouble in found for node in trouble.causes}))
+        kind = FindingKind.RULE if is_rule else FindingKind.OVERLOAD
+        vms = {vm for trouble in troubles for vm in trouble.vms}
+        ways = (*self._gentler(), *self._leaving_out({node for trouble in troubles for node in trouble.causes}))
         advice = _MORE_ROOM.format("memory" if worst.worst.aspect is Aspect.MEMORY else "a node")
         if is_rule:
             advice = "To avoid it, add a node that can host these VMs, or shut one of them down for the night."
         finding = NightFinding(
             kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject, advice=advice
         )
-        return self._during(finding, [trouble.spell for trouble in found])
+        return self._during(finding, [trouble.spell for trouble in troubles])
 
     def misplaced(self) -> Iterator[NightFinding]:
         for kind, spells in self._watch.misplaced.items():
             remaining = {vm: spell for vm, spell in spells.items() if spell.since_ns is not None}
-            told = remaining or spells
-            if not told:
+            reported = remaining or spells
+            if not reported:
                 continue
             if kind is Misplacement.OTHER_SITE:
-                where = "runs outside its site" if len(told) == 1 else "run outside their site"
+                where = plural(len(reported), "runs outside its site", "run outside their site")
             else:
-                where = "isn't on a preferred owner" if len(told) == 1 else "aren't on a preferred owner"
-            text = f"{vm_names(self._cluster, list(told))} {where} {self._when(told.values())}."
+                where = plural(len(reported), "isn't on a preferred owner", "aren't on a preferred owner")
+            text = f"{vm_names(self._cluster, list(reported))} {where} {self._when(reported.values())}."
             # A preferred owner is expected to be unavailable during its own maintenance.
             rating = Rating.WARNING if remaining or kind is Misplacement.OTHER_SITE else Rating.IN_PROGRESS
-            owners = {self._cluster.vms[vm].owner for vm in told}
+            owners = {self._cluster.vms[vm].owner for vm in reported}
             ways = (*self._gentler(), *self._leaving_out(owners)) if rating.is_trouble else ()
-            advice = f"Move {_them(told)} back afterward." if remaining else "To avoid it, add a node to that site."
+            advice = f"Move {_them(reported)} back afterward." if remaining else "To avoid it, add a node to that site."
             subject = f"{kind.value} afterward" if remaining else kind.value
-            finding = NightFinding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
-            yield self._during(replace(finding, advice=advice), told.values())
+            finding = NightFinding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(reported)), subject=subject)
+            yield self._during(replace(finding, advice=advice), reported.values())
 
     def afterward(self) -> Iterator[NightFinding]:
-        """Tell if the cluster has lost its reserve, because VMs haven't moved back."""
+        """Report that the cluster has lost its reserve, because VMs haven't moved back."""
         if self._night.is_completed and any(vm_night.first_node != vm_night.last_node for vm_night in self._night.vms):
             for statement in worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES):
-                text, ways = (
-                    f"Afterward, {statement.sentence[:1].lower()}{statement.sentence[1:]}",
-                    tuple(self._moving_back()),
-                )
-                subject, advice = (
-                    f"{statement.aspect.value} {statement.subject}",
-                    "Balance the load when maintenance is done.",
-                )
+                text = f"Afterward, {statement.sentence[:1].lower()}{statement.sentence[1:]}"
+                ways = tuple(self._moving_back())
+                subject = f"{statement.aspect.value} {statement.subject}"
+                advice = "Balance the load when maintenance is done."
                 yield NightFinding(FindingKind.RULE, Rating.WARNING, text, ways, subject=subject, advice=advice)
 
     def elsewhere(self) -> Iterator[NightFinding]:
-        """Tell which VMs end on another node although VMs move back, and why."""
-        cluster, choices, strayed = self._cluster, self._choices, self._watch.strayed
+        """Report which VMs end on another node although VMs move back, and why."""
+        cluster = self._cluster
+        choices = self._choices
+        if not (self._night.is_completed and choices.moves_back):
+            return
+        strayed = self._watch.strayed
         by_code: defaultdict[str, list[VmId]] = defaultdict(list)
-        for vm_night in self._night.vms if self._night.is_completed and choices.moves_back else ():
+        for vm_night in self._night.vms:
             if vm_night.first_node != vm_night.last_node:
-                by_code[strayed[vm_night.vm].code if vm_night.vm in strayed else ""].append(vm_night.vm)
-        can_turn_off = BALANCED in {problem.code for problem in strayed.values()}
-        then = "It stays off until you turn it on again."
-        off = WayOut("Turn off load balancing", replace(choices, turns_off_balancing=True), then)
+                event = strayed.get(vm_night.vm)
+                by_code["" if event is None else event.code].append(vm_night.vm)
+        can_turn_off = any(event.code == BALANCED for event in strayed.values())
+        effect = "It stays off until you turn it on again."
+        off = WayOut("Turn off load balancing", replace(choices, turns_off_balancing=True), effect)
         for code, vms in by_code.items():
-            first, is_one = by_priority(cluster, vms)[0], len(vms) == 1
+            first = by_priority(cluster, vms)[0]
+            is_one = len(vms) == 1
             text = f"{vm_names(cluster, vms)} end on other nodes than before"
             if is_one:
                 now, before = (node_name(cluster, state.vms[first].owner) for state in (self._after, cluster))
                 text = f"{cluster.vms[first].name} ends on {now} instead of {before}"
             if code in _MOVED_BY:
-                text += f", because {_MOVED_BY[code]} {'it' if is_one else 'them'} during maintenance."
+                text += f", because {_MOVED_BY[code]} {_them(vms)} during maintenance."
+            elif code == NOT_BACK:
+                example = "" if is_one else "For example, "
+                text += f". {example}{strayed[first].message}"
             else:
-                text += f". {'For example, ' * (not is_one)}{strayed[first].message}" if code == NOT_BACK else "."
+                text += "."
             ways = (off,) if can_turn_off and code in (BALANCED, NOT_BACK) else ()
             subject = f"elsewhere {code}".rstrip()
             yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, ways, vms=tuple(vms), subject=subject)
@@ -464,8 +495,12 @@ class _FindingMaker(Candidates):
         longest = max(spells, key=lambda spell: spell.total_ns)
         if len(spells) == 1 and longest.total_ns == longest.last_ns - longest.first_ns and first != last:
             return f"from {first} to {last}"
-        length = f"{'up to ' if len(spells) > 1 else ''}{format_minutes(in_seconds(longest.total_ns))}"
-        return f"for {length} at {first}" if first == last else f"for {length} in total between {first} and {last}"
+        length = format_minutes(in_seconds(longest.total_ns))
+        if len(spells) > 1:
+            length = f"up to {length}"
+        if first == last:
+            return f"for {length} at {first}"
+        return f"for {length} in total between {first} and {last}"
 
     @staticmethod
     def _during(finding: NightFinding, spells: Collection[Spell]) -> NightFinding:
@@ -480,7 +515,9 @@ def _them(vms: Collection[VmId]) -> str:
 
 def downtime_seconds(downtime: Downtime) -> float:
     """Return the length of a downtime, or 0 if it has no end."""
-    return 0.0 if downtime.end_ns is None else in_seconds(downtime.end_ns - downtime.start_ns)
+    if downtime.end_ns is None:
+        return 0.0
+    return in_seconds(downtime.end_ns - downtime.start_ns)
 
 
 def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
@@ -492,12 +529,15 @@ def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFindi
         text = f"{node_names(cluster, away, 3)} {is_not} up, and {is_not} part of this plan."
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(away), subject="nodes away")
     if paused := [node for node in choices.nodes if cluster.nodes[node].state is NodeState.PAUSED]:
-        verb, its = ("is", "its turn") if len(paused) == 1 else ("are", "their turns")
+        verb = plural(len(paused), "is", "are")
+        its = plural(len(paused), "its turn", "their turns")
         text = f"{node_names(cluster, paused, 3)} {verb} paused now, and {verb} resumed at the end of {its}."
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(paused), subject="nodes paused")
-    for problem in requests_of(cluster, choices)[-1].check(cluster) if choices.is_upgrade else ():
-        if (rating := _OF_UPGRADES.get(problem.code)) is not None:
-            yield NightFinding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
+    if choices.is_upgrade:
+        upgrade = requests_of(cluster, choices)[-1]
+        for problem in upgrade.check(cluster):
+            if (rating := _OF_UPGRADES.get(problem.code)) is not None:
+                yield NightFinding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
     if cluster.pool.exists and cluster.profile.drained_drives is DrainedDrives.ASSUMED_OUT:
         text = f"In Windows Server {cluster.profile.title}, a drain is assumed to take the drives out of the pool."
         text += " If they stay until the restart, the repairs are shorter."
@@ -511,12 +551,14 @@ def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFindi
 
 
 def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
-    """Tell that a risk is being tried, with the way back to the plan itself."""
-    told = [f"{node_name(cluster, node)} doesn't come back" for node in choices.stays_down]
+    """Report that the night includes a simulated failure, with a way out that removes it."""
+    failures = [f"{node_name(cluster, node)} doesn't come back" for node in choices.stays_down]
     if choices.also_fails:
         first, other = (node_name(cluster, node) for node in choices.also_fails)
-        told.append(f"{other} fails when {first} has shut down")
-    if told:
-        text = f"This night includes a simulated failure: {list_names(told)}. Other risks and shortcuts aren't tried."
+        failures.append(f"{other} fails when {first} has shut down")
+    if failures:
+        text = (
+            f"This night includes a simulated failure: {list_names(failures)}. Other risks and shortcuts aren't tried."
+        )
         way = WayOut("Remove the failure", choices.without_failure)
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, (way,), subject=SIMULATED_FAILURE)

@@ -26,7 +26,7 @@ from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.lab.maintenance.basis import fit_night
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
@@ -58,8 +58,10 @@ def with_runs(
         if finding.kind not in replaced and finding.subject not in (REPAIR_ESTIMATE, PAUSES, SLOW_END)
     ]
     if night.is_completed:
-        kept += (*_too_long(cluster.calendar, choices, night, others), *_in_other_runs(cluster, choices, night, others))
-        kept += (*_repair_estimate(cluster, choices, night, others), *_uninterrupted(cluster, night, others))
+        kept += _too_long(cluster.calendar, choices, night, others)
+        kept += _in_other_runs(cluster, choices, night, others)
+        kept += _repair_estimate(cluster, choices, night, others)
+        kept += _uninterrupted(cluster, night, others)
         kept += _pauses(cluster, choices, night, others)
         kept += _slow_end(cluster.calendar, choices, night, others)
     return worst_first(tuple(kept))
@@ -84,31 +86,36 @@ def _too_long(
     else:
         slowest_ns = max(ends) + night.later_ns
         minutes = slowest_ns // MINUTE_NS - end_ns // MINUTE_NS  # As the clock shows the two.
-        text = f"{late} of {1 + len(others)} runs {'ends' if late == 1 else 'end'} after the window,"
+        verb = plural(late, "ends", "end")
+        text = f"{late} of {1 + len(others)} runs {verb} after the window,"
         text += f" by up to {format_minutes(60 * minutes or in_seconds(slowest_ns - end_ns))}"
         text += " if migrations are slow." if night.later_ns else "."
     # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
-    node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
-    unseen_ns = 0 if len(others) + 1 >= RUNS else nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
+    unseen_ns = 0
+    if len(others) + 1 < RUNS:
+        node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
+        unseen_ns = nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
     ways = _longer_window(calendar, choices, max(*ends, night.end_ns + unseen_ns) + night.later_ns)
-    text += "" if ways else " Divide the nodes among several windows."
+    if not ways:
+        text += " Divide the nodes among several windows."
     rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
     yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
 
 
 def _longer_window(calendar: Calendar, choices: MaintenanceChoices, until_ns: int) -> tuple[WayOut, ...]:
     """Return the way out that lets the window last until then, unless that is too long."""
-    (start_ns, end_ns), needed_ns = window_of(choices), -(-until_ns // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS
+    start_ns, end_ns = window_of(choices)
+    needed_ns = -(-until_ns // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS  # rounded up
     if needed_ns - start_ns > MAX_DAYS * DAY_NS:
         return ()
-    then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer, with room for slower nights."
-    return (WayOut(f"End at {calendar.date_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
+    effect = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer, with room for slower nights."
+    return (WayOut(f"End at {calendar.date_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), effect),)
 
 
 def _repair_estimate(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
-    """Tell how far the least certain part of a night with a pool may be off."""
+    """Report how far the least certain part of a night with a pool may be off."""
     spare_seconds = in_seconds(window_of(choices)[1] - max([night.end_ns, *(run.end_ns for run in others)]))
     if not cluster.pool.exists:
         return
@@ -118,16 +125,22 @@ def _repair_estimate(
         text = f"Storage repair is fitted to {fit_night(cluster.pool.fit)}, and takes longer if the VMs write more."
         margin = _FITTED_REPAIR_MARGIN
     elif count := len(without_disk_load(cluster)):
-        text += f" {'One VM has' if count == 1 else f'{count:,} VMs have'} no disk load in the lab,"
-        text += f" so {ASSUMED_IOPS:.0f} IOPS {'are' if count == 1 else 'each are'} assumed."
+        vms_have = plural(count, "One VM has", f"{count:,} VMs have")
+        are = plural(count, "are", "each are")
+        text += f" {vms_have} no disk load in the lab, so {ASSUMED_IOPS:.0f} IOPS {are} assumed."
     wanted_seconds = (margin - 1) * sum(node_night.seconds_of(NightStep.REPAIR) for node_night in night.nodes)
     if spare_seconds < wanted_seconds:
-        kind, rating, room = FindingKind.ASSUMED, Rating.WARNING, "only has room"
+        kind = FindingKind.ASSUMED
+        rating = Rating.WARNING
+        room = "only has room"
         ways = _longer_window(
             cluster.calendar, choices, window_of(choices)[1] + nanoseconds(wanted_seconds - spare_seconds)
         )
     else:
-        kind, rating, room, ways = FindingKind.NOTE, Rating.IN_PROGRESS, "has room", ()
+        kind = FindingKind.NOTE
+        rating = Rating.IN_PROGRESS
+        room = "has room"
+        ways = ()
     more = f"{room} for {format_minutes(max(0.0, spare_seconds) / len(night.nodes))} more per node"
     text += f" The window {more if spare_seconds > 0 else 'has no room for that'}."
     yield NightFinding(kind, rating, text, ways, subject=REPAIR_ESTIMATE)
@@ -136,7 +149,7 @@ def _repair_estimate(
 def _slow_end(
     calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
-    """Tell if the night only fits because a speed that isn't known is assumed to be good."""
+    """Warn if the night only fits because a speed that isn't known is assumed to be good."""
     if night.move_range is None:
         return
     start_ns, end_ns = window_of(choices)
@@ -152,18 +165,19 @@ def _slow_end(
 def _pauses(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
-    """Tell if the night only fits without the pauses that the last real one had between its steps."""
+    """Warn if the night only fits without the pauses that the last real one had between its steps."""
     last_ns = max([night.end_ns, *(run.end_ns for run in others)])
     for past in cluster.readings.nights[-1:]:
         seconds = (past.idle_seconds or past.waiting_seconds) * len(night.nodes) / len(past.turns)
-        what = "pauses between steps"
+        cause = "pauses between steps"
         if past.waiting_seconds:
             # The history keeps repairs for eight days only, so the wait for them is usually all that the logs show.
             hidden = sum(bool(turn.unknown) for turn in past.turns) / len(past.turns)
             seconds -= hidden * sum(node_night.seconds_of(NightStep.REPAIR) for node_night in night.nodes)
-            what = "storage repair and pauses"
-        if last_ns <= window_of(choices)[1] < (needed_ns := last_ns + nanoseconds(seconds)):
-            text = f"With {what} as on {past.name}, the night takes {format_minutes(seconds)} longer,"
+            cause = "storage repair and pauses"
+        needed_ns = last_ns + nanoseconds(seconds)
+        if last_ns <= window_of(choices)[1] < needed_ns:
+            text = f"With {cause} as on {past.name}, the night takes {format_minutes(seconds)} longer,"
             ways = _longer_window(cluster.calendar, choices, needed_ns)
             yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, f"{text} and doesn't fit.", ways, subject=PAUSES)
 
@@ -175,16 +189,21 @@ def _in_other_runs(
     if stopped := [run for run in others if run.stopped]:
         text = f"Maintenance stops in {len(stopped)} {of_all}, which have other loads. {stopped[0].stopped}"
         yield NightFinding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
-    more = {vm for run in others for vm in run.interrupted} - {
-        vm_night.vm for vm_night in night.vms if vm_night.is_interrupted
-    }
-    protected = more & protected_vms(cluster, choices) if more else more
+    in_own_night = {vm_night.vm for vm_night in night.vms if vm_night.is_interrupted}
+    more = {vm for run in others for vm in run.interrupted} - in_own_night
+    if not more:
+        return
+    protected = more & protected_vms(cluster, choices)
     for vms, rating in ((protected, Rating.BAD), (more - protected, Rating.WARNING)):
         if vms:
             count = sum(not vms.isdisjoint(run.interrupted) for run in others)
             names = vm_names(cluster, list(vms))
-            text = f"In {count} {of_all}, clients of {names} are interrupted{' too' if vms is not protected else ''}."
-            text += f" {'This VM' if len(vms) == 1 else 'These VMs'} must not be interrupted." * (vms is protected)
+            text = f"In {count} {of_all}, clients of {names} are interrupted"
+            if vms is protected:
+                these_vms = plural(len(vms), "This VM", "These VMs")
+                text += f". {these_vms} must not be interrupted."
+            else:
+                text += " too."
             finding = NightFinding(FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)))
             them = "it" if len(vms) == 1 else "them"
             advice = f"To avoid it, pause heavy work in {them} for the night, or free memory on the other nodes."
@@ -220,7 +239,12 @@ def _long_blackouts(noticed: Sequence[VmNight]) -> NightFinding:
 
 
 def _unnoticed(good: Sequence[VmNight], *, has_others: bool, is_real: bool) -> NightFinding:
-    which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
+    if len(good) == 1:
+        which = f"{good[0].name} moves"
+    elif has_others:
+        which = f"The other {len(good):,} VMs move"
+    else:
+        which = f"{len(good):,} VMs move"
     blackout = blackout_text(max(vm_night.longest_blackout_seconds for vm_night in good), is_real=is_real)
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))

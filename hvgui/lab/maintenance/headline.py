@@ -16,6 +16,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause
+from hvgui.cluster.values.names import plural
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END
 from hvgui.requests.core.problems import vm_names
@@ -23,39 +24,51 @@ from hvgui.requests.core.problems import vm_names
 
 def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
     """Return a short sentence on the worst of a night, to follow its end in the verdict."""
-    findings = forecast.findings
     troubles = [
-        finding for finding in findings if finding.rating.is_trouble and finding.kind is not FindingKind.TOO_LONG
+        finding
+        for finding in forecast.findings
+        if finding.rating.is_trouble and finding.kind is not FindingKind.TOO_LONG
     ]
-    of_kind = {finding.kind: finding for finding in reversed(troubles)}
-    stopped = f"{forecast.night.stopped.partition('. ')[0].rstrip('.')}." if forecast.night.stopped else ""
-    told = [stopped]
-    if protected := of_kind.get(FindingKind.PROTECTED):
-        told = [
-            stopped * forecast.choices.has_failure,
-            f"{vm_names(cluster, protected.vms)} must not be interrupted, but would be.",
-        ]
-    if FindingKind.NO_QUORUM in of_kind:
-        told.insert(0, "The cluster loses quorum.")
+    sentences = _obstacles(forecast, cluster, troubles) or _warnings(forecast, cluster, troubles)
+    return " ".join(sentences)
+
+
+def _obstacles(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequence[NightFinding]) -> list[str]:
+    """Return the sentences on what prevents the plan, if anything does."""
+    night = forecast.night
+    has_failure = forecast.choices.has_failure
+    first_of_kind = {finding.kind: finding for finding in reversed(troubles)}
+    protected = first_of_kind.get(FindingKind.PROTECTED)
+    sentences = []
+    if FindingKind.NO_QUORUM in first_of_kind:
+        sentences.append("The cluster loses quorum.")
+    # Without a simulated failure, a protected VM is itself the reason to stop.
+    if night.stopped and (has_failure or not protected):
+        first_sentence, _, _ = night.stopped.partition(". ")
+        sentences.append(first_sentence.rstrip(".") + ".")
+    if protected:
+        sentences.append(f"{vm_names(cluster, protected.vms)} must not be interrupted, but would be.")
     downtimes = [finding for finding in troubles if finding.kind is FindingKind.DOWNTIME]
-    if any(told):
-        told += [_in_short(downtimes, forecast.night)] if downtimes and forecast.choices.has_failure else []
-        return " ".join(filter(None, told))
-    late = [
-        finding.text
-        for finding in findings
-        if finding.kind is FindingKind.TOO_LONG and finding.rating is Rating.WARNING
-    ]
-    is_late = any(finding.kind is FindingKind.TOO_LONG for finding in findings)
-    assumed = (finding.subject for finding in troubles if finding.kind is FindingKind.ASSUMED and not finding.gap)
-    doubts = [_DOUBTS[subject] for subject in assumed if not (is_late and subject == REPAIR_ESTIMATE)]
-    if gaps := [finding.gap for finding in findings if finding.gap]:
-        doubts.insert(0, f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
+    if sentences and downtimes and has_failure:
+        sentences.append(_in_short(downtimes, night))
+    return sentences
+
+
+def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequence[NightFinding]) -> list[str]:
+    """Return the sentences on a plan that works: late runs, its worst trouble, and what is uncertain."""
+    too_long = [finding for finding in forecast.findings if finding.kind is FindingKind.TOO_LONG]
+    sentences = [finding.text for finding in too_long if finding.rating is Rating.WARNING]
+    if troubles and troubles[0].kind in _SHORT:
+        sentences.append(_in_short(troubles, forecast.night))
+    if gaps := [finding.gap for finding in forecast.findings if finding.gap]:
+        sentences.append(f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
+    for finding in troubles:
+        is_assumed = finding.kind is FindingKind.ASSUMED and not finding.gap
+        if is_assumed and not (too_long and finding.subject == REPAIR_ESTIMATE):
+            sentences.append(_DOUBTS[finding.subject])
     if any(finding.subject == WEAK_DRIVES for finding in troubles):
-        doubts.append("A drive with a warning stops the runbook.")
-    return " ".join(
-        (*late, *([_in_short(troubles, forecast.night)] if troubles and troubles[0].kind in _SHORT else ()), *doubts)
-    )
+        sentences.append("A drive with a warning stops the runbook.")
+    return sentences
 
 
 _DOUBTS = {
@@ -81,8 +94,10 @@ def _downtime_in_short(count: int, night: Night) -> str:
     longest = (max(map(downtime_seconds, vm_night.downtimes)) for vm_night in night.vms if vm_night.downtimes)
     if not (long := [seconds for seconds in longest if seconds >= SHORT_DOWNTIME_SECONDS]):
         return f"{text}."
-    which = f", {len(long):,} of them" if len(long) < count else ""
-    return f"{text}{which} for {'up to ' * (len(long) > 1)}{format_minutes(max(long))}."
+    if len(long) < count:
+        text += f", {len(long):,} of them"
+    up_to = "up to " if len(long) > 1 else ""
+    return f"{text} for {up_to}{format_minutes(max(long))}."
 
 
 def _in_short(troubles: Sequence[NightFinding], night: Night) -> str:
@@ -90,12 +105,17 @@ def _in_short(troubles: Sequence[NightFinding], night: Night) -> str:
     alike = [finding for finding in troubles if finding.kind is kind]
     count = len({vm for finding in alike for vm in finding.vms})
     if kind is FindingKind.DOWNTIME:
-        return "Not all VMs run again." if troubles[0].rating is Rating.BAD else _downtime_in_short(count, night)
+        is_for_good = troubles[0].rating is Rating.BAD
+        return "Not all VMs run again." if is_for_good else _downtime_in_short(count, night)
     if kind is FindingKind.OVERLOAD:
         state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
-        return f"{'A node is' if len(alike[0].nodes) == 1 else 'Nodes are'} {state} for a time."
+        nodes_are = plural(len(alike[0].nodes), "A node is", "Nodes are")
+        return f"{nodes_are} {state} for a time."
     if kind is FindingKind.CLIENTS:
-        return f"Clients of {'one VM' if count == 1 else f'{count:,} VMs'} notice."
+        vms = plural(count, "one VM", f"{count:,} VMs")
+        return f"Clients of {vms} notice."
     if kind is FindingKind.OTHER_RUNS and troubles[0].rating is Rating.BAD:
         return "In some runs, VMs are interrupted that must not be."
-    return "Rules are broken." if kind is FindingKind.RULE and len(alike) > 1 else _SHORT[kind]
+    if kind is FindingKind.RULE and len(alike) > 1:
+        return "Rules are broken."
+    return _SHORT[kind]

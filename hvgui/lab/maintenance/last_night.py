@@ -35,7 +35,7 @@ _NO_CLUSTER = (
 )
 _CLOSE_SHARE = 0.15
 """A forecast that is off by more gets the color of a warning."""
-_WORTH_TELLING_SECONDS = 120.0
+_NOTABLE_SECONDS = 120.0
 _STEP_NAMES = {
     NightStep.DRAIN: "The drains",
     NightStep.INSTALL: "Installing",
@@ -71,24 +71,30 @@ def compare_last_night(world: World, pause: Pause = lambda: None) -> NightCompar
         rehearsed = typical_night(world_at_start(before, choices.start_ns or 0, pause), choices, pause)
         refusal = rehearsed.stopped
     except PlanError as error:
-        rehearsed, refusal = None, str(error)
+        rehearsed = None
+        refusal = str(error)
     nodes = _compared(night, None if refusal else rehearsed)
     real, forecast = _known_sums(nodes)
     if night.is_complete:
-        real, forecast = night.seconds, 0.0 if rehearsed is None else rehearsed.seconds
-    said = None if refusal else forecast
+        real = night.seconds
+        forecast = 0.0 if rehearsed is None else rehearsed.seconds
+    predicted = None if refusal else forecast
     notes = [*night.notes, *sentences_of(cluster.readings.about_nights)]
     lessons = [*_differences(night, nodes), *_lesson(cluster, night)]
     notes = [*_waiting(night), *notes]
-    told = [refusal, *notes, *lessons] if refusal or not night.is_complete else [*lessons, *notes]
+    remarks = [*lessons, *notes]
+    if refusal or not night.is_complete:
+        remarks = [refusal, *notes, *lessons]
     details = (Detail(RESTS_ON, tuple(_basis(before.cluster, night))), Detail("Resyncs", tuple(_resyncs(night))))
     brief = Brief(
-        _sentence(night, real, said),
-        _rating(night, nodes, real, said),
-        tuple(Remark(Rating.WARNING if text == refusal else Rating.IN_PROGRESS, text) for text in told if text),
+        _sentence(night, real, predicted),
+        _rating(night, nodes, real, predicted),
+        tuple(Remark(Rating.WARNING if text == refusal else Rating.IN_PROGRESS, text) for text in remarks if text),
         tuple(detail for detail in details if detail.lines),
     )
-    return NightComparison(brief, night.began, "" if refusal else _given(night), nodes, real, said, night.is_complete)
+    return NightComparison(
+        brief, night.began, "" if refusal else _given(night), nodes, real, predicted, night.is_complete
+    )
 
 
 def _as_known_before(world: World, night: PastNight) -> World:
@@ -107,8 +113,8 @@ def _choices(world: World, night: PastNight) -> MaintenanceChoices:
     """Return the plan of the night, on the next such weekday, so that guests have the same load. Raises PlanError."""
     cluster = world.cluster
     ids = {node.name.casefold(): node.id for node in cluster.nodes.values() if node.is_member}
-    if gone := [turn.node for turn in night.turns if turn.node.casefold() not in ids]:
-        raise PlanError(f"The lab's cluster doesn't have {list_names(gone, 3)}.")
+    if missing := [turn.node for turn in night.turns if turn.node.casefold() not in ids]:
+        raise PlanError(f"The lab's cluster doesn't have {list_names(missing, 3)}.")
     weekday = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")[night.start.weekday()]
     choices = MaintenanceChoices(
         nodes=tuple(ids[turn.node.casefold()] for turn in night.turns),
@@ -123,41 +129,51 @@ def _choices(world: World, night: PastNight) -> MaintenanceChoices:
 def _compared(night: PastNight, rehearsed: Night | None) -> tuple[ComparedNode, ...]:
     if rehearsed is None:
         return tuple(ComparedNode(turn.node, turn.steps, (), turn.unknown) for turn in night.turns)
-    forecasts = (
-        tuple(PastStep(one.step, in_seconds(one.start_ns - rehearsed.start_ns), one.seconds) for one in row.steps)
-        for row in rehearsed.nodes
-    )
-    pairs = zip(night.turns, forecasts, strict=True)
-    return tuple(ComparedNode(turn.node, turn.steps, steps, turn.unknown) for turn, steps in pairs)
+    nodes = []
+    for turn, node_night in zip(night.turns, rehearsed.nodes, strict=True):
+        steps = tuple(
+            PastStep(span.step, in_seconds(span.start_ns - rehearsed.start_ns), span.seconds)
+            for span in node_night.steps
+        )
+        nodes.append(ComparedNode(turn.node, turn.steps, steps, turn.unknown))
+    return tuple(nodes)
 
 
 def _known_sums(nodes: Sequence[ComparedNode], steps: Sequence[NightStep] = tuple(NightStep)) -> tuple[float, float]:
     """Return the real time of the steps that the logs have, and the forecast of the same steps."""
-    known = [times for node in nodes for step in steps if (times := node.seconds_of(step))[0] is not None]
+    times = [node.seconds_of(step) for node in nodes for step in steps]
+    known = [(real, forecast) for real, forecast in times if real is not None]
     return sum(real or 0.0 for real, _ in known), sum(forecast or 0.0 for _, forecast in known)
 
 
-def _sentence(night: PastNight, real: float, said: float | None) -> str:
+def _sentence(night: PastNight, real_seconds: float, predicted_seconds: float | None) -> str:
     lead = night.name if night.is_complete else f"The logs have only part of {night.name}. That part"
-    ours = "can't rehearse it in this lab" if said is None else f"would have said {format_minutes(said)}"
-    return f"{lead} took {format_minutes(real)}; hvgui {ours}."
+    ours = (
+        "can't rehearse it in this lab"
+        if predicted_seconds is None
+        else f"would have said {format_minutes(predicted_seconds)}"
+    )
+    return f"{lead} took {format_minutes(real_seconds)}; hvgui {ours}."
 
 
-def _rating(night: PastNight, nodes: Sequence[ComparedNode], real: float, said: float | None) -> Rating:
-    if said is None:
+def _rating(
+    night: PastNight, nodes: Sequence[ComparedNode], real_seconds: float, predicted_seconds: float | None
+) -> Rating:
+    if predicted_seconds is None:
         return Rating.UNKNOWN
-    if abs(said - real) > _CLOSE_SHARE * real:
+    if abs(predicted_seconds - real_seconds) > _CLOSE_SHARE * real_seconds:
         return Rating.WARNING
     # A total that is only right because the errors of its steps cancel out proves nothing.
-    is_luck = any(abs(sub(*_known_sums(nodes, (step,)))) > _CLOSE_SHARE * real for step in NightStep)
+    is_luck = any(abs(sub(*_known_sums(nodes, (step,)))) > _CLOSE_SHARE * real_seconds for step in NightStep)
     return Rating.GOOD if night.is_complete and not is_luck else Rating.UNKNOWN
 
 
 def _given(night: PastNight) -> str:
-    how = "that VMs moved back" if night.moved_back else "that VMs didn't move back"
     given = ["the nodes", "their order", f"the start at {night.start:%H:%M}"]
-    given += [f"{night.at_once} nodes at once"] * (night.at_once > 1)
-    given += [how] * any(turn.seconds_of(NightStep.DRAIN) for turn in night.turns)
+    if night.at_once > 1:
+        given.append(f"{night.at_once} nodes at once")
+    if any(turn.seconds_of(NightStep.DRAIN) for turn in night.turns):
+        given.append("that VMs moved back" if night.moved_back else "that VMs didn't move back")
     return f"hvgui was given {list_names(given, len(given))}, but not how long anything took."
 
 
@@ -165,23 +181,27 @@ def _differences(night: PastNight, nodes: Sequence[ComparedNode]) -> Iterator[st
     """Yield one remark with the steps that differ most. Errors that cancel out would hide in the total."""
     if not all(node.forecast for node in nodes):
         return
-    sums = {step: _known_sums(nodes, (step,)) for step in NightStep}
-    worst = sorted(sums, key=lambda step: -abs(sums[step][0] - sums[step][1]))[:2]
-    told = [
-        f"{_STEP_NAMES[step]} took {format_minutes(abs(more))} {'longer' if more > 0 else 'less'} than forecast."
-        for step in worst
-        if abs(more := sums[step][0] - sums[step][1]) >= _WORTH_TELLING_SECONDS
-    ]
-    if (idle := night.idle_seconds) >= _WORTH_TELLING_SECONDS:
-        told.append(f"Pauses between steps, which hvgui doesn't plan, took {format_minutes(idle)}.")
-    if told:
-        yield " ".join(told)
+    extra_seconds = {}
+    for step in NightStep:
+        real_seconds, forecast_seconds = _known_sums(nodes, (step,))
+        extra_seconds[step] = real_seconds - forecast_seconds
+    sentences = []
+    for step in sorted(extra_seconds, key=lambda step: -abs(extra_seconds[step]))[:2]:
+        seconds = abs(extra_seconds[step])
+        if seconds >= _NOTABLE_SECONDS:
+            direction = "longer" if extra_seconds[step] > 0 else "less"
+            sentences.append(f"{_STEP_NAMES[step]} took {format_minutes(seconds)} {direction} than forecast.")
+    if night.idle_seconds >= _NOTABLE_SECONDS:
+        sentences.append(f"Pauses between steps, which hvgui doesn't plan, took {format_minutes(night.idle_seconds)}.")
+    if sentences:
+        yield " ".join(sentences)
 
 
 def _waiting(night: PastNight) -> Iterator[str]:
-    if night.waiting_seconds >= _WORTH_TELLING_SECONDS:
-        whole, between = format_minutes(night.seconds), format_minutes(night.waiting_seconds)
-        yield f"From the first step to the last, it took {whole}, with {between} of storage repair or pauses."
+    if night.waiting_seconds >= _NOTABLE_SECONDS:
+        total = format_minutes(night.seconds)
+        between = format_minutes(night.waiting_seconds)
+        yield f"From the first step to the last, it took {total}, with {between} of storage repair or pauses."
 
 
 def _lesson(cluster: Cluster, night: PastNight) -> Iterator[str]:
@@ -206,8 +226,10 @@ def _basis(before: Cluster, night: PastNight) -> Iterator[str]:
         yield "The speed of live migrations is that of published measurements of other clusters."
     if before.pool.exists:
         fit = before.pool.fit
-        yield f"Storage repair was {'estimated from the writes of the VMs' if fit is None else fit_text(before, fit)}."
-    read = f", from the reading of {name}" if (name := before.calendar.reading) else ""
+        source = "estimated from the writes of the VMs" if fit is None else fit_text(before, fit)
+        yield f"Storage repair was {source}."
+    reading = before.calendar.reading
+    read = f", from the reading of {reading}" if reading else ""
     yield f"The VMs, their nodes and their usual loads are those of the lab{read}. They may have differed that night."
 
 

@@ -65,14 +65,14 @@ class _Hourly(Silent):
     ignores_progress = True
 
 
-def _on() -> None:
+def _no_pause() -> None:
     """Continue without a pause."""
 
 
 def world_at_start(
     world: World,
     start_ns: int,
-    pause: Pause = _on,
+    pause: Pause = _no_pause,
     seed: int | None = None,
     on_step: Callable[[World], None] | None = None,
 ) -> World:
@@ -92,7 +92,9 @@ def world_at_start(
 def _at_its_start(start: World, choices: MaintenanceChoices, pause: Pause) -> World:
     """Return the world for choices whose window may start later than that of the plan."""
     start_ns = choices.start_ns or 0
-    return world_at_start(start, start_ns, pause) if start_ns > start.now_ns else start
+    if start_ns > start.now_ns:
+        return world_at_start(start, start_ns, pause)
+    return start
 
 
 def begin_night(world: World, choices: MaintenanceChoices, sink: Sink, spread: float = USUAL_SPREAD) -> str:
@@ -108,7 +110,7 @@ def begin_night(world: World, choices: MaintenanceChoices, sink: Sink, spread: f
 def run_night(
     start: World,
     choices: MaintenanceChoices,
-    pause: Pause = _on,
+    pause: Pause = _no_pause,
     *,
     seed: int | None = None,
     on_step: Callable[[World], None] | None = None,
@@ -133,7 +135,7 @@ def run_night(
         stopped,
         tuple(_with_vms(node, watch) for node in nodes),
         watch.vm_nights(ended.cluster),
-        tuple(one for one in watch.fullest if one.time_ns <= ended.now_ns),
+        tuple(fullest for fullest in watch.fullest if fullest.time_ns <= ended.now_ns),
         tuple(sorted(watch.offline)),
     )
     night = replace(night, move_range=_move_range(ended.cluster, night, watch))
@@ -198,7 +200,9 @@ def _follow(world: World, watch: NightWatch, pause: Pause, on_step: Callable[[Wo
     plan = cluster.maintenance
     if plan.state is PlanState.RUNNING:
         return "It isn't done after a week, so the simulation ends there."
-    return "" if plan.state is PlanState.COMPLETED else plan.message or "It is canceled."
+    if plan.state is PlanState.COMPLETED:
+        return ""
+    return plan.message or "It is canceled."
 
 
 def _await_vms(world: World, watch: NightWatch, pause: Pause) -> None:
@@ -218,14 +222,17 @@ def _with_vms(node: NodeNight, watch: NightWatch) -> NodeNight:
     """Add what the drain of a node and the return of its VMs do to them."""
     if not node.steps:
         return node
-    first_ns, last_ns = node.steps[0].start_ns, node.steps[-1].end_ns
-    own = [
+    first_ns = node.steps[0].start_ns
+    last_ns = node.steps[-1].end_ns
+    migrations = [
         task
         for task in watch.migrations
         if node.node in (task.source, task.target) and first_ns <= task.asked_ns <= last_ns
     ]
-    stopped = (vm for vm, times in watch.downtimes.items() for one in times if first_ns <= one.start_ns < last_ns)
-    interrupted = {task.vm for task in own if task.vm in watch.noticed and is_noticed(watch.before, task)}
-    interrupted.update(vm for vm in stopped if vm in watch.hosted[node.node])
-    blackout = max((task.result.blackout_seconds for task in own if task.result is not None), default=0.0)
+    interrupted = {task.vm for task in migrations if task.vm in watch.noticed and is_noticed(watch.before, task)}
+    for vm, downtimes in watch.downtimes.items():
+        stops_meanwhile = any(first_ns <= downtime.start_ns < last_ns for downtime in downtimes)
+        if stops_meanwhile and vm in watch.hosted[node.node]:
+            interrupted.add(vm)
+    blackout = max((task.result.blackout_seconds for task in migrations if task.result is not None), default=0.0)
     return replace(node, vms_interrupted=len(interrupted), longest_blackout_seconds=blackout)

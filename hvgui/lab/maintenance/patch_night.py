@@ -12,7 +12,8 @@ from hvgui.lab.maintenance.risks import risk_findings, risks_of
 
 MAX_VMS_OF_NIGHT = 600
 """A patch night moves every VM twice. With more VMs, that is left to Plan maintenance."""
-_STEPS_TO_EVENING, _STEPS_OF_NIGHT = 5_000, 40_000
+_STEPS_TO_EVENING = 5_000
+_STEPS_OF_NIGHT = 40_000
 """Steps of the engine are counted instead of time, so that the result is the same on every computer."""
 
 
@@ -24,7 +25,9 @@ class _Steps:
     """Reports the progress at each step, and counts them."""
 
     def __init__(self, most: int, on_nodes_done: Callable[[int], None]) -> None:
-        self._left, self._on_nodes_done, self._nodes_done = most, on_nodes_done, 0
+        self._left = most
+        self._on_nodes_done = on_nodes_done
+        self._nodes_done = 0
 
     def allow(self, more: int) -> None:
         self._left += more
@@ -47,7 +50,8 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
             start = world_at_start(world, window_of(choices)[0], _Steps(_STEPS_TO_EVENING, on_nodes_done).take)
         except _TooLongError:
             # Something is going on in every second until the evening.
-            start, choices = world, filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
+            start = world
+            choices = filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
         steps = _Steps(_STEPS_OF_NIGHT, on_nodes_done)
         night = run_night(start, choices, steps.take, on_step=steps.count_nodes)
         findings = night.findings

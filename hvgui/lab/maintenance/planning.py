@@ -87,7 +87,7 @@ def plan_maintenance(
     workers fail, the executor's exception is raised.
     """
     choices = filled_in(world.cluster, world.now_ns, choices)
-    workers = _inline_workers() if executor is None else partial(_mapped, executor)
+    workers = _inline_workers() if executor is None else partial(_run_in_executor, executor)
     planner = Planner(world, choices, workers, watch or (lambda *_: True))
     return planner.plan(planner.state_at_start(saved_world.snapshot(world)), runs, stages)
 
@@ -99,8 +99,12 @@ class Planner:
         """`choices` are filled in."""
         self.forecast: MaintenanceForecast | None = None
         """What is known so far. Any thread may read it."""
-        self._cluster, self._now_ns, self._seed = world.cluster, world.now_ns, world.seed
-        self._choices, self._workers, self._watch = choices, workers, watch
+        self._cluster = world.cluster
+        self._now_ns = world.now_ns
+        self._seed = world.seed
+        self._choices = choices
+        self._workers = workers
+        self._watch = watch
 
     def first_estimate(self, state: bytes) -> Night | None:
         """Return what `first_estimate` finds for the present saved state."""
@@ -119,19 +123,20 @@ class Planner:
         """Calculate the stages, given the saved state at the window's start."""
         try:
             tried, forecast = self._first_stage(start, with_band=Stage.RISKS in stages or Stage.SHORTCUTS in stages)
-            for stage in (one for one in Stage if one in stages and one is not Stage.FIRST_RUN):
+            later_stages = [stage for stage in Stage if stage in stages and stage is not Stage.FIRST_RUN]
+            for stage in later_stages:
                 if stage in _NEEDS_A_WHOLE_NIGHT and not forecast.night.is_completed:
                     pass
                 elif stage is Stage.WAYS_OUT:
-                    forecast = self._drive(stage, start, with_ways_out(self._cluster, forecast, tried.findings))
+                    forecast = self._run_rounds(stage, start, with_ways_out(self._cluster, forecast, tried.findings))
                 elif stage is Stage.RANGE:
                     forecast = self._with_range(forecast, start, runs)
                 else:
                     if stage is Stage.SHORTCUTS and Stage.WAYS_OUT in stages:
                         # This may take all seeds again, so it doesn't hold up the risks.
                         rounds = with_ways_out_of_other_runs(self._cluster, forecast)
-                        forecast = self._publish(self._drive(Stage.WAYS_OUT, start, rounds))
-                    forecast = self._drive(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
+                        forecast = self._publish(self._run_rounds(Stage.WAYS_OUT, start, rounds))
+                    forecast = self._run_rounds(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
                 forecast = self._publish(replace(forecast, stages=(*forecast.stages, stage)))
         except PlanCanceledError:
             if self.forecast is None:
@@ -142,16 +147,17 @@ class Planner:
     def _first_stage(self, start: bytes, *, with_band: bool) -> tuple[Tried, MaintenanceForecast]:
         """What can be lost is calculated beside the night, which is shown without waiting for it."""
         jobs: list[Job] = [partial(_first_run, choices=self._choices)]
-        jobs += [partial(can_lose_of, choices=self._choices)] * with_band
-        found: dict[int, Any] = {}
+        if with_band:
+            jobs.append(partial(can_lose_of, choices=self._choices))
+        by_job: dict[int, Any] = {}
         self._report(Stage.FIRST_RUN, 0, len(jobs))
         with closing(self._workers(start, jobs)) as results:
             for number, result in results:
-                found[number] = result
-                if 0 in found:
-                    forecast = self._publish(replace(self._first_forecast(*found[0]), can_lose=found.get(1, ())))
-                self._report(Stage.FIRST_RUN, len(found), len(jobs))
-        return found[0][0], forecast
+                by_job[number] = result
+                if 0 in by_job:
+                    forecast = self._publish(replace(self._first_forecast(*by_job[0]), can_lose=by_job.get(1, ())))
+                self._report(Stage.FIRST_RUN, len(by_job), len(jobs))
+        return by_job[0][0], forecast
 
     def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:
         start_ns, end_ns = window_of(self._choices)
@@ -163,7 +169,9 @@ class Planner:
             start_ns=start_ns,
             end_ns=end_ns,
             night=tried.night,
-            findings=tuple(replace(one, ways_out=()) if is_uncertain(one) else one for one in tried.findings),
+            findings=tuple(
+                replace(finding, ways_out=()) if is_uncertain(finding) else finding for finding in tried.findings
+            ),
             basis=basis,
             calendar=self._cluster.calendar,
         )
@@ -175,25 +183,27 @@ class Planner:
         self._report(Stage.RANGE, 0, len(jobs))
         with closing(self._workers(start, jobs)) as results:
             for _, other in results:
-                others = sorted((*others, other), key=lambda one: one.seed)
+                others = sorted((*others, other), key=lambda other_run: other_run.seed)
                 findings = with_runs(forecast.findings, self._cluster, self._choices, forecast.night, others)
                 forecast = self._publish(replace(forecast, other_runs=tuple(others), findings=findings))
                 self._report(Stage.RANGE, len(others), len(jobs))
         return forecast
 
-    def _drive(self, stage: Stage, start: bytes, rounds: Rounds[_T]) -> _T:
-        done = whole = 0
+    def _run_rounds(self, stage: Stage, start: bytes, rounds: Rounds[_T]) -> _T:
+        """Run each round of jobs that a stage yields, send it their results, and return what it returns."""
+        done = total = 0
         try:
             jobs = next(rounds)
             while True:
-                whole += len(jobs)
-                self._report(stage, done, whole)
-                found: list[Any] = [None] * len(jobs)
+                total += len(jobs)
+                self._report(stage, done, total)
+                by_job: list[Any] = [None] * len(jobs)
                 with closing(self._workers(start, jobs)) as results:
                     for number, result in results:
-                        found[number], done = result, done + 1
-                        self._report(stage, done, whole)
-                jobs = rounds.send(found)
+                        by_job[number] = result
+                        done += 1
+                        self._report(stage, done, total)
+                jobs = rounds.send(by_job)
         except StopIteration as end:
             value: _T = end.value
             return value
@@ -202,8 +212,8 @@ class Planner:
         self.forecast = forecast = replace(forecast, headline=headline_of(forecast, self._cluster))
         return forecast
 
-    def _report(self, stage: Stage, done: int, whole: int) -> None:
-        if not self._watch(stage, done, whole):
+    def _report(self, stage: Stage, done: int, total: int) -> None:
+        if not self._watch(stage, done, total):
             raise PlanCanceledError
 
 
@@ -211,15 +221,16 @@ class Planner:
 
 
 def _saved_at_start(world: World, pause: Pause, *, start_ns: int) -> bytes:
-    step_ns, due_ns = (start_ns - world.now_ns) // _NEWS_BEFORE_START, world.now_ns
+    step_ns = (start_ns - world.now_ns) // _NEWS_BEFORE_START
+    due_ns = world.now_ns
 
-    def tell(fork: World) -> None:
+    def report_time(fork: World) -> None:
         nonlocal due_ns
         if fork.now_ns > due_ns:
             due_ns = fork.now_ns + step_ns
             share_news(msgspec.json.encode(NightSoFar(fork.now_ns)))
 
-    return saved_world.snapshot(world_at_start(world, start_ns, pause, on_step=tell))
+    return saved_world.snapshot(world_at_start(world, start_ns, pause, on_step=report_time))
 
 
 def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tuple[Tried, str]:
@@ -228,27 +239,27 @@ def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tu
     times = f"each node's times to install and restart vary by up to {100 * USUAL_SPREAD:.0f} %, which is an estimate"
     # The first clause is about average loads, whereas the night has those of its hours.
     assumed = ("guests have the load of those hours", times, "all updates succeed", *general.assumed[1:])
-    not_checked = tuple(one for one in general.not_checked if one != N_MINUS_1)
-    told: set[NodeId] = set()
+    not_checked = tuple(check for check in general.not_checked if check != N_MINUS_1)
+    reported: set[NodeId] = set()
 
-    def tell(world: World) -> None:
-        if len(world.cluster.maintenance.done) > len(told):
-            done = (one for one in node_nights(world.cluster, world.now_ns) if one.result is NodeResult.DONE)
-            new = tuple(one for one in done if one.node not in told)
-            told.update(one.node for one in new)
+    def report_nodes(world: World) -> None:
+        if len(world.cluster.maintenance.done) > len(reported):
+            nodes = node_nights(world.cluster, world.now_ns)
+            new = tuple(node for node in nodes if node.result is NodeResult.DONE and node.node not in reported)
+            reported.update(node.node for node in new)
             share_news(msgspec.json.encode(NightSoFar(world.now_ns, new)))
 
-    run = run_night(start, choices, pause, on_step=tell)
-    basis = " ".join(
-        (*sources_of_plan(start.cluster, choices), Assessment(assumed=assumed, not_checked=not_checked).basis)
-    )
-    accuracy = accuracy_line(start.cluster, choices.transport)
-    return Tried(run.night, run.findings), f"{basis} {accuracy}." if accuracy else basis
+    run = run_night(start, choices, pause, on_step=report_nodes)
+    basis = [*sources_of_plan(start.cluster, choices), Assessment(assumed=assumed, not_checked=not_checked).basis]
+    if accuracy := accuracy_line(start.cluster, choices.transport):
+        basis.append(f"{accuracy}.")
+    return Tried(run.night, run.findings), " ".join(basis)
 
 
 def run_job(state: bytes, job: Job, on_progress: ProgressCallback | None = None) -> object:
     """Run a job on a saved state. `on_progress` raises if it is no longer wanted."""
-    return job(_restored(state), between_steps if on_progress is None else partial(on_progress, 0.0))
+    pause: Pause = between_steps if on_progress is None else partial(on_progress, 0.0)
+    return job(_restored(state), pause)
 
 
 @lru_cache(maxsize=1)
@@ -274,7 +285,7 @@ def _inline_workers() -> Workers:
     return run_jobs
 
 
-def _mapped(executor: Executor, state: bytes, jobs: Sequence[Job]) -> Results:
+def _run_in_executor(executor: Executor, state: bytes, jobs: Sequence[Job]) -> Results:
     numbers = {executor.submit(run_job, state, job): number for number, job in enumerate(jobs)}
     try:
         for future in as_completed(numbers):

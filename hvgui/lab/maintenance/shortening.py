@@ -30,7 +30,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
 from hvgui.cluster.values.calendar import MINUTE_NS
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.lab.maintenance.can_lose import rank_of
 from hvgui.lab.maintenance.choices import usual_order
@@ -40,16 +40,21 @@ from hvgui.lab.maintenance.risks import least_to_lose
 from hvgui.requests.checks.maintenance_checks import FEWER_AT_ONCE, ONE_AT_A_TIME
 from hvgui.requests.checks.migration_checks import live_migration_limit
 
-NOTICEABLE_SECONDS, NOTICEABLE_SHARE = 120.0, 0.01
+NOTICEABLE_SECONDS = 120.0
+NOTICEABLE_SHARE = 0.01
 """A shortcut saves at least this time, and this share of the night."""
-MAX_SIMULTANEOUS, MAX_SIMULTANEOUS_WITH_POOL = 8, 2
+MAX_SIMULTANEOUS = 8
+MAX_SIMULTANEOUS_WITH_POOL = 2
 """Migrations share their links with a pool's own traffic, and a simulation doesn't show when they starve it."""
 _SMB_BYTES_PER_SECOND = 10e9 / 8
 """Slower adapters are taken to lack RDMA, on which the simulated speed of SMB rests."""
-_CERTAIN_SHARE, _CHECKED_SEEDS = 0.08, 2
-"""A saving of less than this share of the night, without its repairs, has to show with this many other seeds too."""
+_CERTAIN_SHARE = 0.08
+"""A saving of less than this share of the night, without its repairs, has to show with other seeds too."""
+_CHECKED_SEEDS = 2
 _FULLER = 0.05
+"""A fullest node that uses this much more of its memory is named as a price."""
 _LONGER_BLACKOUT = 1.5
+"""So is a blackout that is this many times as long."""
 _MAX_WAYS_OUT = 2
 _INTERRUPTS = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
 
@@ -95,37 +100,42 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
     if forecast.choices.has_failure:
         return forecast
     judge = _Judge(forecast)
-    ideas, in_vain = list(_ideas(cluster, forecast)), list(_not_worth_trying(forecast.night))
+    ideas = list(_ideas(cluster, forecast))
+    in_vain = list(_not_worth_trying(forecast.night))
     yield from judge.simulate(ideas)
     helpful: list[_Idea] = []
     for lever in _Lever:
-        if of_lever := [one for one in ideas if lever in one.levers]:
-            if (best := judge.best_of(of_lever)) is not None:
-                helpful.append(best)
-            else:
-                in_vain.append(judge.why_not(max(of_lever, key=judge.saved)))
-    for one in (yield from judge.lucky(helpful)):
-        helpful.remove(one)
-        in_vain.append(f"{one.subject} saves {judge.saving(one)} in this run, but not in others.")
+        of_lever = [idea for idea in ideas if lever in idea.levers]
+        if not of_lever:
+            continue
+        best = judge.best_of(of_lever)
+        if best is not None:
+            helpful.append(best)
+        else:
+            in_vain.append(judge.why_not(max(of_lever, key=judge.saved)))
+    lucky = yield from judge.lucky(helpful)
+    for idea in lucky:
+        helpful.remove(idea)
+        in_vain.append(f"{idea.subject} saves {judge.saving(idea)} in this run, but not in others.")
     combinations = _combinations(forecast.choices, sorted(helpful, key=judge.saved, reverse=True))
     yield from judge.simulate(combinations)
-    for one in combinations:
-        best = max((part for part in helpful if part.levers < one.levers), key=judge.saved)
-        if judge.objection(one):
-            in_vain.append(judge.why_not(one))
-        elif judge.saved(one) < judge.saved(best) + judge.noticeable_seconds:
-            in_vain.append(f"{one.subject} isn't noticeably quicker than {best.phrase} alone.")
+    for combination in combinations:
+        best_part = max((part for part in helpful if part.levers < combination.levers), key=judge.saved)
+        if judge.objection(combination):
+            in_vain.append(judge.why_not(combination))
+        elif judge.saved(combination) < judge.saved(best_part) + judge.noticeable_seconds:
+            in_vain.append(f"{combination.subject} isn't noticeably quicker than {best_part.phrase} alone.")
         else:
-            helpful.append(one)
-    risky = [one for one in helpful if not one.levers <= _SETTINGS and judge.enough_to_lose(one)]
-    ranks = yield [partial(least_to_lose, choices=one.choices, enough=judge.enough_to_lose(one)) for one in risky]
-    least_of = {one.choices: rank for one, rank in zip(risky, ranks, strict=True)}
-    shortcuts = [judge.shortcut(one, least_of.get(one.choices)) for one in helpful]
+            helpful.append(combination)
+    risky = [idea for idea in helpful if not idea.levers <= _SETTINGS and judge.enough_to_lose(idea)]
+    ranks = yield [partial(least_to_lose, choices=idea.choices, enough=judge.enough_to_lose(idea)) for idea in risky]
+    least_of = {idea.choices: rank for idea, rank in zip(risky, ranks, strict=True)}
+    shortcuts = [judge.shortcut(idea, least_of.get(idea.choices)) for idea in helpful]
     return replace(
         forecast,
-        shortcuts=tuple(sorted(shortcuts, key=lambda one: -one.saved_seconds)),
+        shortcuts=tuple(sorted(shortcuts, key=lambda shortcut: -shortcut.saved_seconds)),
         tried_in_vain=tuple(in_vain),
-        findings=tuple(judge.with_ways_to_fit(one, shortcuts) for one in forecast.findings),
+        findings=tuple(judge.with_ways_to_fit(finding, shortcuts) for finding in forecast.findings),
     )
 
 
@@ -168,14 +178,15 @@ def _matters(night: Night, *steps: NightStep) -> bool:
 def _not_worth_trying(night: Night) -> Iterator[str]:
     """Return sentences on the steps that are too short for any setting to matter."""
     of_steps = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
-    for what, steps in of_steps.items():
+    for subject, steps in of_steps.items():
         if (seconds := _seconds_of(night, *steps)) and not _matters(night, *steps):
-            yield f"{what} takes only {format_minutes(seconds)} in all, so there is little to save."
+            yield f"{subject} takes only {format_minutes(seconds)} in all, so there is little to save."
 
 
 def _of_order(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
     usual = usual_order(cluster, is_upgrade=choices.is_upgrade)
-    fewest = (*(node for node in usual if node in choices.nodes), *(n for n in choices.nodes if n not in usual))
+    in_usual_order = [node for node in usual if node in choices.nodes]
+    fewest = (*in_usual_order, *(node for node in choices.nodes if node not in usual))
     is_even = len({len(cluster.vms_on(node)) for node in choices.nodes}) == 1
     for nodes, word in ((fewest, "fewest"), (fewest[::-1], "most")):
         if nodes != choices.nodes:
@@ -189,7 +200,9 @@ def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_I
         return
     now = choices.simultaneous_migrations or min(live_migration_limit(cluster, node) for node in choices.nodes)
     most = MAX_SIMULTANEOUS_WITH_POOL if cluster.has_pool else MAX_SIMULTANEOUS
-    risks = ["More migrations leave less of the network to the pool, which can slow down storage."] * cluster.has_pool
+    risks = []
+    if cluster.has_pool:
+        risks.append("More migrations leave less of the network to the pool, which can slow down storage.")
     for count in (2 * now, 4 * now):
         if count <= most:
             other = replace(choices, simultaneous_migrations=count)
@@ -209,10 +222,12 @@ def _of_repairs(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea
     now = choices.repair_speed or cluster.pool.repair_speed
     for speed in (RepairSpeed.HIGH, RepairSpeed.VERY_HIGH):
         if cluster.profile.functional_level >= REPAIR_SPEED_FROM and speed.queue_depth > now.queue_depth:
-            other, price = replace(choices, repair_speed=speed), "VMs have slower storage during repairs."
+            other = replace(choices, repair_speed=speed)
+            price = "VMs have slower storage during repairs."
             yield _idea(_Lever.REPAIR_SPEED, f"Use {speed.value} speed", f"{speed.value} repair speed", other, price)
     if choices.waits_for_repair and choices.moves_back:
-        other, phrase = replace(choices, waits_for_repair=False), "moving VMs back during the repair"
+        other = replace(choices, waits_for_repair=False)
+        phrase = "moving VMs back during the repair"
         yield _idea(_Lever.REPAIR_MEANWHILE, "Move back sooner", phrase, other)
 
 
@@ -222,30 +237,31 @@ def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list
     `helpful`: the one that saves most first.
     """
     # Several migrations at once fill the network, and then another transport may only limit them.
-    of_migrations = [one for one in helpful if one.levers & {_Lever.SIMULTANEOUS, _Lever.TRANSPORT}]
-    helpful = [one for one in helpful if not (_Lever.TRANSPORT in one.levers and one is not of_migrations[0])]
-    staying = any(_Lever.STAY in one.levers for one in helpful)
-    mild = [one for one in helpful if not one.levers & _DRASTIC and one.choices.transport is choices.transport]
-    every = [one for one in helpful if not (staying and _Lever.REPAIR_MEANWHILE in one.levers)]
-    found = [_together(choices, parts) for parts in ([mild] if mild == every else [mild, every]) if len(parts) > 1]
-    if len(found) == 2:
-        found[0] = replace(found[0], label=f"Use these {len(mild)}")
-    return found
+    of_migrations = [idea for idea in helpful if idea.levers & {_Lever.SIMULTANEOUS, _Lever.TRANSPORT}]
+    helpful = [idea for idea in helpful if _Lever.TRANSPORT not in idea.levers or idea is of_migrations[0]]
+    staying = any(_Lever.STAY in idea.levers for idea in helpful)
+    mild = [idea for idea in helpful if not idea.levers & _DRASTIC and idea.choices.transport is choices.transport]
+    every = [idea for idea in helpful if not (staying and _Lever.REPAIR_MEANWHILE in idea.levers)]
+    selections = [mild] if mild == every else [mild, every]
+    combinations = [_together(choices, parts) for parts in selections if len(parts) > 1]
+    if len(combinations) == 2:
+        combinations[0] = replace(combinations[0], label=f"Use these {len(mild)}")
+    return combinations
 
 
 def _together(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
     changed = {
         name: value
-        for one in parts
-        for name, value in msgspec.structs.asdict(one.choices).items()
+        for part in parts
+        for name, value in msgspec.structs.asdict(part.choices).items()
         if value != getattr(choices, name)
     }
     return _Idea(
-        frozenset(lever for one in parts for lever in one.levers),
+        frozenset(lever for part in parts for lever in part.levers),
         "Use both" if len(parts) == 2 else f"Use all {len(parts)}",
-        f"the combination of {list_names([one.phrase for one in parts], len(parts))}",
+        f"the combination of {list_names([part.phrase for part in parts], len(parts))}",
         replace(choices, **changed),
-        tuple(price for one in parts for price in one.prices),
+        tuple(price for part in parts for price in part.prices),
     )
 
 
@@ -256,30 +272,32 @@ class _Judge:
     """Compares the nights of other choices with that of a forecast."""
 
     def __init__(self, forecast: MaintenanceForecast) -> None:
-        self._forecast, self._night = forecast, forecast.night
+        self._forecast = forecast
+        self._night = forecast.night
         self._tried: dict[MaintenanceChoices, Tried] = {}
         self.noticeable_seconds = _noticeable_seconds(forecast.night)
 
     def simulate(self, ideas: Sequence[_Idea]) -> Rounds[None]:
         """Calculate the nights of some ideas."""
-        results = yield [partial(try_choices, choices=one.choices) for one in ideas]
-        self._tried.update(zip((one.choices for one in ideas), results, strict=True))
+        results = yield [partial(try_choices, choices=idea.choices) for idea in ideas]
+        self._tried.update(zip((idea.choices for idea in ideas), results, strict=True))
 
     def lucky(self, ideas: Sequence[_Idea]) -> Rounds[list[_Idea]]:
         """Return the ideas whose small saving is chance: any change makes migrations meet other peaks of load."""
-        runs = [one for one in self._forecast.other_runs if not one.stopped][:_CHECKED_SEEDS]
+        runs = [run for run in self._forecast.other_runs if not run.stopped][:_CHECKED_SEEDS]
         certain_seconds = _CERTAIN_SHARE * (self._night.seconds - _seconds_of(self._night, NightStep.REPAIR))
-        small = [one for one in ideas if self.saved(one) < certain_seconds and not self._waits_less(one)]
+        small = [idea for idea in ideas if self.saved(idea) < certain_seconds and not self._waits_less(idea)]
         pairs = [(idea, run) for idea in small for run in runs]
         results = yield [partial(try_seed, choices=idea.choices, seed=run.seed) for idea, run in pairs]
         enough_ns = nanoseconds(self.noticeable_seconds / 2)
         tried = zip(pairs, results, strict=True)
         failed = [idea for (idea, run), then in tried if then.stopped or run.end_ns - then.end_ns < enough_ns]
-        return [one for one in small if one in failed]
+        return [idea for idea in small if idea in failed]
 
     def _waits_less(self, idea: _Idea) -> bool:
         """Return whether it's about repairs, and shorter waits for them explain at least half of its saving."""
-        before, after = (_seconds_of(one, NightStep.REPAIR) for one in (self._night, self._tried[idea.choices].night))
+        before = _seconds_of(self._night, NightStep.REPAIR)
+        after = _seconds_of(self._tried[idea.choices].night, NightStep.REPAIR)
         return idea.levers <= _OF_REPAIRS and 2.0 * (before - after) >= self.saved(idea)
 
     def saving(self, idea: _Idea) -> str:
@@ -292,23 +310,30 @@ class _Judge:
 
     def objection(self, idea: _Idea) -> str:
         """Return why no saving would justify it, in whole sentences. Empty: there is no such reason."""
-        too_bad = (one for one in self._new_troubles(idea) if one.rating is Rating.BAD or one.kind in _INTERRUPTS)
-        return self._tried[idea.choices].night.stopped or next((one.text for one in too_bad), "")
+        if stopped := self._tried[idea.choices].night.stopped:
+            return stopped
+        for trouble in self._new_troubles(idea):
+            if trouble.rating is Rating.BAD or trouble.kind in _INTERRUPTS:
+                return trouble.text
+        return ""
 
     def best_of(self, ideas: Sequence[_Idea]) -> _Idea | None:
         """Return the mildest idea that isn't noticeably slower than another one. None: none helps."""
-        good = [one for one in ideas if not self.objection(one) and self.saved(one) >= self.noticeable_seconds]
+        good = [idea for idea in ideas if not self.objection(idea) and self.saved(idea) >= self.noticeable_seconds]
         most = max(map(self.saved, good), default=0.0)
-        return next((one for one in good if self.saved(one) > most - self.noticeable_seconds), None)
+        return next((idea for idea in good if self.saved(idea) > most - self.noticeable_seconds), None)
 
     def why_not(self, idea: _Idea) -> str:
         """Return the sentences on an idea that isn't offered."""
-        night, saved = self._tried[idea.choices].night, self.saved(idea)
+        night = self._tried[idea.choices].night
+        saved = self.saved(idea)
         if night.stopped:
             why = night.stopped.removesuffix(FEWER_AT_ONCE).removesuffix(ONE_AT_A_TIME)  # The plan already does.
             return f"{idea.subject} doesn't work. {why.rstrip()}"
-        if saved <= 0:
-            return f"{idea.subject} {f'takes {self.saving(idea)} longer' if saved else 'saves no time'}."
+        if saved == 0:
+            return f"{idea.subject} saves no time."
+        if saved < 0:
+            return f"{idea.subject} takes {self.saving(idea)} longer."
         if objection := self.objection(idea):
             return f"{idea.subject} saves {self.saving(idea)}, but causes a new problem. {objection}"
         return f"{idea.subject} saves only {self.saving(idea)}."
@@ -317,22 +342,25 @@ class _Judge:
         """Return how many nodes an idea has to leave to lose, as a rank, so that this isn't its price."""
         least = min((rank_of(part.nodes) for part in self._forecast.can_lose), default=2)
         # With two nodes at once, it's always worth saying that none can be lost.
-        return max(least, rank_of(None)) if _Lever.AT_ONCE in idea.levers else least
+        if _Lever.AT_ONCE in idea.levers:
+            return max(least, rank_of(None))
+        return least
 
     def shortcut(self, idea: _Idea, least: float | None) -> Shortcut:
         """Return an idea as it's offered. `least`: the result of `least_to_lose`, if that may differ."""
-        night, saves = self._tried[idea.choices].night, self.saving(idea)
+        night = self._tried[idea.choices].night
+        saves = self.saving(idea)
         text = f"{idea.subject} saves {saves}."
         if idea.levers == {_Lever.REPAIR_SPEED}:
-            before, after = (format_minutes(_seconds_of(one, NightStep.REPAIR)) for one in (self._night, night))
+            before = format_minutes(_seconds_of(self._night, NightStep.REPAIR))
+            after = format_minutes(_seconds_of(night, NightStep.REPAIR))
             text += f" Storage repair takes {after} instead of {before}."
         price = " ".join((*self._prices(idea, least), *idea.prices))
-        stays = (
-            "The runbook sets the settings back afterward, and the lab keeps them." if idea.levers & _SETTINGS else ""
-        )
-        effect = " ".join(
-            filter(None, (f"Done at {self._forecast.clock(night.end_ns)}, {saves} earlier.", price, stays))
-        )
+        effect = f"Done at {self._forecast.clock(night.end_ns)}, {saves} earlier."
+        if price:
+            effect += f" {price}"
+        if idea.levers & _SETTINGS:
+            effect += " The runbook sets the settings back afterward, and the lab keeps them."
         way = WayOut(idea.label, idea.choices, effect)
         return Shortcut(f"{text} {price}".rstrip(), way, self.saved(idea))
 
@@ -341,7 +369,9 @@ class _Judge:
         if finding.kind is not FindingKind.TOO_LONG:
             return finding
         forecast = self._forecast
-        ends: Mapping[WayOut, int] = {one.way: self._tried[one.way.choices].night.end_ns for one in shortcuts}
+        ends: Mapping[WayOut, int] = {
+            shortcut.way: self._tried[shortcut.way.choices].night.end_ns for shortcut in shortcuts
+        }
         # With other seeds and at the slow end of guessed speeds, their nights will be longer by about as much as this.
         spread_ns = 0 if forecast.outer_range_ns is None else forecast.outer_range_ns[1] - self._night.end_ns
         ways = [way for way, end_ns in ends.items() if end_ns + spread_ns <= forecast.end_ns]
@@ -351,25 +381,29 @@ class _Judge:
         return replace(finding, ways_out=(*ways[:_MAX_WAYS_OUT], *finding.ways_out))
 
     def _new_troubles(self, idea: _Idea) -> list[NightFinding]:
-        found = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
-        return [one for one in found if one.kind is not FindingKind.TOO_LONG]
+        troubles = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
+        return [trouble for trouble in troubles if trouble.kind is not FindingKind.TOO_LONG]
 
     def _prices(self, idea: _Idea, least: float | None) -> Iterator[str]:
         """Return the sentences on what is worse in its night."""
         night = self._tried[idea.choices].night
         if least is not None and least < self.enough_to_lose(idea):
-            what = "no further node failure" if least == 0 else "only one further node failure"
-            unknown = "At times, it isn't known whether the cluster can sustain a node failure."
-            yield unknown if 0 < least < 1 else f"At times, the cluster can sustain {what}."
+            if least == 0:
+                yield "At times, the cluster can sustain no further node failure."
+            elif least < 1:
+                yield "At times, it isn't known whether the cluster can sustain a node failure."
+            else:
+                yield "At times, the cluster can sustain only one further node failure."
         troubles = self._new_troubles(idea)
-        yield from (one.text for one in troubles[:1])
-        if troubles[1:]:
-            yield (
-                "There is one more warning." if len(troubles) == 2 else f"There are {len(troubles) - 1} more warnings."
-            )
+        if troubles:
+            yield troubles[0].text
+        if len(troubles) > 1:
+            more = len(troubles) - 1
+            yield plural(more, "There is one more warning.", f"There are {more} more warnings.")
         if night.fullest_share > self._night.fullest_share + _FULLER:
             yield f"The fullest node uses {100 * night.fullest_share:.0f} % of its memory."
-        before, after = _longest_blackout(self._night), _longest_blackout(night)
+        before = _longest_blackout(self._night)
+        after = _longest_blackout(night)
         if after > max(1.0, _LONGER_BLACKOUT * before):
             yield f"The longest blackout is {format_seconds(after)}."
 

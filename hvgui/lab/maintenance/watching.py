@@ -64,7 +64,10 @@ class Stop:
     stay: Stay | None = None
 
 
-BALANCED, RECOMMENDED, FAILED_BACK, NOT_BACK = "vm-balanced", "tip-carried-out", "failback", "failback-refused"
+BALANCED = "vm-balanced"
+RECOMMENDED = "tip-carried-out"
+FAILED_BACK = "failback"
+NOT_BACK = "failback-refused"
 STRAYING = (BALANCED, RECOMMENDED, FAILED_BACK, NOT_BACK)
 """The codes of the events after which a VM may end on another node."""
 
@@ -85,7 +88,9 @@ class Spell:
         if is_wrong and self.since_ns is None:
             self.since_ns = now_ns
         elif not is_wrong and self.since_ns is not None:
-            self.total_ns, self.last_ns, self.since_ns = self.total_ns + now_ns - self.since_ns, now_ns, None
+            self.total_ns = self.total_ns + now_ns - self.since_ns
+            self.last_ns = now_ns
+            self.since_ns = None
 
 
 @dataclass
@@ -123,7 +128,7 @@ class NightWatch(Silent):
         self.quorum_lost_ns: int | None = None
         self._has_node_changed = False
         self.offline: dict[str, Spell] = {}
-        self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {one: {} for one in Misplacement}
+        self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {kind: {} for kind in Misplacement}
         self.troubles: dict[tuple[Aspect, str], Trouble] = {}
         self.fullest: list[FullestNode] = []
         self.hosted: defaultdict[NodeId, set[VmId]] = defaultdict(set)
@@ -136,8 +141,13 @@ class NightWatch(Silent):
         self._has_restless_memory = has_restless_memory(world.cluster)
         """If so, nodes also fill up between events."""
         self._has_sites = len({node.site for node in world.cluster.nodes.values()}) > 1
-        self._plan, self._checked_ns, self._has_moved = world.cluster.maintenance, world.now_ns, False
-        self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
+        self._plan = world.cluster.maintenance
+        self._checked_ns = world.now_ns
+        self._has_moved = False
+        self._known: dict[tuple[Aspect, str], float] = {}
+        """The amount of each trouble that the cluster has before the night."""
+        if is_thorough:
+            self._known = {(trouble.aspect, trouble.subject): trouble.amount for trouble in _troubles(world)}
         world.cluster.drain_changes()
         self._note_fullest(world)
 
@@ -219,7 +229,8 @@ class NightWatch(Silent):
             self._note_owner(world, vm)
 
     def _note_owner(self, world: World, vm: VirtualMachine) -> None:
-        cluster, first = world.cluster, self.before.vms[vm.id].owner
+        cluster = world.cluster
+        first = self.before.vms[vm.id].owner
         outages = NetworkOutages(cluster) if _has_outages(cluster) else None
         if outages is not None and outages.network(vm, vm.owner) and not outages.network(vm, first):
             self.cut_off.setdefault(vm.id, outages.cause(vm, vm.owner))
@@ -236,9 +247,10 @@ class NightWatch(Silent):
 
     def _note_storage(self, world: World, record: Lun | Volume) -> None:
         cluster = world.cluster
-        volumes = (
-            [record] if isinstance(record, Volume) else [v for v in cluster.volumes.values() if v.lun == record.id]
-        )
+        if isinstance(record, Volume):
+            volumes = [record]
+        else:
+            volumes = [volume for volume in cluster.volumes.values() if volume.lun == record.id]
         for volume in volumes:
             is_offline = _is_offline(cluster, volume)
             was = self.before.volumes.get(volume.id)
@@ -262,28 +274,30 @@ class NightWatch(Silent):
 
     def check_rules(self, world: World) -> None:
         """Note the broken rules and overloaded nodes that the cluster didn't have at the start."""
-        self._checked_ns, self._has_moved = world.now_ns, False
-        found = {(one.aspect, one.subject): one for one in _troubles(world) if self._is_new(world.cluster, one)}
-        for key, statement in found.items():
+        self._checked_ns = world.now_ns
+        self._has_moved = False
+        new = [statement for statement in _troubles(world) if self._is_new(world.cluster, statement)]
+        present = {(statement.aspect, statement.subject): statement for statement in new}
+        for key, statement in present.items():
             trouble = self.troubles.setdefault(key, Trouble(statement, Spell(world.now_ns, None)))
-            trouble.worst = max(trouble.worst, statement, key=lambda one: one.badness)
+            trouble.worst = max(trouble.worst, statement, key=lambda candidate: candidate.badness)
             trouble.vms.update(statement.vms)
             if trouble.spell.since_ns is None:
                 trouble.causes.update(world.cluster.maintenance.batch)
         for key, trouble in self.troubles.items():
-            trouble.spell.mark(world.now_ns, is_wrong=key in found)
+            trouble.spell.mark(world.now_ns, is_wrong=key in present)
 
     def stop_checking(self) -> None:
         """From now on, only note what VMs go through."""
         self._is_thorough = False
 
-    def _is_new(self, cluster: Cluster, one: Statement) -> bool:
-        if one.aspect is not Aspect.RULES and one.node is not None:
+    def _is_new(self, cluster: Cluster, statement: Statement) -> bool:
+        if statement.aspect is not Aspect.RULES and statement.node is not None:
             # Loads also vary on their own, so a node only counts while it hosts VMs of others.
-            firsts = (self.before.vms.get(vm) for vm in cluster.vms_on(one.node) if vm in self._running)
-            if all(vm is None or vm.owner == one.node for vm in firsts):
+            firsts = (self.before.vms.get(vm) for vm in cluster.vms_on(statement.node) if vm in self._running)
+            if all(vm is None or vm.owner == statement.node for vm in firsts):
                 return False
-        return one.amount > self._known.get((one.aspect, one.subject), -1.0)
+        return statement.amount > self._known.get((statement.aspect, statement.subject), -1.0)
 
     def interrupted(self) -> set[VmId]:
         """Return the VMs that have been unavailable, or whose clients have noticed a migration."""
@@ -302,7 +316,7 @@ class NightWatch(Silent):
                 tuple(self.downtimes.get(vm.id, ())),
                 vm.id in self.noticed or vm.id in self.cut_off or vm.id in self.downtimes,
             )
-            for vm in sorted(self.before.vms.values(), key=lambda one: one.id)
+            for vm in sorted(self.before.vms.values(), key=lambda vm: vm.id)
         )
 
 
@@ -312,8 +326,8 @@ def has_restless_memory(cluster: Cluster) -> bool:
 
 
 def _troubles(world: World) -> list[Statement]:
-    found = placement_troubles(world.cluster, world.cluster.nodes, node_cpu_shares(world))
-    return [one for one in found if one.aspect is not Aspect.NETWORK]
+    statements = placement_troubles(world.cluster, world.cluster.nodes, node_cpu_shares(world))
+    return [statement for statement in statements if statement.aspect is not Aspect.NETWORK]
 
 
 @remembered

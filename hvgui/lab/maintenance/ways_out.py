@@ -37,17 +37,32 @@ def with_ways_out(
     cluster: Cluster, forecast: MaintenanceForecast, findings: Sequence[NightFinding]
 ) -> Rounds[MaintenanceForecast]:
     """Keep the ways out that remove their finding without preventing the plan. `findings` have all candidates."""
-    later = tuple(_quieter_start(cluster, forecast)) if any(one.kind in _DEPEND_ON_LOAD for one in findings) else ()
-    findings = [replace(one, ways_out=later + one.ways_out) if one.kind in _DEPEND_ON_LOAD else one for one in findings]
-    others = list(dict.fromkeys(way.choices for one in findings if is_uncertain(one) for way in one.ways_out))
-    nights = dict(zip(others, (yield [partial(try_choices, choices=one) for one in others]), strict=True))
+    later: tuple[WayOut, ...] = ()
+    if any(finding.kind in _DEPEND_ON_LOAD for finding in findings):
+        later = tuple(_quieter_start(cluster, forecast))
 
-    def helping(finding: NightFinding) -> tuple[WayOut, ...]:
-        ways = ((way, nights[way.choices]) for way in finding.ways_out)
-        return tuple(_with_effect(way, tried, forecast) for way, tried in ways if _helps(finding, tried, forecast))
+    def with_later_start(finding: NightFinding) -> NightFinding:
+        if finding.kind in _DEPEND_ON_LOAD:
+            return replace(finding, ways_out=later + finding.ways_out)
+        return finding
 
-    found = (_offering(one, helping(one), forecast) if is_uncertain(one) else one for one in findings)
-    return replace(forecast, findings=tuple(found))
+    findings = list(map(with_later_start, findings))
+    uncertain = filter(is_uncertain, findings)
+    others = list(dict.fromkeys(way.choices for finding in uncertain for way in finding.ways_out))
+    results = yield [partial(try_choices, choices=choices) for choices in others]
+    nights = dict(zip(others, results, strict=True))
+
+    def with_helpful_ways(finding: NightFinding) -> NightFinding:
+        if not is_uncertain(finding):
+            return finding
+        helpful = []
+        for way in finding.ways_out:
+            tried = nights[way.choices]
+            if _helps(finding, tried, forecast):
+                helpful.append(_with_effect(way, tried, forecast))
+        return _offering(finding, tuple(helpful), forecast)
+
+    return replace(forecast, findings=tuple(map(with_helpful_ways, findings)))
 
 
 def with_ways_out_of_other_runs(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[MaintenanceForecast]:
@@ -65,13 +80,14 @@ def with_ways_out_of_other_runs(cluster: Cluster, forecast: MaintenanceForecast)
 
 
 def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceForecast) -> Rounds[tuple[WayOut, ...]]:
-    seeds = [one.seed for one in sorted(forecast.other_runs, key=lambda one: not shows(finding, one))]
+    # The seeds that had the trouble come first.
+    seeds = [run.seed for run in sorted(forecast.other_runs, key=lambda run: not shows(finding, run))]
     for some in (seeds[:_FIRST_SEEDS], seeds[_FIRST_SEEDS:]):
         runs: list[OtherRun] = yield [partial(try_seed, choices=way.choices, seed=seed) for seed in some]
-        if any(shows(finding, one) for one in runs):
+        if any(shows(finding, run) for run in runs):
             return ()
     tried: Tried = (yield [partial(try_choices, choices=way.choices)])[0]
-    is_interrupted = any(one.is_interrupted and one.vm in finding.vms for one in tried.night.vms)
+    is_interrupted = any(vm_night.is_interrupted and vm_night.vm in finding.vms for vm_night in tried.night.vms)
     if tried.night.stopped or is_interrupted or _prevents_plan(tried, forecast):
         return ()
     return (_with_effect(way, tried, forecast),)
@@ -86,7 +102,9 @@ def _offering(finding: NightFinding, ways: tuple[WayOut, ...], forecast: Mainten
     finding = finding.offering(ways, choices)
     # A node that is left out only brings the same trouble on another night.
     is_solved = any(way.keeps_all_nodes_of(choices) for way in ways)
-    return finding.advised() if finding.rating.is_trouble and not (is_solved or choices.has_failure) else finding
+    if finding.rating.is_trouble and not (is_solved or choices.has_failure):
+        return finding.advised()
+    return finding
 
 
 def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:
@@ -99,12 +117,13 @@ def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -
 
 def _prevents_plan(tried: Tried, forecast: MaintenanceForecast) -> bool:
     worse = new_troubles(forecast.findings, tried.findings)
-    return any(one.rating is Rating.BAD and one.kind is not FindingKind.TOO_LONG for one in worse)
+    return any(trouble.rating is Rating.BAD and trouble.kind is not FindingKind.TOO_LONG for trouble in worse)
 
 
 def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> WayOut:
-    end = f"{'Stops' if tried.night.stopped else 'Done'} at {forecast.clock(tried.night.end_ns)}."
-    price = [one.text for one in new_troubles(forecast.findings, tried.findings)[:1]]
+    verb = "Stops" if tried.night.stopped else "Done"
+    end = f"{verb} at {forecast.clock(tried.night.end_ns)}."
+    price = [trouble.text for trouble in new_troubles(forecast.findings, tried.findings)[:1]]
     return replace(way, effect=" ".join(filter(None, (way.effect, end, *price))))
 
 
