@@ -50,7 +50,8 @@ def demand_of(world: World) -> Column:
 
 def balance(world: World, demand: Column) -> None:
     """Take steps 1 to 4 for this demand."""
-    memory, assigned = world.memory, world.guests.assigned_bytes
+    memory = world.memory
+    assigned = world.guests.assigned_bytes
     is_steady = memory.record_demand(demand, assigned)
     free = _free_bytes(world)
     targets = _share_out(world, memory.targets(assigned), free)

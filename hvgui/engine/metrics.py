@@ -58,8 +58,12 @@ _MAX_FLOWS = 100
 def metrics_sample(world: World) -> MetricsSample:
     """Return the performance data of the present second."""
     cluster, guests = world.cluster, world.guests
-    vms, nodes = len(guests.delivered), max(cluster.nodes, default=-1) + 1
-    owner, active, vcpus, assigned = guests.owner, guests.running, guests.vcpus, guests.assigned_bytes
+    vms = len(guests.delivered)
+    nodes = max(cluster.nodes, default=-1) + 1
+    owner = guests.owner
+    active = guests.running
+    vcpus = guests.vcpus
+    assigned = guests.assigned_bytes
     wanted = guests.wanted_now(Use.CPU, cluster, world.random_key) * active
     demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
     link_sent, link_received = link_rates(world)
@@ -108,7 +112,9 @@ def _copy_rates(world: World, vms: int) -> Column:
 def node_cpu_shares(world: World) -> dict[NodeId, float]:
     """Return the processor use of each node. A guest that has started within this second counts with its demand."""
     guests, nodes = world.guests, world.cluster.nodes
-    owner, active, vcpus = guests.owner, guests.running, guests.vcpus
+    owner = guests.owner
+    active = guests.running
+    vcpus = guests.vcpus
     wanted = np.minimum(guests.wanted_now(Use.CPU, world.cluster, world.random_key), 1.0) * vcpus
     delivered = np.where(guests.delivered > 0.0, guests.delivered, wanted) * active
     busy, _ = node_cpu(world, summed(owner, delivered, max(nodes, default=-1) + 1))
@@ -196,8 +202,10 @@ def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
     """Add the network traffic of guests to the links of their nodes, starting with networks for clients."""
     if not traffic.any():
         return
-    room, left = np.maximum(line_rates(world) - sent, 0.0).tolist(), traffic.tolist()
-    nodes, parts = world.rows.link_nodes.tolist(), [0.0] * len(room)
+    room = np.maximum(line_rates(world) - sent, 0.0).tolist()
+    left = traffic.tolist()
+    nodes = world.rows.link_nodes.tolist()
+    parts = [0.0] * len(room)
     for link in world.rows.client_links_first(world.cluster):
         parts[link] = min(left[nodes[link]], room[link])
         left[nodes[link]] -= parts[link]
@@ -206,7 +214,7 @@ def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
 
 def stream_progress(world: World, vm: VmId | None = None) -> tuple[StreamProgress, ...]:
     """Return the present state of every video stream, or that of one VM."""
-    wanted = sorted(world.streams) if vm is None else [vm] if vm in world.streams else []
+    wanted = sorted(world.streams) if vm is None else world.streams.keys() & {vm}
     return tuple(_stream(world, stream) for stream in wanted)
 
 
@@ -224,21 +232,22 @@ def _stream(world: World, vm: VmId) -> StreamProgress:
 
 def migration_progress(world: World, task: TaskId | None = None) -> tuple[MigrationProgress, ...]:
     """Return the progress of all running tasks that copy something, oldest first, or that of one task."""
-    found: list[MigrationProgress] = []
+    progress: list[MigrationProgress] = []
     copy_seconds: dict[TaskId, float] | None = None
-    for number in sorted(world.procedures) if task is None else (task,):
+    task_ids = sorted(world.procedures) if task is None else [task]
+    for number in task_ids:
         procedure = world.procedures.get(number)
         if isinstance(procedure, LiveMigration) and procedure.step is not LiveStep.QUEUED:
-            found.append(_live(world, procedure))
+            progress.append(_live(world, procedure))
         elif isinstance(procedure, QuickMigration):
-            found.append(_quick(world, procedure))
+            progress.append(_quick(world, procedure))
         elif isinstance(procedure, FileWriting):
             if copy_seconds is None:
                 copy_seconds = copy_seconds_left(world)
-            found.append(_disks(world, procedure, copy_seconds))
+            progress.append(_disks(world, procedure, copy_seconds))
         elif isinstance(procedure, TakeSnapshotProcedure | MergeProcedure):
-            found.append(_of_snapshot(world, procedure))
-    return tuple(found)
+            progress.append(_of_snapshot(world, procedure))
+    return tuple(progress)
 
 
 def bytes_left(world: World, task: TaskId) -> int:
@@ -285,7 +294,7 @@ def _live(world: World, migration: LiveMigration) -> MigrationProgress:
 
 def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, float]) -> MigrationProgress:
     """Return the progress of all files together. Unless `copy_seconds` knows better, the speed stays as it is."""
-    whole = sum(writing.bytes_of(file) for file in writing.files)
+    total_bytes = sum(writing.bytes_of(file) for file in writing.files)
     left = writing.left_bytes(world)
     rate = 0.0
     if writing.flow is not None:
@@ -298,9 +307,9 @@ def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, flo
         time_ns=world.now_ns,
         phase=world.cluster.tasks[writing.task].phase,
         pass_number=writing.written + 1,
-        pass_sent_bytes=round(whole - left),
+        pass_sent_bytes=round(total_bytes - left),
         rest_bytes=round(left),
-        sent_bytes=round(whole - left),
+        sent_bytes=round(total_bytes - left),
         dirty_bytes_per_second=0.0,
         link_bytes_per_second=rate,
         seconds_left_low=seconds,
@@ -368,7 +377,8 @@ def _in_blackout(
         )
         sent = migration.blackout.wire_bytes - left
         remaining = migration.blackout.rest_pages * PAGE_BYTES * left / max(1, migration.blackout.wire_bytes)
-    longest = 0.0 if migration.step is LiveStep.ARP else fixed + (left / rate if rate > 0.0 else 0.0)
+    sending_seconds = left / rate if rate > 0.0 else 0.0
+    longest = 0.0 if migration.step is LiveStep.ARP else fixed + sending_seconds
     return MigrationProgress(
         task=migration.task,
         time_ns=world.now_ns,
@@ -390,14 +400,16 @@ def _in_blackout(
 def _quick(world: World, migration: QuickMigration) -> MigrationProgress:
     """Return the progress of a quick migration. Saved memory counts as sent, and the rest has to be read on the
     target."""
-    whole = (
+    state_bytes = (
         migration.saved_bytes or transfers.saved_state_plan(world.cluster, world.cluster.vms[migration.vm]).state_bytes
     )
     left = world.flows.left_bytes(migration.flow, world.now_ns) if migration.flow is not None else 0.0
-    saving = migration.step is QuickStep.SAVING
+    sent_bytes = state_bytes
+    if migration.step is QuickStep.SAVING:
+        sent_bytes = 0 if migration.flow is None else round(state_bytes - left)
     rest = 0.0
     if migration.step in (QuickStep.MOVING, QuickStep.WAITING):
-        rest = float(whole)
+        rest = float(state_bytes)
     elif migration.step is QuickStep.READING:
         rest = left
     return MigrationProgress(
@@ -407,10 +419,10 @@ def _quick(world: World, migration: QuickMigration) -> MigrationProgress:
         pass_number=0,
         pass_sent_bytes=0,
         rest_bytes=round(rest),
-        sent_bytes=round(whole - left) if saving and migration.flow is not None else 0 if saving else whole,
+        sent_bytes=sent_bytes,
         dirty_bytes_per_second=0.0,
         link_bytes_per_second=world.flows.sharing.rates[migration.flow] if migration.flow is not None else 0.0,
-        remaining_memory_bytes=whole if migration.step in (QuickStep.SAVING, QuickStep.FLUSHING) else round(rest),
+        remaining_memory_bytes=state_bytes if migration.step in (QuickStep.SAVING, QuickStep.FLUSHING) else round(rest),
     )
 
 
@@ -442,7 +454,8 @@ def _run_ahead(copy: Precopy, left_bytes: float, bytes_per_second: float, pace: 
         step = precopy.end_flow(precopy.advance(copy, span * pace), bytes_per_second)
         if step.blackout is not None:
             return seconds + step.blackout.seconds_at(timings.stop_line_bytes_per_second or bytes_per_second)
-        copy, left_bytes = step.state, step.state.flow_bytes
+        copy = step.state
+        left_bytes = step.state.flow_bytes
         if step.kind is StepKind.AGAIN:
             seconds += timings.sync_seconds
             copy = precopy.advance(copy, timings.sync_seconds * pace)

@@ -134,16 +134,17 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     _ = world.memory.average  # A postponed value is calculated once here, instead of in each of many copies.
     copy = world.fork()
     record = world.cluster.record()
-    whole = storage_io.background_of(world)
+    traffic_of_all = storage_io.background_of(world)
     left_in = tuple(vm for vm in record.vms if vm.id in needed)
     # With only some of the VMs, the nodes' loads can't be measured.
     unwatched = record.load_watch.only_limits
     copy.cluster = Cluster(replace(record, vms=left_in, last_vm_id=-1, load_watch=unwatched, tips=Tips()))
-    copy.watch, copy.ended_tasks = LoadColumns(), {}
+    copy.watch = LoadColumns()
+    copy.ended_tasks = {}
     rows = copy.cluster.vm_rows
     copy.guests.narrow(rows)
     copy.memory.narrow(rows, needed)
     copy.background = {}
     left = storage_io.background_of(copy)
-    copy.background = {san: max(0.0, whole[san] - left[san]) for san in whole}
+    copy.background = {san: max(0.0, traffic_of_all[san] - left[san]) for san in traffic_of_all}
     return copy

@@ -128,7 +128,9 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
 def next_event_ns(world: World) -> int:
     """Return when something happens next, including the next whole second."""
     notable = next_notable_ns(world)
-    return world.next_tick_ns if notable is None else min(notable, world.next_tick_ns)
+    if notable is None:
+        return world.next_tick_ns
+    return min(notable, world.next_tick_ns)
 
 
 def next_notable_ns(world: World) -> int | None:
@@ -183,8 +185,9 @@ def step(world: World, sink: Sink) -> int:
 def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
     """Return whether nothing is in progress: no tasks, missed heartbeats, isolated, restarting or joining nodes,
     drains, waiting VMs, shutdowns, repairs or maintenance."""
-    busy = world.procedures or world.recoveries or world.silent_nodes or world.booting_nodes or world.drains
-    if busy or world.returns or world.unplugged_nodes or world.shutdowns or (with_repairs and pool.is_busy(world)):
+    moves_vms = world.procedures or world.recoveries or world.drains or world.returns
+    nodes_change = world.silent_nodes or world.booting_nodes or world.unplugged_nodes or world.shutdowns
+    if moves_vms or nodes_change or (with_repairs and pool.is_busy(world)):
         return False
     if any(world.cluster.nodes[node].service in _RECOVERING for node in world.hung_nodes):
         return False
@@ -300,7 +303,8 @@ def _react(world: World) -> None:
         if world.cluster.pool.exists:
             pool.reevaluate(world)
     _react_to_storage(world)
-    freed, pending.freed_nodes = pending.freed_nodes, {}
+    freed = pending.freed_nodes
+    pending.freed_nodes = {}
     # Whoever comes first gets the free capacity: tasks that have begun, then failed VMs, then moves that can wait.
     start_waiting(world, freed)
     start_queued(world, freed)
@@ -329,7 +333,8 @@ def _react_to_storage(world: World) -> None:
 
 
 def _deliver(world: World, sink: Sink) -> None:
-    undelivered, world.undelivered_events = world.undelivered_events, []
+    undelivered = world.undelivered_events
+    world.undelivered_events = []
     for event_or_task in undelivered:
         if isinstance(event_or_task, Event):
             sink.event(event_or_task)
