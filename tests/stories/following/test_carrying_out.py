@@ -19,11 +19,11 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.exchange.runbook.plan import code_of
-from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allowing import AllowChanges
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -231,8 +231,11 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert tab.tree.topLevelItem(0).text(1) == "2026-11-02 09:00"
     assert tab.chain.files.topLevelItemCount() == len(followed.cluster.vms[vm.vm].disks)
     tab.tree.setCurrentItem(tab.tree.topLevelItem(0))
-    assert [what for what, button in tab.buttons.items() if button.isEnabled()] == ["take", "settings"]
-    assert tab.buttons["revert"].toolTip() == ONLY_IN_A_LAB
+    tab.buttons["revert"].click()
+    revert = visible_widget(followed.app, RequestDialog)
+    admin.qtbot.waitUntil(lambda: revert.job.forecast.is_current)
+    assert revert.buttons.main.text().replace("&", "").startswith("Rehearse in a lab")
+    revert.reject()
 
     dialog = admin.open_dialog(vm, "vm.memory")
     maximum = followed.cluster.vms[vm.vm].memory.settings.most_bytes

@@ -13,7 +13,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
 from hvgui.gui.model.cluster_view import ClusterView
@@ -121,18 +120,10 @@ class SnapshotsTab(QWidget):
         self.empty.setVisible(not vm.snapshots)
         self.parts.setVisible(bool(vm.snapshots))
         for command in CHECKPOINT_ACTIONS:
-            why = self._why_withheld(command.id)
-            why = why or reason(self._cluster_view.cluster, vm, command.id, self.tree.chosen if vm.snapshots else NOW)
+            why = reason(self._cluster_view.cluster, vm, command.id, self.tree.chosen if vm.snapshots else NOW)
             key = f" ({command.key_name})" if command.key_name else ""
             self.buttons[command.id].setEnabled(not why)
             self.buttons[command.id].setToolTip(why or f"{tr(command.explanation)}{key}")
-
-    def _why_withheld(self, what: str) -> str:
-        """On a followed cluster, a checkpoint can only be looked at, or taken as a real step."""
-        bridge = self._cluster_view.bridge
-        if bridge.following is None or what == "settings" or (what == "take" and bridge.gate is not None):
-            return ""
-        return tr(ONLY_IN_A_LAB)
 
     def _want(self, what: str) -> None:
         if self._ref is not None and self.buttons[what].isEnabled():
