@@ -61,7 +61,7 @@ def _frame_ms(dialog: MovesDialog, draw: Callable[[], None]) -> float:
 
 def _frames_ms(app: Opened, dialog: MovesDialog) -> dict[str, list[float]]:
     """Draw the dialog and its picture in turns, in place of their own timers."""
-    dialog._redraw_timer.rest_ms = _NEVER_MS
+    dialog._redraw_timer.delay_ms = _NEVER_MS
     dialog.view.picture._draw_timer.blockSignals(True)
     drawers = {"list, answer and graph": dialog.redraw, "picture": dialog.view.picture._draw}
     frames_ms: dict[str, list[float]] = {name: [] for name in drawers}

@@ -95,7 +95,7 @@ class JobPicture(PictureArea):
         if self._maker.make_first_tiles(_NODES_AT_ONCE):
             self._draw_timer.start()
         else:
-            self._draw_timer.rest_ms = _LARGE_PICTURE_MS
+            self._draw_timer.delay_ms = _LARGE_PICTURE_MS
             self._draw()
 
     def _draw(self) -> None:

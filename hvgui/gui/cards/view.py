@@ -39,7 +39,7 @@ _OFFER_LINES = 16
 """The width of a drop hint that doesn't fit in its card, in lines of text."""
 
 _MAX_TILES = 300
-_REST_MS = 1000
+_DELAY_MS = 1000
 
 
 class CardsView(CardsCanvas):
@@ -353,7 +353,7 @@ class AccessibleCards(QObject):
         self._timer = QTimer(self)
         self._timer.setObjectName("name cards")
         self._timer.setSingleShot(True)
-        self._timer.setInterval(_REST_MS)
+        self._timer.setInterval(_DELAY_MS)
         self._timer.timeout.connect(self.renew)
 
     def renew_soon(self) -> None:

@@ -23,7 +23,7 @@ FEW = 64
 _OF_MANY = 8
 """Number of objects checked immediately for larger selections after a change. None are checked when the selection
 changes, so that selecting thousands of rows is fast."""
-_FIRST_REST_MS, _REST_MS = 2, 50
+_FIRST_DELAY_MS, _DELAY_MS = 2, 50
 """Pauses between slices, until every command has been checked and afterwards."""
 
 
@@ -40,7 +40,7 @@ class AvailabilityChecker(QObject):
         self._checks: dict[str, AvailabilityCheck] = {}
         self._vms: frozenset[VmId] = frozenset()
         self._of: tuple[tuple[Ref, ...], Cluster | None] = ((), None)
-        self._slices = Slices("ask chosen objects", self, rest_ms=_FIRST_REST_MS)
+        self._slices = Slices("ask chosen objects", self, delay_ms=_FIRST_DELAY_MS)
         self._changed: dict[VmId, None] = {}
 
     def look_at(self, vms: Iterable[VmId]) -> None:
@@ -55,7 +55,7 @@ class AvailabilityChecker(QObject):
             self._vms = frozenset(self._context.vms())
             self._checks.clear()
             self._slices.stop()
-            self._slices.rest_for(_FIRST_REST_MS)
+            self._slices.set_delay(_FIRST_DELAY_MS)
         many = len(self._of[0]) > FEW
         changed = [Ref(Kind.VM, vm) for vm in self._changed if vm in self._vms] if many else []
         self._changed.clear()
@@ -109,7 +109,7 @@ class AvailabilityChecker(QObject):
                     check.ask(self._context.cluster, 1)
                     yield
                 self._store_verdict(command, check)
-            self._slices.rest_for(_REST_MS)
+            self._slices.set_delay(_DELAY_MS)
 
     def _store_verdict(self, command: str, check: AvailabilityCheck) -> None:
         said, before = check.verdict, self._verdicts.get(command)

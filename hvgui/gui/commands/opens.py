@@ -176,8 +176,8 @@ class Assembly(QObject):
         for part in parts:
             if isinstance(part, QDialog):
                 part.done(QDialog.DialogCode.Rejected)
-            elif hasattr(part, "rest"):
-                part.rest()
+            elif hasattr(part, "stop_work"):
+                part.stop_work()
             part.deleteLater()
 
     def stop(self) -> None:

@@ -35,7 +35,7 @@ from hvgui.requests.verdicts.failure_text import (
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 2
-_REST_MS = 500
+_DELAY_MS = 500
 """Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
 _OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
 """Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
@@ -145,7 +145,7 @@ class FailureForecast(QObject):
         self.said = FailureText("muted", "", "")
         """What was last asked for."""
         self._question = LiveQuery(
-            "ask about a failure", cluster_view.bridge, self, self._ask, debounce_ms=_REST_MS, depends_on=self._states
+            "ask about a failure", cluster_view.bridge, self, self._ask, debounce_ms=_DELAY_MS, depends_on=self._states
         )
         self._question.outdated.connect(self._forget)
         self._question.answered.connect(self._keep_result)

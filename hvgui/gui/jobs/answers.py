@@ -15,9 +15,9 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.requests.core.problems import blockers
@@ -25,7 +25,7 @@ from hvgui.requests.core.problems import blockers
 _RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING}
 
 
-def forecast_seconds(forecast: LivePreview) -> float | None:
+def forecast_seconds(forecast: JobForecast) -> float | None:
     """Return how long the draft takes. None: `without_duration` says why that isn't known."""
     preview = forecast.preview
     if preview is None or not forecast.is_current:
@@ -42,7 +42,7 @@ def ready_time_text(job: Job[Any], seconds: float) -> str:
     return tr("about {time}", time=format_time_left(seconds))
 
 
-def without_duration(forecast: LivePreview, writing_bytes: int = 0) -> Brief:
+def without_duration(forecast: JobForecast, writing_bytes: int = 0) -> Brief:
     """Return the answer for a draft whose forecast is still to come, fails, or doesn't reach the end."""
     preview = forecast.preview
     if preview is None or not forecast.is_current:

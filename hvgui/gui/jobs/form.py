@@ -83,7 +83,7 @@ class JobForm(FormPage):
         self.heading.setVisible(not is_drafting)
         self.steps.setVisible(not is_drafting)
         self._is_drafting = is_drafting
-        self.rest()
+        self.stop_work()
         self.recheck()
 
     def recheck(self) -> None:
@@ -138,5 +138,5 @@ class JobForm(FormPage):
             self.draft = draft
             self.changed.emit()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._checking.stop()

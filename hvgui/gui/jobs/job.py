@@ -24,7 +24,7 @@ from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.venue import Venue
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.job_clock import job_clock_of
-from hvgui.gui.model.live_preview import LivePreview
+from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request, vm_name
@@ -83,7 +83,7 @@ class Job(QObject, Generic[D]):
         self.is_watched = False
         """Whether a dialog shows it. Only then is anything forecast."""
         self._crash_message = ""
-        self.forecast = LivePreview(bridge, self)
+        self.forecast = JobForecast(bridge, self)
         self.venue = self.new_venue()
         self.forecast.changed.connect(self.changed)
         job_clock_of(bridge).changed.connect(self.changed)

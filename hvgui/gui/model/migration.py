@@ -299,7 +299,7 @@ class SlowMotion(QObject):
         """Follow another VM."""
         self._vm = vm
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop following VMs, and reset the speed of the clock."""
         self.turn(False)
 

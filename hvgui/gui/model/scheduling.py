@@ -40,18 +40,18 @@ class DeferredCall(QTimer):
 
     _due = Signal()
 
-    def __init__(self, name: str, parent: QObject, work: Callable[[], object], rest_ms: int = 0) -> None:
+    def __init__(self, name: str, parent: QObject, work: Callable[[], object], delay_ms: int = 0) -> None:
         super().__init__(parent)
-        self.rest_ms = rest_ms
+        self.delay_ms = delay_ms
         self._waits, self._since_seconds = 0, 0.0
         self.setObjectName(name)
         self.setSingleShot(True)
         self.timeout.connect(self._call_or_give_way)
         self._due.connect(work)
 
-    def start(self) -> None:  # type: ignore[override]  # The interval is `rest_ms`.
+    def start(self) -> None:  # type: ignore[override]  # The interval is `delay_ms`.
         """Schedule the call."""
-        self._wait(self.rest_ms)
+        self._wait(self.delay_ms)
 
     def _wait(self, milliseconds: int) -> None:
         self._since_seconds = time.thread_time()
@@ -84,12 +84,12 @@ class PreloadedCall(DeferredCall):
 class Slices(QObject):
     """Runs one job at a time."""
 
-    def __init__(self, name: str, parent: QObject, *, steps: int = STEPS, rest_ms: int = 0) -> None:
-        """`steps`: steps per slice; `rest_ms`: time left to the event loop between slices."""
+    def __init__(self, name: str, parent: QObject, *, steps: int = STEPS, delay_ms: int = 0) -> None:
+        """`steps`: steps per slice; `delay_ms`: time left to the event loop between slices."""
         super().__init__(parent)
         self._steps: Iterator[object] | None = None
         self._steps_per_slice = steps
-        self._timer = DeferredCall(name, self, self._run_next_slice, rest_ms)
+        self._timer = DeferredCall(name, self, self._run_next_slice, delay_ms)
 
     @property
     def is_busy(self) -> bool:
@@ -105,9 +105,9 @@ class Slices(QObject):
         else:
             self._timer.start()
 
-    def rest_for(self, milliseconds: int) -> None:
+    def set_delay(self, milliseconds: int) -> None:
         """Set the time for the event loop between two slices."""
-        self._timer.rest_ms = milliseconds
+        self._timer.delay_ms = milliseconds
 
     def finish(self) -> None:
         """Do all remaining work now, however long it takes."""

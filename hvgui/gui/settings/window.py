@@ -437,7 +437,7 @@ class SettingsWindow(SecondaryWindow):
         self._sending.stop()
         self.review.stop()
         for page in self.pages.values():
-            page.rest()
+            page.stop_work()
         self.pages = {}
         super().done(result)
 

@@ -136,7 +136,7 @@ _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""
 _AFTER_START_MS = 1_000
 _QT_NAMES_PER_STEP, _ICONS_PER_STEP = 30, 8
-_PRELOAD_REST_MS = 5
+_PRELOAD_DELAY_MS = 5
 
 
 class QtApplication(QApplication):
@@ -572,7 +572,7 @@ class Preloader(QObject):
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)
-        self._slices = Slices("preload", self, steps=1, rest_ms=_PRELOAD_REST_MS)
+        self._slices = Slices("preload", self, steps=1, delay_ms=_PRELOAD_DELAY_MS)
         self._thread: threading.Thread | None = None
 
     def start(self, first: Iterable[None] = (), last: Iterable[None] = ()) -> None:

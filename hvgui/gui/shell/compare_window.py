@@ -125,7 +125,7 @@ class CompareWindow(FormDialog):
 
     def _build_page(self) -> None:
         previous = self.page
-        previous.rest()
+        previous.stop_work()
         self._offer_subjects()
         if reason := self._why_not():
             page = AnswerPage("", "no comparison")

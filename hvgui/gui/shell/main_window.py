@@ -225,7 +225,7 @@ class MainWindow(QMainWindow):
         """Return to the open lab."""
         if self.panes is not None:
             self._show_in_centre(self.panes.area)
-        self.opening_page.rest()
+        self.opening_page.stop_work()
 
     def show_lab(self, bridge: Bridge) -> None:
         """Show a lab in place of the previous one."""

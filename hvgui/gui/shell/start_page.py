@@ -137,7 +137,7 @@ class StartPage(QScrollArea):
             self._fill.begin(self._load_samples(), at_once=False)
         return super().eventFilter(watched, event)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop work while hidden."""
         self._fill.stop()
 
@@ -483,7 +483,7 @@ class OpeningPage(QWidget):
         self._began, self._step = time.monotonic(), ""
         self._title.setText(tr("Connecting to {what}" if is_connection else "Opening {what}", what=what))
         if self._first is not None:
-            self._first.rest()
+            self._first.stop_work()
             self._first.hide()
         self._waiting.show()
         # The busy bar is repainted many times a second, so it runs only while needed.
@@ -509,11 +509,11 @@ class OpeningPage(QWidget):
         self._waiting.hide()
         self.first.show()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop the animation while hidden."""
         self._timer.stop()
         if self._first is not None:
-            self._first.rest()
+            self._first.stop_work()
         self._bar.setRange(0, 1)
 
     def _tick(self) -> None:

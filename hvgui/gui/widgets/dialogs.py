@@ -14,7 +14,6 @@ from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
 
 _WIDTH, _HEIGHT = 80, 32
 
-
 BAND_PROPERTY = "band for dialogs"
 """While the main window shows a followed cluster, it has a function here that gives a dialog the same band."""
 
@@ -137,24 +136,19 @@ class Page(QWidget):
         """Return why the main button is unavailable, or an empty string."""
         return ""
 
-    @property
-    def is_waiting(self) -> bool:
-        """Whether the main button is disabled because the page is busy, not because of invalid input."""
-        return False
-
     def entered(self) -> None:
-        """Called when the page is opened. Updates what depends on previous pages."""
+        """Called when the page is opened."""
 
     def pressed(self) -> bool:
         """Called when a dialog's main button was pressed. Return False to keep the dialog open."""
         return True
 
     def left(self) -> bool:
-        """Called when the user closes the frame. Return False to complete something first."""
+        """Called when the user closes the dialog. Return False to complete something first."""
         return True
 
-    def rest(self) -> None:
-        """Called when the frame was closed. Stop all work."""
+    def stop_work(self) -> None:
+        """Called when the dialog was closed. Stop all work."""
 
     def first_field(self) -> QWidget | None:
         """Return the field to focus, or None for the main button."""

@@ -188,5 +188,5 @@ class FilePage(AnswerPage):
         self.work.stop()
         return not is_busy
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self.work.close()

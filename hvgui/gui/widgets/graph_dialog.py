@@ -191,5 +191,5 @@ class GraphDialog(SecondaryWindow):
         """Stop all background work of the dialog."""
         self._redraw_timer.stop()
         if isValid(self.page):
-            self.page.rest()
+            self.page.stop_work()
         super().done(result)

@@ -201,7 +201,7 @@ def test_large_cluster_rates_the_same_targets_in_steps(
     monkeypatch.setattr(migrate_form, "_FEW_VMS", 0)
     monkeypatch.setattr(HostRatings, "for_migration", None)
     form = opened().page.form
-    whole.rest()
+    whole.stop_work()
     assert form.rates_in_steps
     assert (form.targets.rows, form.choices) == (whole.targets.rows, whole.choices)
     before = form._rated

@@ -24,7 +24,7 @@ def test_clock_slows_while_the_vm_is_paused_and_then_recovers(is_on: bool, monke
     play(bridge, session, Script(live_task()).frames())
     assert set(speeds) == ({SLOW, 1.0} if is_on else set())
     assert not speeds or speeds[-1] == 1.0
-    slow.rest()
+    slow.stop_work()
     assert not slow.is_on
 
 
@@ -38,5 +38,5 @@ def test_closing_restores_the_clock_speed(qtbot: QtBot, monkeypatch: pytest.Monk
     slow.turn(True)
     play(bridge, session, list(Script(live_task()).frames())[:-1])
     assert speeds[-1] == SLOW
-    slow.rest()
+    slow.stop_work()
     assert speeds[-1] == 1.0

@@ -64,7 +64,7 @@ def test_while_something_opens_only_cancel_is_offered(qtbot: QtBot) -> None:
     assert not _button(page, "cancel opening").isVisible()
     page.begin("our-cluster.json")
     assert not _button(page, "welcome open").isVisible()
-    page.rest()
+    page.stop_work()
 
 
 def test_long_name_of_what_is_opened_is_not_cut_off(qtbot: QtBot) -> None:
@@ -74,4 +74,4 @@ def test_long_name_of_what_is_opened_is_not_cut_off(qtbot: QtBot) -> None:
     page.begin("Lab of a cluster with a long name at Tue 29 Dec, with its date and its time.hvlab")
     page.show()
     qtbot.waitUntil(lambda: page._title.height() >= page._title.heightForWidth(page._title.width()))
-    page.rest()
+    page.stop_work()

@@ -111,7 +111,7 @@ class ReleaseComparison(AnswerPage):
         self.bars.hide()
         self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._poll_timer.stop()
         self._query.cancel()
 

@@ -189,7 +189,7 @@ class MigrationComparison(AnswerPage):
         else:
             self.answer.show_sentence(tr("The two kinds can't be compared for this VM."), Rating.WARNING)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self.asker.cancel()
 
 

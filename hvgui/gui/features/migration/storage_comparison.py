@@ -130,7 +130,7 @@ class StorageComparison(AnswerPage):
     def _failed(self, why: str) -> None:
         self.answer.show_sentence(no_forecast(why), Rating.WARNING)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self.asker.cancel()
 
 

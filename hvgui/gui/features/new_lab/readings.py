@@ -277,7 +277,7 @@ class ReadingsPage(AnswerPage):
         self.work.stop()
         return not is_adding
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self.work.close()
 
 

@@ -40,7 +40,7 @@ from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import MAX_SOCKETS, NewServer, ServerLink, ServerPath
 
 _AS_IT_IS = ""
-_REST_MS = 400
+_DELAY_MS = 400
 """Validation waits this long for the user to stop typing."""
 
 Cable = tuple[Field[bool], Field[float]]
@@ -190,7 +190,7 @@ class AddNodeForm(JobForm):
         self._validated_server: AddNodeDraft | None = None
         title = tr("Add node to {cluster}", cluster=cluster.name)
         super().__init__(context, title, "add node", (self.servers, self.new_server))
-        self._debounce = Slices("validate a new node", self, rest_ms=_REST_MS)
+        self._debounce = Slices("validate a new node", self, delay_ms=_DELAY_MS)
         self._work = ValidationWork(self)
         self._work.ended.connect(self._on_report)
         self._work.broke.connect(self._on_error)
@@ -235,8 +235,8 @@ class AddNodeForm(JobForm):
     def propose_another(self) -> None:
         self.new_server["server name"].value = add_node_draft.next_name(self.cluster)
 
-    def rest(self) -> None:
-        super().rest()
+    def stop_work(self) -> None:
+        super().stop_work()
         self._stop_validating()
 
     # Validation

@@ -64,5 +64,5 @@ class LastNightComparison(AnswerPage):
         if comparison.nodes:
             self.chart.show_comparison(comparison)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._query.cancel()

@@ -39,7 +39,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 
-_REST_MS = 250
+_DELAY_MS = 250
 _MAX_UNDONE = 8
 _MAX_LAYOUTS = 200
 _MAX_KEPT_TILES = 50_000
@@ -124,7 +124,7 @@ class LabCards(CardsView):
             cluster_view.bridge,
             self,
             self._ask_for_landings,
-            debounce_ms=_REST_MS,
+            debounce_ms=_DELAY_MS,
             depends_on=self._node_states,
         )
         self._question.outdated.connect(self.forget_landings)

@@ -37,7 +37,7 @@ _MIN_SECONDS, _MAX_SECONDS = 10.0, 180.0
 
 _ROWS = 3600
 _READ_SECONDS = 600.0
-_REST_MS = 300
+_DELAY_MS = 300
 
 
 class TotalStyle(msgspec.Struct, frozen=True):
@@ -181,7 +181,7 @@ class ClusterTotals(QObject):
         self._seen_sending: set[TaskId] = set()
         self._cut_off: dict[VmId, int] = {}
         self._sent_bytes, self._sent_since_ns = 0, bridge.time_ns
-        self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_REST_MS)
+        self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_DELAY_MS)
         self._reader.answered.connect(self._take_older)
         self._begin()
         bridge.frame_arrived.connect(self._take)

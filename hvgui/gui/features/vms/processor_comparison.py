@@ -62,7 +62,7 @@ class ProcessorComparison(AnswerPage):
     def _failed(self, why: str) -> None:
         self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self.asker.cancel()
 
 

@@ -118,7 +118,7 @@ class ConnectPage(AnswerPage):
         window.offer_variants(checks)
         window.open()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         for window in self.findChildren(ConnectionCheckWindow):
             window.reject()
 

@@ -1,1 +1,1 @@
-"""Forms: fields declared as data, their layout, and pages that send requests or work on files."""
+"""Forms: fields declared as data, and their layout."""

@@ -250,7 +250,7 @@ class BalanceForm(FormPage):
         self.more.setVisible(self._is_planning())
         self.heading.setVisible(not self._is_drafting())
         if not self._is_drafting():
-            self.rest()
+            self.stop_work()
 
     def show_job(self) -> None:
         """Say how far the plan is, and what automatic balancing does."""
@@ -262,6 +262,6 @@ class BalanceForm(FormPage):
             lines += role_text(job.cluster.load_watch)
         self.automatic.setText("\n".join(lines))
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._recheck_timer.stop()
         self.query.watch(is_wanted=False)

@@ -162,7 +162,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
         is_drafting = self.job.phase is JobPhase.DRAFTING
         self.page.form.setVisible(is_drafting)
         if not is_drafting:
-            self.page.rest()
+            self.page.stop_work()
         self.redraw()
 
     def reset_form(self, *, was_done: bool) -> None:
@@ -351,5 +351,5 @@ class MigrateDialog(JobDialog[MigrateJob]):
         if self.size() != self._first_size:  # Otherwise it keeps following the size of the screen.
             remember(_GEOMETRY_KEY, self.saveGeometry())
         self._recordings.unwatch(self._recorded_vm)
-        self._slow_motion.rest()
+        self._slow_motion.stop_work()
         super().done(result)

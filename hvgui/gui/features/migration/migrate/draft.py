@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _CHECKS_PER_SLICE = 50
-_REST_MS = 10
+_DELAY_MS = 10
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,7 +70,7 @@ class MigrationPlanner(QObject):
         super().__init__(parent)
         self._bridge = bridge
         self.draft = MigrateDraft(is_checking=True)
-        self._planning = Slices("plan migrations", self, steps=_CHECKS_PER_SLICE, rest_ms=_REST_MS)
+        self._planning = Slices("plan migrations", self, steps=_CHECKS_PER_SLICE, delay_ms=_DELAY_MS)
 
     def plan_anew(self, choices: MigrationChoices) -> None:
         """Discard the draft, because the choices have changed. Nothing can be sent until there is a new one."""

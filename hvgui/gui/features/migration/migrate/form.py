@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 _MAX_CHECKS = 32_000
 """Maximum number of VM-to-node checks for the list of several VMs."""
 _CHECKS_PER_SLICE = 100
-_REST_MS = 20
+_DELAY_MS = 20
 _FEW_VMS = 500
 """In a cluster with more VMs, the targets of a single VM are rated in steps."""
 _ROWS_IN_VIEW = 3
@@ -115,7 +115,7 @@ class MigrateForm(FormPage):
         if 1 < len(self._vms) <= _SHORT_LIST:
             rows_in_view = _ROWS_BELOW_SHORT_LIST
         self.targets = _FittedTargets(rows_in_view)
-        self._rating = Slices("rate targets", self.targets, steps=_CHECKS_PER_SLICE, rest_ms=_REST_MS)
+        self._rating = Slices("rate targets", self.targets, steps=_CHECKS_PER_SLICE, delay_ms=_DELAY_MS)
         self.kind = options("migration kind", "", possible_kind(self._bridge.cluster, self._vms, kind), _kinds())
         automatic: dict[NetworkId | None, str] = {None: tr("Automatic")}
         spoken = tr("Network for live migration")
@@ -197,7 +197,7 @@ class MigrateForm(FormPage):
             self._rating.begin(self.rating(), at_once=False)
         self.recheck()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop rating, because the form isn't visible anymore."""
         self._rating.stop()
 

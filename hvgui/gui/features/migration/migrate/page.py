@@ -92,10 +92,6 @@ class MigratePage(Page):
 
     # Keeping the draft up to date
 
-    @property
-    def is_waiting(self) -> bool:
-        return not self._is_resting and self.planner.draft.is_checking
-
     def _plan_anew(self) -> None:
         if not self._is_resting:
             self.planner.plan_anew(self.form.choices)
@@ -110,12 +106,12 @@ class MigratePage(Page):
             self.form.refresh()
             self.planner.refresh(self.form.choices)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop checking, because the job was sent or the dialog closes."""
         self._is_resting = True
         self._recheck_timer.stop()
         self.planner.stop()
-        self.form.rest()
+        self.form.stop_work()
 
     def wake(self, *, keeps_target: bool) -> None:
         """Plan another migration of the same VMs."""

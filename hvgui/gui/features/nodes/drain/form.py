@@ -136,7 +136,7 @@ class DrainForm(FormPage):
         if self._is_drafting() and has_changed and not self._recheck_timer.isActive():
             self._recheck_timer.start()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._recheck_timer.stop()
 
 

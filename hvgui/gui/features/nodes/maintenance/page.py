@@ -160,7 +160,7 @@ class MaintenancePage(Page):
         self.heading.setVisible(not is_drafting)
         self.steps.setVisible(not is_drafting)
         if not is_drafting:
-            self.rest()
+            self.stop_work()
         elif not self._is_planning:
             self._is_planning = True
             self.form.show_cluster(self._bridge.cluster)
@@ -176,7 +176,7 @@ class MaintenancePage(Page):
         self.heading.setText(job.cluster.maintenance.title() if forecast is None else forecast.title)
         self.steps.show_steps(turns)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop planning, and remember the choices."""
         if not self._is_planning:
             return

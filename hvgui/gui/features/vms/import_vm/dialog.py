@@ -53,15 +53,15 @@ class ImportPage(Page):
         self._steps_title.setVisible(is_sent)
         self.steps.setVisible(is_sent)
         if is_sent:
-            self.form.rest()
+            self.form.stop_work()
 
     def first_field(self) -> QWidget | None:
         if self.form.isHidden():
             return None
         return self.form.first_field()
 
-    def rest(self) -> None:
-        self.form.rest()
+    def stop_work(self) -> None:
+        self.form.stop_work()
 
 
 class ImportDialog(JobDialog[ImportJob]):

@@ -75,7 +75,7 @@ class ImportForm(FormPage):
             self._cpu_shares = cpu_shares(bridge.latest)
         is_practice = bridge.following is not None and bridge.following.is_practice
         self.source = SourceField(bridge, self, has_example=is_practice)
-        self._planning = Slices("plan imports", self, rest_ms=0)
+        self._planning = Slices("plan imports", self, delay_ms=0)
         self._plan_timer = QTimer(self)
         self._plan_timer.setObjectName("plan imports soon")
         self._plan_timer.setSingleShot(True)
@@ -502,12 +502,12 @@ class ImportForm(FormPage):
             self.source.choose_default()
         self.plan_now()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop planning and reading, because the job was sent or the dialog closes."""
         self._is_resting = True
         self._plan_timer.stop()
         self._planning.stop()
-        self.source.rest()
+        self.source.stop_work()
 
     def first_field(self) -> QWidget | None:
         """Return the name if a VM is chosen already, and otherwise the source."""

@@ -231,7 +231,7 @@ class SourceField(QWidget):
             self._take_refusal(ImportRefusedError(tr("Several VMs have this name. Select one from the list.")))
 
     def _begin_anew(self, text: str) -> None:
-        self.rest()
+        self.stop_work()
         self.text = text
         self.original = None
         self.scan = None
@@ -241,7 +241,7 @@ class SourceField(QWidget):
         if self.box.currentText() != text:
             self.box.show_text(text)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Stop reading."""
         self._typing.stop()
         self._reader.close()

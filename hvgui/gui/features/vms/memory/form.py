@@ -293,9 +293,9 @@ class MemoryForm(FormPage):
         self._context.submit((StartVm(self._outlook.shown_vm.id),))
         self._job.bridge.session.play()
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         self._checking.stop()
-        self.trial.rest()
+        self.trial.stop_work()
 
 
 def _title_of(job: MemoryJob) -> str:

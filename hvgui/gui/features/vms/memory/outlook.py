@@ -18,8 +18,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.labels.states import metric_value
-from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
 from hvgui.requests.conditions.memory import takes_more_memory
@@ -55,7 +55,7 @@ class MemoryPath:
 class MemoryOutlook:
     """Its owner passes `question` on to the forecast."""
 
-    def __init__(self, bridge: Bridge, forecast: LivePreview, vms: tuple[VmId, ...]) -> None:
+    def __init__(self, bridge: Bridge, forecast: JobForecast, vms: tuple[VmId, ...]) -> None:
         self.bridge = bridge
         self.forecast = forecast
         self.vms = vms

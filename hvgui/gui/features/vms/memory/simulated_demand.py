@@ -282,7 +282,7 @@ class SimulatedDemand(QWidget):
         if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter) or not self.amount.hasFocus():
             super().keyPressEvent(event)
 
-    def rest(self) -> None:
+    def stop_work(self) -> None:
         """Drop a demand that wasn't sent yet."""
         self._outlook.trial = ()
         self._pause.stop()

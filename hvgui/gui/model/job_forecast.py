@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 _RENEW_MS = 2_000
 
 
-class LivePreview(QObject):
+class JobForecast(QObject):
     """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request."""
 
     changed = Signal()
