@@ -28,18 +28,18 @@ from hvgui.exchange.inventory.sections.quorum import WitnessState
 _LOST_DATA = ("Unhealthy", "Unknown", "No Redundancy", "Detached")
 """States of a virtual disk that no repair ends."""
 _TAKEN_OFFLINE = {"Unknown", "Detached"}
-"""Those that it has when its volume is merely offline."""
+"""The states that a virtual disk has when its volume is merely offline."""
 
 
 def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFault, ...]:
     """Return the bad states that the cluster which was made of an inventory doesn't show."""
     faults = (
-        *_of_cluster(parts),
-        *_of_nodes(cluster, parts),
-        *_of_roles(cluster, parts),
-        *_of_vms(cluster, parts),
-        *_of_pool(cluster, parts.root),
-        *_written(cluster, parts.root),
+        *_cluster_faults(parts),
+        *_node_state_faults(cluster, parts),
+        *_role_faults(cluster, parts),
+        *_vm_state_faults(cluster, parts),
+        *_pool_faults(cluster, parts.root),
+        *_written_faults(cluster, parts.root),
         *node_faults(cluster, parts),
         *storage_faults(cluster, parts),
         *vm_faults(cluster, parts),
@@ -48,7 +48,7 @@ def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFau
     return tuple({(fault.kind, fault.name, fault.vm, fault.part): fault for fault in faults}.values())
 
 
-def _of_cluster(parts: ImportedParts) -> Iterator[ReportedFault]:
+def _cluster_faults(parts: ImportedParts) -> Iterator[ReportedFault]:
     if bad_states(parts.root.child("cluster"), "cluster.DrainOnShutdown"):
         yield ReportedFault(BadState.NO_DRAIN_ON_SHUTDOWN)
     group = parts.cluster_group
@@ -58,7 +58,7 @@ def _of_cluster(parts: ImportedParts) -> Iterator[ReportedFault]:
         yield ReportedFault(BadState.CORE_GROUP, state=states[0])
 
 
-def _of_nodes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+def _node_state_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     for number, entry in parts.by_node("nodes").items():
         node = cluster.nodes[NodeId(number)]
         if has_failed_drain(entry) and node.drain is not DrainState.FAILED:
@@ -67,15 +67,17 @@ def _of_nodes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
             yield ReportedFault(BadState.NODE_AVOIDED, node.name)
 
 
-def _of_roles(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+def _role_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """The role of a VM that is off is offline, and any other role may have been stopped on purpose."""
     for section in ("resources", "groups"):
         for number, entry in parts.of_roles[section].items():
-            vm, states = cluster.vms[number], bad_states(entry, f"{section}.State")
+            vm = cluster.vms[number]
+            states = bad_states(entry, f"{section}.State")
             if states and not vm.is_failed and (vm.is_running or "Failed" in states):
                 yield ReportedFault(BadState.ROLE, vm=vm.id, state=states[0])
-    own = parts.cluster_group
-    told = {role.name.lower() for role in parts.vms.roles.values()} | {own.text("Name").lower() if own else ""}
+    core_group = parts.cluster_group
+    covered_groups = {role.name.lower() for role in parts.vms.roles.values()}
+    covered_groups.add(core_group.text("Name").lower() if core_group else "")
     for group in parts.groups:
         if not (states := bad_states(group, "groups.State")):
             continue
@@ -84,11 +86,11 @@ def _of_roles(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
         if is_among(group, "GroupType", REPLICA_BROKER):
             if is_bad or not all(vm.protection.is_unreplicated for vm in cluster.vms.values()):
                 yield ReportedFault(BadState.REPLICA_BROKER, group.text("Name"), state=states[0])
-        elif is_bad and group.text("Name").lower() not in told:
+        elif is_bad and group.text("Name").lower() not in covered_groups:
             yield ReportedFault(BadState.ROLE, group.text("Name"), state=states[0])
 
 
-def _of_vms(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+def _vm_state_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     for number, entry in parts.vms.listed.items():
         vm = cluster.vms[number]
         if vm.state in (VmState.OFF, VmState.SAVED) and (states := bad_states(entry, "vms.State")):
@@ -105,7 +107,7 @@ def _of_vms(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
                 yield ReportedFault(BadState.ADAPTER_DISCONNECTED, vm=vm.id)
 
 
-def _of_pool(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
+def _pool_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
     pool = cluster.pool
     if not pool.exists:
         return
@@ -115,7 +117,8 @@ def _of_pool(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
     offline = [volume for volume in cluster.volumes.values() if volume.state is VolumeState.OFFLINE]
     offline_names = {name.lower() for volume in offline for name in (volume.name, cluster.luns[volume.lun].name)}
     states = _storage_states(root.child("storagePool"), "storagePool")
-    if states and not (Health.OFFLINE in in_lab or (is_degraded and {"Warning", "Degraded"}.issuperset(states))):
+    is_shown_as_degraded = is_degraded and {"Warning", "Degraded"}.issuperset(states)
+    if states and Health.OFFLINE not in in_lab and not is_shown_as_degraded:
         yield ReportedFault(BadState.POOL, state=states[-1])
     for disk in root.quiet_objects("virtualDisks"):
         states = _storage_states(disk, "virtualDisks")
@@ -138,10 +141,12 @@ def _storage_states(entry: PsObject, section: str) -> list[str]:
     return [*bad_states(entry, f"{section}.HealthStatus"), *bad_states(entry, f"{section}.OperationalStatus")]
 
 
-def _written(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
-    """Yield those of the lab that the file was written from."""
-    kinds, vms = {kind.value: kind for kind in BadState}, {vm.guid: vm.id for vm in cluster.vms.values()}
+def _written_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
+    """Yield the faults of the lab that the file was written from."""
+    kinds = {kind.value: kind for kind in BadState}
+    vms = {vm.guid: vm.id for vm in cluster.vms.values()}
     for entry in root.quiet_objects("faults"):
         if kind := kinds.get(entry.text("Kind")):
-            vm, amount = vms.get(entry.text("VmId").lower()), entry.size("Amount") or 0
+            vm = vms.get(entry.text("VmId").lower())
+            amount = entry.size("Amount") or 0
             yield ReportedFault(kind, entry.text("Name"), vm, entry.text("State"), entry.text("Part"), amount)

@@ -40,7 +40,7 @@ _CAUSES = (
     GapCause.PENDING,
     GapCause.NOT_ASKED,
 )
-"""If a topic has several, the first of them is told."""
+"""If a topic has several causes, the one that comes first here is reported."""
 _NODE_DETAILS = {
     Topic.DOMAINS: ("ComputerSystem", ("Domain",)),
     Topic.SYSTEM_NAMES: ("OperatingSystem", ("Caption",)),
@@ -65,7 +65,7 @@ _ENTRY = re.compile(r".*?\w\[\d+\]")
 
 @dataclass
 class _Scope:
-    """What is concerned: these objects, the VMs of these nodes, or everything if there are none."""
+    """The objects that a gap concerns: these, the VMs of these nodes, or everything if there are none."""
 
     nodes: Sequence[int] = ()
     vms: Sequence[int] = ()
@@ -84,10 +84,14 @@ class _Lack:
 
 def problem_finding(problem: PsObject) -> tuple[str, str]:
     """Return the place and the sentences for a failed query."""
-    said = problem.text("message", longest=400) or "no reason given"
+    message = problem.text("message", longest=400) or "no reason given"
     remedy = problem.text("remedy", longest=400)
-    sentences = (text if text.endswith((".", "!", "?", "。")) else f"{text}." for text in (said, remedy) if text)
-    return problem.text("where") or problem.where, f"The collector couldn't read this: {' '.join(sentences)}"
+    sentences = " ".join(_with_period(text) for text in (message, remedy) if text)
+    return problem.text("where") or problem.where, f"The collector couldn't read this: {sentences}"
+
+
+def _with_period(text: str) -> str:
+    return text if text.endswith((".", "!", "?", "。")) else f"{text}."
 
 
 def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -> tuple[FactGap, ...]:
@@ -123,8 +127,12 @@ def _with_notes(topic: Topic, cause: GapCause, notes: Sequence[str], scope: _Sco
 
 
 class _GapSearch:
+    """Collects what is lacking, topic by topic. Call the `add_` methods, and then `gaps`."""
+
     def __init__(self, cluster: Cluster, parts: ImportedParts) -> None:
-        self._cluster, self._parts, self._root = cluster, parts, parts.root
+        self._cluster = cluster
+        self._parts = parts
+        self._root = parts.root
         self._lacks: dict[Topic, _Lack] = {}
         self._entries: dict[str, Mapping[int, PsObject]] = {
             **{section: parts.by_node(section) for section in ("nodes", "hosts")},
@@ -140,7 +148,8 @@ class _GapSearch:
         by_name: dict[tuple[str, str], list[int]] = {}
         for vm in self._cluster.vms.values():
             resource = self._entries["resources"].get(vm.id)
-            names = {"vm": vm.name, "role": vm.role_name, "resource": resource.text("Name") if resource else ""}
+            resource_name = resource.text("Name") if resource else ""
+            names = {"vm": vm.name, "role": vm.role_name, "resource": resource_name}
             for kind, name in names.items():
                 by_name.setdefault((kind, name.casefold()), []).append(vm.id)
             for disk in vm.disks:
@@ -156,13 +165,14 @@ class _GapSearch:
             objects = [number for number in objects if is_unknown(number)]
             if not objects:
                 return False
-        self._keep(topic, cause, objects, note)
+        self._record_lack(topic, cause, objects, note)
         return True
 
-    def _keep(self, topic: Topic, cause: GapCause, objects: Sequence[int], note: str = "") -> None:
+    def _record_lack(self, topic: Topic, cause: GapCause, objects: Sequence[int], note: str = "") -> None:
         lack = self._lacks.get(topic)
         if lack is None or (lack.cause is GapCause.NOT_ASKED and cause is not lack.cause):
-            lack = self._lacks[topic] = _Lack(cause)
+            lack = _Lack(cause)
+            self._lacks[topic] = lack
         elif cause is GapCause.NOT_ASKED:
             return
         lack.cause = min(lack.cause, cause, key=_CAUSES.index)
@@ -173,11 +183,13 @@ class _GapSearch:
 
     def _objects(self, topic: Topic, cause: GapCause, scope: _Scope) -> list[int]:
         """Return the objects in a scope that a topic is about. Empty: it's about the whole cluster."""
-        cluster, about = self._cluster, TOPICS[topic].about
+        cluster = self._cluster
+        about = TOPICS[topic].about
         if cause is GapCause.NOT_ASKED and not (scope.nodes or scope.vms or scope.volumes):
             return []
         if about is About.NODES:
-            return list(scope.nodes or dict.fromkeys(cluster.vms[VmId(vm)].owner for vm in scope.vms) or cluster.nodes)
+            owners = dict.fromkeys(cluster.vms[VmId(vm)].owner for vm in scope.vms)
+            return list(scope.nodes or owners or cluster.nodes)
         if about is About.VMS and (scope.vms or scope.nodes):
             return list(scope.vms) or [vm for node in scope.nodes for vm in cluster.vms_on(NodeId(node))]
         if about is About.VMS:
@@ -207,7 +219,8 @@ class _GapSearch:
 
     def _test_for_unknown(self, topic: Topic) -> Callable[[int], bool] | None:
         """Return a test for the objects that really lack a fact, if it has several sources or only some have it."""
-        nodes, vms = self._cluster.nodes, self._cluster.vms
+        nodes = self._cluster.nodes
+        vms = self._cluster.vms
         tests: dict[Topic, Callable[[int], bool]] = {
             Topic.NODE_MEMORY: lambda node: self._is_guess(Input.NODE_MEMORY, nodes[NodeId(node)]),
             Topic.NODE_PROCESSORS: lambda node: self._is_guess(Input.NODE_PROCESSORS, nodes[NodeId(node)]),
@@ -229,13 +242,17 @@ class _GapSearch:
             for vm in self._cluster.vms.values()
         )
 
-    def _is_guess(self, what: Input, subject: Subject) -> bool:
-        origin = origin_of(self._cluster, what, subject)
+    def _is_guess(self, fact: Input, subject: Subject) -> bool:
+        origin = origin_of(self._cluster, fact, subject)
         return origin is not None and origin.source.is_guess
 
     def _lacks_week(self, vm: VirtualMachine) -> bool:
-        needed = (Input.CPU_LOAD, Input.MEMORY_DEMAND) if vm.memory.settings.dynamic else (Input.CPU_LOAD,)
-        return vm.state.holds_memory and any(origin_of(self._cluster, what, vm) not in WHOLE_WEEKS for what in needed)
+        if not vm.state.holds_memory:
+            return False
+        needed = [Input.CPU_LOAD]
+        if vm.memory.settings.dynamic:
+            needed.append(Input.MEMORY_DEMAND)
+        return any(origin_of(self._cluster, load, vm) not in WHOLE_WEEKS for load in needed)
 
     def add_failed_queries(self) -> None:
         """Add what each problem of the collector has left out."""
@@ -243,11 +260,13 @@ class _GapSearch:
             note = ": ".join(problem_finding(problem))
             queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
             scopes = [(query, scope) for query in queries if (scope := self._scope_of(query))]
-            added = [
-                self._add(topic, GapCause.FAILED, scope, note) for query, scope in scopes for topic in query.topics
-            ]
-            if not any(added):
-                self._add(Topic.DETAILS if scopes else Topic.UNKNOWN_QUERY, GapCause.FAILED, _Scope(), note)
+            is_added = False
+            for query, scope in scopes:
+                for topic in query.topics:
+                    is_added |= self._add(topic, GapCause.FAILED, scope, note)
+            if not is_added:
+                fallback = Topic.DETAILS if scopes else Topic.UNKNOWN_QUERY
+                self._add(fallback, GapCause.FAILED, _Scope(), note)
         by_domain = any(rule.kind.is_by_domain for rule in self._cluster.affinity.rules)
         if Topic.FAULT_DOMAINS in self._lacks and by_domain:
             self._add(Topic.AFFINITY_RULES, GapCause.FAILED, _Scope(), "Some rules depend on the sites and racks.")
@@ -258,8 +277,8 @@ class _GapSearch:
         vms = [vm for kind, name in query.names.items() for vm in self._vms_by_name.get((kind, name.casefold()), ())]
         if query.is_only_names and (node is None or ("vm" in query.names and not vms)):
             return None
-        there = [vm for vm in vms if self._cluster.vms[VmId(vm)].owner == node]
-        return _Scope(() if node is None else (node,), there or vms)
+        vms_on_node = [vm for vm in vms if self._cluster.vms[VmId(vm)].owner == node]
+        return _Scope(() if node is None else (node,), vms_on_node or vms)
 
     def add_absent_properties(self) -> None:
         """Add the essential properties that an object lacks, and those that the whole file lacks."""
@@ -267,15 +286,24 @@ class _GapSearch:
         for path, row in properties().items():
             if row.topic is None or row.absent is None:
                 continue
-            owner, _, name = path.rpartition(".")
             cause = GapCause.MISSING if row.always and is_collected else row.absent
             if cause is GapCause.NOT_ASKED:
-                entries = list(self._entries.get(owner, {}).values()) or entries_at(self._root, owner)
-                is_listed = bool(self._root.raw(name)) if row.topic is Topic.NETWORKS else self._root.has(name)
-                if entries and not (any(entry.has(name) for entry in entries) if owner else is_listed):
+                if self._is_absent_everywhere(path, row.topic):
                     self._add(row.topic, cause, _Scope())
             elif lacking := self._lacking(path):
                 self._add(row.topic, cause, _scope_in(path.partition(".")[0], lacking))
+
+    def _is_absent_everywhere(self, path: str, topic: Topic) -> bool:
+        """Return whether the file has objects that could have a property, but none of them has it."""
+        owner, _, name = path.rpartition(".")
+        entries = list(self._entries.get(owner, {}).values()) or entries_at(self._root, owner)
+        if not entries:
+            return False
+        if owner:
+            return not any(entry.has(name) for entry in entries)
+        if topic is Topic.NETWORKS:
+            return not self._root.raw(name)
+        return not self._root.has(name)
 
     def add_absent_node_details(self) -> None:
         """Add what Validate compares between nodes, for each host that lacks it."""
@@ -322,7 +350,8 @@ class _GapSearch:
         return [number for number in self._expected_in(section) if not has(number)]
 
     def _expected_in(self, section: str) -> Iterable[int]:
-        cluster, listed = self._cluster, self._parts.vms.listed
+        cluster = self._cluster
+        listed = self._parts.vms.listed
         if section in ("nodes", "hosts"):
             return cluster.nodes
         if section == "sharedVolumes":
@@ -361,7 +390,10 @@ class _GapSearch:
 
     def add_missing_objects(self) -> None:
         """Add the nodes, VMs and volumes that other parts of the file show to be missing."""
-        cluster, parts, root, missing = self._cluster, self._parts, self._root, GapCause.MISSING
+        cluster = self._cluster
+        parts = self._parts
+        root = self._root
+        missing = GapCause.MISSING
         for node in cluster.nodes:
             vms = cluster.vms_on(node)
             if not any(vm in parts.vms.listed for vm in vms) and (vms or node not in self._entries["hosts"]):
@@ -402,7 +434,9 @@ class _GapSearch:
 
     def add_host_needs(self) -> None:
         """Add what is only missed if a VM needs it: guardians, certificates and virtual SANs."""
-        cluster, listed, missing = self._cluster, self._parts.vms.listed, GapCause.MISSING
+        cluster = self._cluster
+        listed = self._parts.vms.listed
+        missing = GapCause.MISSING
         clustered = [vm for vm in cluster.vms.values() if vm.highly_available and vm.id in listed]
         locked = [vm.id for vm in clustered if listed[vm.id].flag("TpmEnabled") and not vm.tpm_guardians]
         if unmatched := [vm for vm in locked if any(guardians_of(listed[vm]))]:
@@ -425,11 +459,14 @@ class _GapSearch:
             # The state of the cluster's own group would have told.
             roles = self._lacks.get(Topic.ROLES)
             has_failed = roles is not None and roles.cause is GapCause.FAILED and not self._root.raw("groups")
-            self._add(Topic.WITNESS_STATE, GapCause.FAILED if has_failed else GapCause.NOT_ASKED, _Scope())
+            cause = GapCause.FAILED if has_failed else GapCause.NOT_ASKED
+            self._add(Topic.WITNESS_STATE, cause, _Scope())
         quorum = self._cluster.quorum
         is_written = self._root.text("collector") == WRITTEN_BY_HVGUI
-        has_told = any(node.is_up and node.may_vote and not node.has_vote for node in self._cluster.nodes.values())
-        if is_pair_without_witness(self._cluster) and not (has_told or is_written):
+        shows_voteless_node = any(
+            node.is_up and node.may_vote and not node.has_vote for node in self._cluster.nodes.values()
+        )
+        if is_pair_without_witness(self._cluster) and not (shows_voteless_node or is_written):
             self._add(Topic.VOTING_NODE, GapCause.NOT_ASKED, _Scope())
         if quorum.model is QuorumModel.NODE_AND_SHARE and not quorum.witness_share and not is_written:
             self._add(Topic.WITNESS_STATE, GapCause.NOT_ASKED, _Scope())
@@ -437,7 +474,8 @@ class _GapSearch:
     def add_written_gaps(self) -> None:
         """Add the gaps of the lab that the file was written from. Its assumed values look as if they were read."""
         cluster = self._cluster
-        topics, causes = {topic.value: topic for topic in Topic}, {cause.value: cause for cause in GapCause}
+        topics = {topic.value: topic for topic in Topic}
+        causes = {cause.value: cause for cause in GapCause}
         vms = {vm.guid: vm.id for vm in cluster.vms.values()}
         volumes = {volume.name.casefold(): volume.id for volume in cluster.volumes.values()}
         for entry in self._root.quiet_objects("gaps"):
@@ -448,15 +486,16 @@ class _GapSearch:
             )
             topic = topics.get(entry.text("Topic"), Topic.UNKNOWN_QUERY)
             cause = causes.get(entry.text("Cause"), GapCause.MISSING)
-            self._keep(topic, cause, self._objects(topic, cause, scope))
+            self._record_lack(topic, cause, self._objects(topic, cause, scope))
 
     def add_uncertainties(self, uncertainties: Iterable[Uncertainty]) -> None:
         """Add what the import had to choose or assume."""
         for uncertainty in uncertainties:
-            topic, cause = uncertainty.topic, uncertainty.cause
+            topic = uncertainty.topic
+            cause = uncertainty.cause
             if self._applies(topic, cause):
                 scope = self._scope_named(topic, uncertainty.finding.where)
-                self._keep(topic, cause, self._objects(topic, cause, scope), str(uncertainty.finding))
+                self._record_lack(topic, cause, self._objects(topic, cause, scope), str(uncertainty.finding))
 
     def _scope_named(self, topic: Topic, where: str) -> _Scope:
         about = TOPICS[topic].about
@@ -477,25 +516,31 @@ class _GapSearch:
                 self._add(Topic.VM_FOLDERS, lack.cause, _Scope(vms=(vm,)), "Its checkpoint folder is local.")
 
     def gaps(self) -> list[FactGap]:
-        """Return one gap for each topic. A node that didn't answer stands for all that it would have told."""
-        cluster, gaps = self._cluster, []
+        """Return one gap for each topic. A node that didn't answer stands for all that it would have reported."""
+        cluster = self._cluster
+        gaps = []
         unread = self._lacks[Topic.NODE].objects if Topic.NODE in self._lacks else {}
         unreported = [vm for node in unread for vm in cluster.vms_on(NodeId(node)) if vm not in self._parts.vms.listed]
         covered: dict[About, set[int]] = {About.NODES: set(unread), About.VMS: set(unreported)}
         for topic in reversed(Topic):  # The node comes last, when it has the notes of those that it stands for.
             if (lack := self._lacks.get(topic)) is None:
                 continue
-            about, objects = TOPICS[topic].about, [] if lack.is_whole else sorted(lack.objects)
+            about = TOPICS[topic].about
+            objects = [] if lack.is_whole else sorted(lack.objects)
             if objects and topic not in (Topic.NODE, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.PREFERRED_OWNERS):
                 objects = [number for number in objects if number not in covered.get(about, ())]
                 if not objects:
                     self._lacks[Topic.NODE].notes.update(lack.notes)
                     continue
-            scope = _Scope(
-                objects if about is About.NODES else (),
-                objects if about is About.VMS else unreported if topic is Topic.NODE else (),
-                objects if about is About.VOLUMES else (),
-            )
+            scope = _Scope()
+            if about is About.NODES:
+                scope.nodes = objects
+            if about is About.VOLUMES:
+                scope.volumes = objects
+            if about is About.VMS:
+                scope.vms = objects
+            elif topic is Topic.NODE:
+                scope.vms = unreported
             gaps.append(_with_notes(topic, lack.cause, list(lack.notes), scope))
         return gaps[::-1]
 
@@ -504,4 +549,6 @@ def _scope_in(section: str, numbers: Sequence[int]) -> _Scope:
     """Return the scope of the objects that some entries of a section stand for."""
     if section in ("nodes", "hosts"):
         return _Scope(nodes=numbers)
-    return _Scope(volumes=numbers) if section == "sharedVolumes" else _Scope(vms=numbers)
+    if section == "sharedVolumes":
+        return _Scope(volumes=numbers)
+    return _Scope(vms=numbers)

@@ -16,22 +16,24 @@ from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, Value
 from hvgui.exchange.inventory.format.properties import failed_queries
 
-LAST_READ, IS_LAST_KNOWN, WHY_NOT_READ = "LastRead", "IsLastKnown", "WhyNotRead"
+LAST_READ = "LastRead"
+IS_LAST_KNOWN = "IsLastKnown"
+WHY_NOT_READ = "WhyNotRead"
 
 
 def with_last_known(gaps: FactGaps, cluster: Cluster, parts: ImportedParts, findings: Findings) -> FactGaps:
     """Return the gaps with the parts that are old, and with a gap for each of their nodes that may be running."""
-    kept = (*_of_nodes(parts), *_of_vms(parts), *_of_queries(cluster, parts))
-    for part in kept:
+    old_parts = (*_last_known_nodes(parts), *_last_known_vms(parts), *_last_known_queries(cluster, parts))
+    for part in old_parts:
         findings.note("last known", last_known_sentence(cluster, part))
-    unread = {node for part in kept if part.topic is Topic.NODE for node in part.nodes}
+    unread = {node for part in old_parts if part.topic is Topic.NODE for node in part.nodes}
     unread.difference_update(node for gap in gaps.gaps if gap.topic is Topic.NODE for node in gap.nodes)
     silent = tuple(node for node in sorted(unread) if cluster.nodes[node].state is not NodeState.DOWN)
     if silent:
         reasons = (parts.quiet_hosts[node].text(WHY_NOT_READ) for node in silent)
         gap = FactGap(Topic.NODE, GapCause.UNANSWERED, silent, notes=tuple(filter(None, reasons)))
         gaps = replace(gaps, gaps=(gap, *gaps.gaps))
-    return replace(gaps, last_known=kept)
+    return replace(gaps, last_known=old_parts)
 
 
 def last_known_marks(gaps: FactGaps, topic: Topic) -> Mapping[int, dict[str, Value]]:
@@ -53,13 +55,13 @@ def _read_at(entry: PsObject, parts: ImportedParts) -> str:
         return ""
 
 
-def _of_nodes(parts: ImportedParts) -> Iterator[LastKnown]:
+def _last_known_nodes(parts: ImportedParts) -> Iterator[LastKnown]:
     for node, host in parts.quiet_hosts.items():
         if host.flag(IS_LAST_KNOWN):
             yield LastKnown(Topic.NODE, _read_at(host, parts), nodes=(NodeId(node),))
 
 
-def _of_vms(parts: ImportedParts) -> Iterator[LastKnown]:
+def _last_known_vms(parts: ImportedParts) -> Iterator[LastKnown]:
     by_time: dict[str, list[VmId]] = {}
     for vm, entry in parts.vms.listed.items():
         if entry.flag(IS_LAST_KNOWN):
@@ -68,7 +70,7 @@ def _of_vms(parts: ImportedParts) -> Iterator[LastKnown]:
         yield LastKnown(Topic.VMS, read_at, vms=tuple(vms))
 
 
-def _of_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[LastKnown]:
+def _last_known_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[LastKnown]:
     problems = [problem for problem in parts.root.quiet_objects("problems") if problem.has(LAST_READ)]
     if not problems:
         return

@@ -15,13 +15,18 @@ from hvgui.exchange.inventory.history.migration_events import logged_migrations
 from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.requests.checks.drain_checks import bound_vms
 
-_VOLUME_PAUSED, _VOLUME_LOST, _NODE_REMOVED, _MIGRATION_FAILED = 5120, 5142, 1135, 21024
-_DISK_RESET, _DISK_RETRIED = 129, 153
+_VOLUME_PAUSED = 5120
+_VOLUME_LOST = 5142
+_NODE_REMOVED = 1135
+_MIGRATION_FAILED = 21024
+_DISK_RESET = 129
+_DISK_RETRIED = 153
 _FILE_SYSTEM_DAMAGED = (55, 98)
-_HARMLESS_PAUSE, _NO_LOGON_RIGHT = "c0130021", "80070569"
+_HARMLESS_PAUSE = "c0130021"
+_NO_LOGON_RIGHT = "80070569"
 _MANY_EVENTS = 10
 """Our own limit for a week's retries and harmless pauses, of which a sound node has a few."""
-_OF_PATHS = (
+_PATH_FAULTS = (
     BadState.SAN_PATHS_LOST,
     BadState.SAN_LUN_MISSING,
     BadState.VOLUME_NOT_CONNECTED,
@@ -30,14 +35,15 @@ _OF_PATHS = (
 
 
 def logged_faults(cluster: Cluster, parts: ImportedParts, others: Sequence[ReportedFault]) -> Iterator[ReportedFault]:
-    """Yield them, unless the lab or one of the other faults shows their cause."""
-    without_paths = {fault.name for fault in others if fault.kind in _OF_PATHS}
+    """Yield the faults in the nodes' error logs, unless the lab or one of the other faults shows their cause."""
+    without_paths = {fault.name for fault in others if fault.kind in _PATH_FAULTS}
     has_all_nodes = all(node.is_up for node in cluster.nodes.values())
     failed_migrations: list[tuple[Node, PsObject]] = []
     for log in parts.root.quiet_objects("errorLogs"):
         if (number := parts.nodes.find(log.text("ComputerName"))) is None:
             continue
-        node, events = cluster.nodes[number], list(log.quiet_objects("Events"))
+        node = cluster.nodes[number]
+        events = list(log.quiet_objects("Events"))
         counts = Counter(event.count("Id") for event in events)
         codes = Counter(event.text("Code").lower() for event in events)
         stalls = counts[_VOLUME_PAUSED] + counts[_VOLUME_LOST] + counts[_DISK_RESET] + counts[_DISK_RETRIED]
@@ -62,10 +68,12 @@ def _still_failing(
     """Yield the VMs that haven't moved since, and that the lab would let move."""
     migrations = logged_migrations(parts.root.quietly(), parts.nodes, parts.measured.collected)
     last_moves: dict[str, datetime] = {migration.vm_guid: migration.end for migration in migrations}
-    bound = {vm for node in {node.id for node, _ in failures} for vm in bound_vms(cluster, node)}
+    nodes = {node.id for node, _ in failures}
+    bound = {vm for node in nodes for vm in bound_vms(cluster, node)}
     vms = {vm.guid: vm for vm in cluster.vms.values()}
     for node, event in failures:
-        vm, time = vms.get(guid_in(event.text("VmId"))), event.moment("TimeCreated")
+        vm = vms.get(guid_in(event.text("VmId")))
+        time = event.moment("TimeCreated")
         if vm is None or vm.owner != node.id or vm.id in bound:
             continue
         if time is None or last_moves.get(vm.guid, time) <= time:

@@ -25,7 +25,8 @@ _INSTALLS_ON_SCHEDULE = 4
 _MAX_CLOCK_DIFFERENCE_SECONDS = 60
 """Kerberos allows five minutes by default."""
 _LONGEST_SECONDS = 10**10
-_MIN_FREE_BYTES, _MIN_FREE_BYTES_OF_AZURE_LOCAL = 10 * GIB, 30 * GIB
+_MIN_FREE_BYTES = 10 * GIB
+_MIN_FREE_BYTES_OF_AZURE_LOCAL = 30 * GIB
 """The first is our own limit. Azure Local demands the second for its updates."""
 _MIGRATION_PORT = 6600
 
@@ -34,10 +35,10 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
     """Yield the bad states of the nodes that answered, and of the cluster's names."""
     hosts = [(cluster.nodes[NodeId(number)], host) for number, host in parts.quiet_hosts.items()]
     uses_iscsi = any(_may_use_iscsi(host) for _, host in hosts)
-    vms = parts.vms.listed.values() if any(host.has("NetAdapters") for _, host in hosts) else ()
-    used_switches = {
-        adapter.text("SwitchName").lower() for vm in vms for adapter in vm.quiet_objects("NetworkAdapters")
-    }
+    used_switches: set[str] = set()
+    if any(host.has("NetAdapters") for _, host in hosts):
+        for vm in parts.vms.listed.values():
+            used_switches.update(adapter.text("SwitchName").lower() for adapter in vm.quiet_objects("NetworkAdapters"))
     for node, host in hosts:
         yield from _restarts(node, host)
         yield from _services(node, host, uses_iscsi=uses_iscsi)
@@ -71,12 +72,13 @@ def _restarts(node: Node, host: PsObject) -> Iterator[ReportedFault]:
 
 def _services(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[ReportedFault]:
     for service in host.quiet_objects("Services"):
-        name, mode = service.text("Name"), service.text("StartMode")
+        name = service.text("Name")
+        mode = service.text("StartMode")
         if name.lower() == "msiscsi" and not uses_iscsi:
             continue
         # The state of the node already tells that its Cluster service has stopped.
-        is_told = name.lower() == "clussvc" and not node.is_up
-        if service.flag("Started") is False and not is_told:
+        is_shown_by_node = name.lower() == "clussvc" and not node.is_up
+        if service.flag("Started") is False and not is_shown_by_node:
             yield ReportedFault(BadState.SERVICE_STOPPED, node.name, part=name)
         elif mode.lower() in ("manual", "disabled"):
             yield ReportedFault(BadState.SERVICE_NOT_AUTOMATIC, node.name, state=mode, part=name)
@@ -85,7 +87,8 @@ def _services(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[Repor
 def _system_drive(node: Node, host: PsObject) -> Iterator[ReportedFault]:
     free_bytes = host.child("SystemVolume").size("FreeSpace")
     is_azure_local = "azure" in host.child("OperatingSystem").text("Caption").lower()
-    if free_bytes is not None and free_bytes < (_MIN_FREE_BYTES_OF_AZURE_LOCAL if is_azure_local else _MIN_FREE_BYTES):
+    min_free_bytes = _MIN_FREE_BYTES_OF_AZURE_LOCAL if is_azure_local else _MIN_FREE_BYTES
+    if free_bytes is not None and free_bytes < min_free_bytes:
         yield ReportedFault(BadState.SYSTEM_DRIVE_FULL, node.name, amount=free_bytes)
 
 
@@ -106,7 +109,8 @@ def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: 
     down = {name for name, state in states.items() if state.lower() not in ("", "1", "connected")}
     lost_links = {link.adapter.lower() for link in cluster.links.values() if link.node == node.id and not link.up}
     for switch in host.quiet_objects("Switches"):
-        members, name = switch.names("NetAdapterNames"), switch.text("Name")
+        members = switch.names("NetAdapterNames")
+        name = switch.text("Name")
         is_shown = f"vethernet ({name.lower()})" in lost_links
         if down.issuperset(members) and (is_shown or name.lower() not in used_switches):
             continue
@@ -117,8 +121,10 @@ def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: 
 
 def _clocks(hosts: Hosts) -> Iterator[ReportedFault]:
     """The collector's own clock may be wrong too. It only decides between two nodes that disagree."""
-    read = ((node.name, host.number("ClockOffsetSeconds")) for node, host in hosts)
-    offsets = {name: seconds for name, seconds in read if seconds is not None and abs(seconds) < _LONGEST_SECONDS}
+    read_offsets = ((node.name, host.number("ClockOffsetSeconds")) for node, host in hosts)
+    offsets = {
+        name: seconds for name, seconds in read_offsets if seconds is not None and abs(seconds) < _LONGEST_SECONDS
+    }
     if not offsets or max(offsets.values()) - min(offsets.values()) < _MAX_CLOCK_DIFFERENCE_SECONDS:
         return
     middle = median(offsets.values())
@@ -158,17 +164,22 @@ def _packet_sizes(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:
 
 
 def _migration_listeners(hosts: Hosts) -> Iterator[ReportedFault]:
-    """A stopped service or a setting that is off has its own finding."""
     listens = {
         node.name: any(port.count("LocalPort") == _MIGRATION_PORT for port in host.quiet_objects("MigrationPorts"))
         for node, host in hosts
-        if host.has("MigrationPorts")
-        and node.is_up
-        and host.child("VMHost").flag("VirtualMachineMigrationEnabled") is not False
-        and not any(fault.kind is BadState.SERVICE_STOPPED for fault in _services(node, host, uses_iscsi=False))
+        if _should_listen(node, host)
     }
     if any(listens.values()):
         yield from (ReportedFault(BadState.NO_MIGRATION_LISTENER, name) for name in listens if not listens[name])
+
+
+def _should_listen(node: Node, host: PsObject) -> bool:
+    """A stopped service or a setting that is off has its own finding."""
+    if not host.has("MigrationPorts") or not node.is_up:
+        return False
+    if host.child("VMHost").flag("VirtualMachineMigrationEnabled") is False:
+        return False
+    return not any(fault.kind is BadState.SERVICE_STOPPED for fault in _services(node, host, uses_iscsi=False))
 
 
 def _migration_options(hosts: Hosts) -> Iterator[ReportedFault]:

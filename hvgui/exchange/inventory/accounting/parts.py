@@ -65,10 +65,12 @@ class ImportedParts:
         return {section: self._by_role(section) for section in ("groups", "resources")}
 
     def _by_role(self, section: str) -> dict[VmId, PsObject]:
-        name = "Name" if section == "groups" else "OwnerGroup"
+        is_groups = section == "groups"
+        name = "Name" if is_groups else "OwnerGroup"
+        listed = self.groups if is_groups else self.root.quiet_objects(section)
         entries = {
             entry.text(name).lower(): entry
-            for entry in (self.groups if section == "groups" else self.root.quiet_objects(section))
+            for entry in listed
             if entry.text("ResourceType").lower() in ("", "virtual machine")
         }
         return {vm: entries[role.name.lower()] for vm, role in self.vms.roles.items() if role.name.lower() in entries}

@@ -9,13 +9,19 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject
 
 IS_PARTIAL = "isPartial"
 _STILL_TO_COME = (
-    *(Topic.NODE, Topic.VMS, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.QUORUM, Topic.WITNESS_STATE),
-    *(Topic.VOLUMES, Topic.CLUSTER_DISKS),
+    Topic.NODE,
+    Topic.VMS,
+    Topic.ROLES,
+    Topic.POSSIBLE_OWNERS,
+    Topic.QUORUM,
+    Topic.WITNESS_STATE,
+    Topic.VOLUMES,
+    Topic.CLUSTER_DISKS,
 )
 
 
 def with_pending(gaps: FactGaps, root: PsObject) -> FactGaps:
-    """Return the gaps of a partial inventory after one that leaves every question open."""
+    """Mark a partial inventory's gaps as pending, and put a general one first, which leaves every question open."""
     if not root.flag(IS_PARTIAL):
         return gaps
     marked = [FactGap(Topic.UNKNOWN_QUERY, GapCause.PENDING)]

@@ -20,32 +20,37 @@ from hvgui.exchange.inventory.sections.quorum import WitnessState
 from hvgui.exchange.inventory.sections.san_paths import paths_by_lun, volume_accesses
 from hvgui.requests.verdicts.storage_statements import fullness
 
-_MAX_CONNECTIONS, _MAX_LUNS = 1_000, 20
+_MAX_CONNECTIONS = 1_000
+_MAX_LUNS = 20
 
 
 def storage_faults(cluster: Cluster, parts: ImportedParts) -> list[ReportedFault]:
-    """Return the bad states of volumes and paths. A node's lost paths are told once, by their surest sign."""
-    faults = list(_of_volumes(cluster, parts))
+    """Return the bad states of volumes and paths. A node's lost paths are reported once, by their surest sign."""
+    faults = list(_volume_faults(cluster, parts))
     if luns_outside_pool(cluster):
-        told = {fault.name for fault in faults if fault.kind is BadState.VOLUME_NOT_CONNECTED}
-        of_paths = (*_of_paths(cluster, parts), *_of_missing_luns(cluster, parts))
-        faults += [fault for fault in of_paths if fault.name not in told]
-        told |= {fault.name for fault in faults if fault.kind in (BadState.SAN_PATHS_LOST, BadState.SAN_LUN_MISSING)}
-        faults += _of_iscsi(cluster, parts, told)
+        reported_nodes = {fault.name for fault in faults if fault.kind is BadState.VOLUME_NOT_CONNECTED}
+        path_faults = (*_path_faults(cluster, parts), *_missing_luns(cluster, parts))
+        faults += [fault for fault in path_faults if fault.name not in reported_nodes]
+        lost_paths = (BadState.SAN_PATHS_LOST, BadState.SAN_LUN_MISSING)
+        reported_nodes |= {fault.name for fault in faults if fault.kind in lost_paths}
+        faults += _iscsi_faults(cluster, parts, reported_nodes)
     return faults
 
 
-def _of_volumes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    on_san, listed = luns_outside_pool(cluster), parts.storage.listed
+def _volume_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    on_san = luns_outside_pool(cluster)
+    listed = parts.storage.listed
     volumes_seen = Counter[str]()  # A disk can have several volumes, in the order of its partitions.
     for number, entry in listed.items():
-        volume, position = cluster.volumes[number], volumes_seen[entry.where]
+        volume = cluster.volumes[number]
+        position = volumes_seen[entry.where]
         volumes_seen[entry.where] += 1
         for info in entries_at(entry, "SharedVolumeInfo")[position : position + 1]:
             if volume.lun in on_san and "refs" in info.child("Partition").text("FileSystem").lower():
                 yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
     for access in volume_accesses(parts.root, parts.nodes, listed):
-        volume, node = cluster.volumes[access.volume], cluster.nodes[access.node]
+        volume = cluster.volumes[access.volume]
+        node = cluster.nodes[access.node]
         if not node.is_up or volume.state not in (VolumeState.DIRECT, VolumeState.REDIRECTED):
             continue
         if access.is_refs and volume.lun in on_san:
@@ -58,10 +63,12 @@ def _of_volumes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
             yield ReportedFault(BadState.VOLUME_FILTERED, node.name, part=volume.name)
 
 
-def _of_paths(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+def _path_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """A disk that only one of several nodes has is its own, such as the one that it starts from."""
-    read = ((cluster.nodes[NodeId(number)].name, paths_by_lun(host)) for number, host in parts.quiet_hosts.items())
-    by_node = {name: paths for name, paths in read if paths}
+    paths_of_hosts = (
+        (cluster.nodes[NodeId(number)].name, paths_by_lun(host)) for number, host in parts.quiet_hosts.items()
+    )
+    by_node = {name: paths for name, paths in paths_of_hosts if paths}
     seen_by = Counter(serial for paths in by_node.values() for serial in paths)
     shared = [serial for serial, nodes in seen_by.items() if nodes > 1 or len(by_node) == 1]
     most = {serial: max(paths.get(serial, 0) for paths in by_node.values()) for serial in shared}
@@ -75,7 +82,7 @@ def _of_paths(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
             yield ReportedFault(BadState.SAN_SINGLE_PATH, name)
 
 
-def _of_missing_luns(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+def _missing_luns(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """A LUN that most nodes have is meant for all. Sites can have their own, so there all other nodes must have it."""
     by_node = {number: paths for number, host in parts.quiet_hosts.items() if (paths := paths_by_lun(host))}
     has_sites = sum(place.kind == "site" for place in places(cluster)) > 1
@@ -89,10 +96,11 @@ def _of_missing_luns(cluster: Cluster, parts: ImportedParts) -> Iterator[Reporte
             yield ReportedFault(BadState.SAN_LUN_MISSING, cluster.nodes[NodeId(number)].name, part=serial.upper())
 
 
-def _of_iscsi(cluster: Cluster, parts: ImportedParts, told: set[str]) -> Iterator[ReportedFault]:
+def _iscsi_faults(cluster: Cluster, parts: ImportedParts, reported_nodes: set[str]) -> Iterator[ReportedFault]:
     connections: dict[str, int] = {}
     for number, host in parts.quiet_hosts.items():
-        name, sessions = cluster.nodes[NodeId(number)].name, list(host.quiet_objects("IscsiSessions"))
+        name = cluster.nodes[NodeId(number)].name
+        sessions = list(host.quiet_objects("IscsiSessions"))
         if any(session.flag("IsPersistent") is False for session in sessions):
             yield ReportedFault(BadState.ISCSI_NOT_PERSISTENT, name)
         # Without any session, a node has a stopped service, no connection to its volumes, or Fibre Channel.
@@ -100,7 +108,7 @@ def _of_iscsi(cluster: Cluster, parts: ImportedParts, told: set[str]) -> Iterato
             counts = (session.count("NumberOfConnections", most=_MAX_CONNECTIONS) for session in sessions)
             connections[name] = sum(1 if count is None else count for count in counts)
     for name, count in connections.items():
-        if count < max(connections.values()) and name not in told:
+        if count < max(connections.values()) and name not in reported_nodes:
             yield ReportedFault(BadState.ISCSI_CONNECTIONS_LOST, name, amount=count)
 
 
@@ -109,23 +117,25 @@ def health_service_faults(
 ) -> Iterator[ReportedFault]:
     """Yield the faults of the Health Service whose cause neither the lab nor another fault shows."""
     entries = list(parts.root.quiet_objects("healthFaults"))
-    told = _types_told(cluster, parts, {fault.kind for fault in others}) if entries else []
+    if not entries:
+        return
+    covered_types = _covered_fault_types(cluster, parts, {fault.kind for fault in others})
     for entry in entries:
         kind = entry.text("FaultType")
         is_information = entry.text("PerceivedSeverity").lower() in ("information", "2")
-        if not is_information and not any(words in kind.lower() for words in told):
-            short = kind.rpartition("FaultType.")[2] or "Unknown"
-            yield ReportedFault(BadState.HEALTH_SERVICE, state=entry.text("Reason", longest=400), part=short)
+        if not is_information and not any(covered in kind.lower() for covered in covered_types):
+            short_name = kind.rpartition("FaultType.")[2] or "Unknown"
+            yield ReportedFault(BadState.HEALTH_SERVICE, state=entry.text("Reason", longest=400), part=short_name)
 
 
-def _types_told(cluster: Cluster, parts: ImportedParts, kinds: set[BadState]) -> list[str]:
+def _covered_fault_types(cluster: Cluster, parts: ImportedParts, kinds: set[BadState]) -> list[str]:
     """Return parts of the names of fault types, in lower case, for which Health has a finding of its own."""
     pool = cluster.pool
     has_bad_drive = any(drive.state is not DriveState.OK or drive.warning for drive in pool.drives)
     is_degraded = pool.exists and any(state is not Health.HEALTHY for state in health(cluster).values())
     lacks_node = any(not node.is_up for node in cluster.nodes.values())
     lacks_link = BadState.ADAPTER_DOWN in kinds or any(not link.up for link in cluster.links.values())
-    is_told = {
+    is_covered = {
         "physicaldisk.failedmedia": has_bad_drive,
         "physicaldisk.lostcommunication": has_bad_drive or lacks_node,
         "physicaldisk.predictivefailure": has_bad_drive,
@@ -139,4 +149,4 @@ def _types_told(cluster: Cluster, parts: ImportedParts, kinds: set[BadState]) ->
         "networkadapter.disconnected": lacks_link,
         "witness": parts.witness is WitnessState.FAILED,
     }
-    return [words for words in is_told if is_told[words]]
+    return [fault_type for fault_type in is_covered if is_covered[fault_type]]

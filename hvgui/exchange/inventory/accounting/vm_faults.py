@@ -24,7 +24,7 @@ _MAC_DIGITS = 12
 
 
 def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """Yield those bad states."""
+    """Yield the bad states of the listed VMs."""
     yield from _duplicate_macs(cluster, parts)
     yield from _unknown_switches(cluster, parts)
     yield from _disks_used_twice(cluster, parts)
@@ -35,10 +35,10 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
                 yield ReportedFault(BadState.SHARE_INSIDE, vm=vm.id, part=path)
         if not _OPERATIONS.isdisjoint(map(str.lower, entry.names("OperationalStatus"))):
             yield ReportedFault(BadState.VM_BUSY, vm=vm.id)
-        if (
-            vm.is_running
-            and (demand_bytes := _demand_bytes(vm, parts)) > _SHORT_OF_MEMORY * vm.memory.settings.most_bytes
-        ):
+        if not vm.is_running:
+            continue
+        demand_bytes = _demand_bytes(vm, parts)
+        if demand_bytes > _SHORT_OF_MEMORY * vm.memory.settings.most_bytes:
             yield ReportedFault(BadState.VM_SHORT_OF_MEMORY, vm=vm.id, amount=demand_bytes)
 
 
@@ -108,10 +108,11 @@ def _duplicate_macs(cluster: Cluster, parts: ImportedParts) -> Iterator[Reported
     for number, entry in parts.vms.listed.items():
         vm = cluster.vms[number]
         for adapter in entry.quiet_objects("NetworkAdapters"):
-            digits, switch = re.sub("[^0-9A-F]", "", adapter.text("MacAddress").upper()), adapter.text("SwitchName")
+            digits = re.sub("[^0-9A-F]", "", adapter.text("MacAddress").upper())
+            switch = adapter.text("SwitchName")
             # A VM that is off can get another dynamic address when it starts.
-            keeps_it = vm.is_running or (adapter.flag("DynamicMacAddressEnabled") is False and not vm.is_replica)
-            if len(digits) == _MAC_DIGITS and digits.strip("0") and switch and keeps_it:
+            keeps_address = vm.is_running or (adapter.flag("DynamicMacAddressEnabled") is False and not vm.is_replica)
+            if len(digits) == _MAC_DIGITS and digits.strip("0") and switch and keeps_address:
                 place = (vm.owner, switch.lower())
                 segment = place if place in inner_switches else None
                 users.setdefault((digits, adapter.count("VlanId") or 0, segment), set()).add(vm.id)

@@ -25,7 +25,7 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
 
 def lost_gaps(original: Cluster, copy: Cluster) -> list[Value]:
     """Return entries of `gaps`, in the names of the copy, for the doubts that only the original has."""
-    kept = {(gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) for gap in open_gaps(copy)}
+    gaps_of_copy = {(gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) for gap in open_gaps(copy)}
     has_same_objects = (
         original.nodes.keys() == copy.nodes.keys()
         and original.vms.keys() == copy.vms.keys()
@@ -33,7 +33,7 @@ def lost_gaps(original: Cluster, copy: Cluster) -> list[Value]:
     )
     entries = []
     for gap in open_gaps(original):
-        if gap.topic in _DERIVED or (gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) in kept:
+        if gap.topic in _DERIVED or (gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) in gaps_of_copy:
             continue
         if has_same_objects:
             entries.append(_gap_entry(copy, gap))
