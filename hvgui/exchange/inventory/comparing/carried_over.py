@@ -54,10 +54,11 @@ class LabSettings:
     """The settings of a lab, for a newer cluster."""
 
     def __init__(self, lab: ClusterRecord, newer: ClusterRecord) -> None:
-        self._lab, own = lab, newer.readings.own
-        read = own.details().facts if own else ClusterFacts(unread=("affinity rule", "group set"))
-        self._unread = read.unread
-        self._read = {(facts.what, facts.key): facts.facts for facts in read.objects}
+        self._lab = lab
+        reading = newer.readings.own
+        read_facts = reading.details().facts if reading else ClusterFacts(unread=("affinity rule", "group set"))
+        self._unread = read_facts.unread
+        self._read = {(facts.what, facts.key): facts.facts for facts in read_facts.objects}
         by_guid = {vm.guid.lower(): vm for vm in newer.vms}
         self._lab_vms = {new.id: old for old in lab.vms if (new := by_guid.get(old.guid.lower()))}
         self._vm_ids = {old.id: new for new, old in self._lab_vms.items()}
@@ -73,7 +74,9 @@ class LabSettings:
 
     def with_descriptions(self, newer: ClusterRecord, read_before: ClusterRecord | None) -> ClusterRecord:
         """Return the newer cluster with what the lab knows about its VMs. `read_before`: the lab as it was read."""
-        read_notes = {vm.guid: with_coded_doubt(vm).notes for vm in read_before.vms} if read_before else {}
+        read_notes = {}
+        if read_before:
+            read_notes = {vm.guid: with_coded_doubt(vm).notes for vm in read_before.vms}
 
         def described(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
             notes = _merged_notes(vm.notes, with_coded_doubt(old).notes, read_notes.get(old.guid, ""))
@@ -88,13 +91,16 @@ class LabSettings:
 
         return self._with_vms(newer, described)
 
-    def _was_read(self, what: str, key: str, fact: str) -> bool:
-        return fact in self._read.get((what, key.casefold()), ())
+    def _was_read(self, kind: str, key: str, fact: str) -> bool:
+        return fact in self._read.get((kind, key.casefold()), ())
 
     def _with_vms(
         self, newer: ClusterRecord, changed: Callable[[VirtualMachine, VirtualMachine], VirtualMachine]
     ) -> ClusterRecord:
-        vms = (changed(vm, self._lab_vms[vm.id]) if vm.id in self._lab_vms else vm for vm in newer.vms)
+        vms = []
+        for vm in newer.vms:
+            lab_vm = self._lab_vms.get(vm.id)
+            vms.append(vm if lab_vm is None else changed(vm, lab_vm))
         return replace(newer, vms=tuple(vms))
 
     def _with_vm_field(self, field: str, newer: ClusterRecord) -> ClusterRecord:
@@ -104,10 +110,9 @@ class LabSettings:
             return newer
 
         def with_field(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
-            is_read = getattr(vm, field) != _DEFAULTS[field] or any(
-                self._was_read("VM", vm.guid, fact) for fact in facts
-            )
-            if is_read or getattr(old, field) == _DEFAULTS[field] or not _can_have(vm, field):
+            if getattr(vm, field) != _DEFAULTS[field] or any(self._was_read("VM", vm.guid, fact) for fact in facts):
+                return vm
+            if getattr(old, field) == _DEFAULTS[field] or not _can_have(vm, field):
                 return vm
             return replace(vm, **{field: self._with_new_ids(field, getattr(old, field))})
 
@@ -115,21 +120,22 @@ class LabSettings:
 
     def _with_new_ids(self, field: str, value: Any) -> object:
         if field in ("preferred_owners", "possible_owners"):
-            return _that_remain(value, self._node_ids) or _DEFAULTS[field]
-        return _that_remain(value, self._network_ids) if field == "migration_networks" else value
+            return _translated_ids(value, self._node_ids) or _DEFAULTS[field]
+        if field == "migration_networks":
+            return _translated_ids(value, self._network_ids)
+        return value
 
     def _with_sites(self, newer: ClusterRecord) -> ClusterRecord:
-        """Return it with the fault domains of the nodes, the preferred site, and the site of the same witness."""
-        placed = {self._node_ids[old.id]: old for old in self._lab.nodes if old.id in self._node_ids}
+        """Add the fault domains of the nodes, the preferred site, and the site of the same witness."""
+        lab_nodes = {self._node_ids[old.id]: old for old in self._lab.nodes if old.id in self._node_ids}
         if not any(node.place or self._was_read("node", node.name, "place") for node in newer.nodes):
-            nodes = (
-                replace(node, site=old.site, rack=old.rack, chassis=old.chassis)
-                if (old := placed.get(node.id))
-                else node
-                for node in newer.nodes
-            )
+            nodes = list(newer.nodes)
+            for index, node in enumerate(nodes):
+                if old := lab_nodes.get(node.id):
+                    nodes[index] = replace(node, site=old.site, rack=old.rack, chassis=old.chassis)
             newer = replace(newer, nodes=tuple(nodes))
-        quorum, in_lab = newer.quorum, self._lab.quorum
+        quorum = newer.quorum
+        in_lab = self._lab.quorum
         if not quorum.preferred_site and not self._was_read("cluster", "", "preferred site"):
             quorum = replace(quorum, preferred_site=in_lab.preferred_site)
         if not quorum.witness_site and quorum.witness_share and quorum.witness_share == in_lab.witness_share:
@@ -137,14 +143,17 @@ class LabSettings:
         return replace(newer, quorum=quorum)
 
     def _with_rules(self, newer: ClusterRecord) -> ClusterRecord:
-        affinity, in_lab = newer.affinity, self._lab.affinity
+        affinity = newer.affinity
+        in_lab = self._lab.affinity
         if in_lab.enforces_classes and not self._was_read("cluster", "", "enforced anti-affinity"):
             affinity = replace(affinity, enforces_classes=True)
         has_rules = capabilities(newer.profile).features.affinity_rules
         if has_rules and "affinity rule" in self._unread and not affinity.rules:
             rules = (
                 replace(
-                    rule, vms=_that_remain(rule.vms, self._vm_ids), volumes=_that_remain(rule.volumes, self._volume_ids)
+                    rule,
+                    vms=_translated_ids(rule.vms, self._vm_ids),
+                    volumes=_translated_ids(rule.volumes, self._volume_ids),
                 )
                 for rule in in_lab.rules
             )
@@ -155,7 +164,7 @@ class LabSettings:
         has_sets = capabilities(newer.profile).features.group_sets
         if not has_sets or "group set" not in self._unread or newer.group_sets.sets:
             return newer
-        sets = (replace(group, vms=_that_remain(group.vms, self._vm_ids)) for group in self._lab.group_sets.sets)
+        sets = (replace(group, vms=_translated_ids(group.vms, self._vm_ids)) for group in self._lab.group_sets.sets)
         return replace(newer, group_sets=without_dependency_cycles(tuple(sets), Findings()))
 
 
@@ -171,7 +180,7 @@ def _new_ids(old: Sequence[Any], new: Sequence[Any]) -> dict[Any, Any]:
     return {record.id: by_name[record.name.casefold()] for record in old if record.name.casefold() in by_name}
 
 
-def _that_remain(ids: Sequence[Any], new_ids: dict[Any, Any]) -> tuple[Any, ...]:
+def _translated_ids(ids: Sequence[Any], new_ids: dict[Any, Any]) -> tuple[Any, ...]:
     return tuple(new_ids[old] for old in ids if old in new_ids)
 
 
@@ -196,10 +205,10 @@ def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
         return newer
     if not newer.sans or any(san.place for san in newer.sans) or not any(san.place for san in lab.sans):
         return newer
-    own = newer.sans[0]
-    named = {san.id: replace(own, name=san.name, site=san.site, rack=san.rack) for san in lab.sans}
+    read_san = newer.sans[0]
+    named = {san.id: replace(read_san, name=san.name, site=san.site, rack=san.rack) for san in lab.sans}
     homes = {lun.name.casefold(): named[lun.san] for lun in lab.luns}
-    unknown = own if len(named) > 1 else next(iter(named.values()))
+    unknown = read_san if len(named) > 1 else next(iter(named.values()))
     placed = [homes.get(lun.name.casefold(), unknown) for lun in newer.luns]
     rows = {san: SanId(row) for row, san in enumerate(dict.fromkeys(placed))}
     return replace(
@@ -212,11 +221,11 @@ def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
 def _with_gpus(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
     if any(node.gpu_count for node in newer.nodes):
         return newer
-    before = {node.name.casefold(): node for node in lab.nodes if node.gpu_count}
-    nodes = tuple(
-        node
-        if (old := before.get(node.name.casefold())) is None
-        else replace(node, gpu_count=old.gpu_count, gpu_name=old.gpu_name, gpu_partitions=old.gpu_partitions)
-        for node in newer.nodes
-    )
-    return replace(newer, nodes=nodes)
+    lab_nodes = {node.name.casefold(): node for node in lab.nodes if node.gpu_count}
+    nodes = list(newer.nodes)
+    for index, node in enumerate(nodes):
+        if old := lab_nodes.get(node.name.casefold()):
+            nodes[index] = replace(
+                node, gpu_count=old.gpu_count, gpu_name=old.gpu_name, gpu_partitions=old.gpu_partitions
+            )
+    return replace(newer, nodes=tuple(nodes))

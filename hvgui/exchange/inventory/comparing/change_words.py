@@ -48,7 +48,8 @@ def change_words(fact: str, old: _Facts, new: _Facts) -> ChangeWords:
     if fact in _SPECIAL:
         return _SPECIAL[fact](old, new)
     if fact in _IS:
-        before, now = _IS[fact](old[fact]), _IS[fact](new[fact])
+        before = _IS[fact](old[fact])
+        now = _IS[fact](new[fact])
         return ChangeWords(before, now, f"is {now} instead of {before}")
     if fact in _IS_OR_NOT:
         state = _IS_OR_NOT[fact]
@@ -58,36 +59,51 @@ def change_words(fact: str, old: _Facts, new: _Facts) -> ChangeWords:
     return ChangeWords(_HAS[fact](old[fact]), _HAS[fact](new[fact]))
 
 
-def _counted(number: int | str, what: str) -> str:
-    return f"{number} {what}{'' if int(number) == 1 else 's'}"
+def _counted(number: int | str, noun: str) -> str:
+    return f"{number} {noun}" if int(number) == 1 else f"{number} {noun}s"
 
 
-def _listed(what: str, none: str = "") -> Callable[[tuple[str, ...]], str]:
-    def words(names: tuple[str, ...]) -> str:
-        plural = "" if len(names) == 1 else "es" if what.endswith(("ch", "ss")) else "s"
-        return f"the {what}{plural} {list_names(names, _MAX_NAMED)}" if names else none or f"no {what}"
+def _listed(noun: str, if_empty: str = "") -> Callable[[tuple[str, ...]], str]:
+    """Return the function that words a list of names, such as "the preferred owners HV1 and HV2"."""
+    plural = f"{noun}es" if noun.endswith(("ch", "ss")) else f"{noun}s"
 
-    return words
+    def describe(names: tuple[str, ...]) -> str:
+        if not names:
+            return if_empty or f"no {noun}"
+        subject = noun if len(names) == 1 else plural
+        return f"the {subject} {list_names(names, _MAX_NAMED)}"
+
+    return describe
 
 
 def _witness(value: tuple[str, str]) -> str:
-    return _WITNESSES[QuorumModel(value[0])] + (f" ({value[1]})" if value[1] else "")
+    model, name = value
+    witness = _WITNESSES[QuorumModel(model)]
+    return f"{witness} ({name})" if name else witness
 
 
 def _gpus(value: tuple[str, str]) -> str:
-    return _counted(value[0], "GPU") + (f" with {_counted(value[1], 'partition')} each" if int(value[1]) else "")
+    count, partitions = value
+    gpus = _counted(count, "GPU")
+    if int(partitions):
+        return f"{gpus} with {_counted(partitions, 'partition')} each"
+    return gpus
 
 
 def _dynamic_memory(limits: tuple[str, ...]) -> str:
-    return f"Dynamic Memory of {' to '.join(format_bytes(int(one)) for one in limits)}" if limits else "static memory"
+    if not limits:
+        return "static memory"
+    span = " to ".join(format_bytes(int(limit)) for limit in limits)
+    return f"Dynamic Memory of {span}"
 
 
 def _failback(value: tuple[str, str, str]) -> str:
+    kind, first_hour, last_hour = value
     return {
         Failback.PREVENT: "no failback",
         Failback.IMMEDIATELY: "immediate failback",
-        Failback.BETWEEN_HOURS: f"failback from {value[1]}:00 to {value[2]}:00",
-    }[Failback(value[0])]
+        Failback.BETWEEN_HOURS: f"failback from {first_hour}:00 to {last_hour}:00",
+    }[Failback(kind)]
 
 
 def _preferred_site(site: str) -> str:
@@ -95,9 +111,21 @@ def _preferred_site(site: str) -> str:
 
 
 def _quarantine(seconds: int) -> str:
-    return "a quarantine " + (
-        "until it's cleared" if seconds == UNTIL_CLEARED_SECONDS else f"of {format_seconds(seconds)}"
-    )
+    if seconds == UNTIL_CLEARED_SECONDS:
+        return "a quarantine until it's cleared"
+    return f"a quarantine of {format_seconds(seconds)}"
+
+
+def _drives(value: tuple[str, str, str]) -> str:
+    count, size_bytes, media = value
+    drives = _counted(count, f"{media} drive".strip())
+    return f"{drives} with {format_bytes(int(size_bytes))}"
+
+
+def _switches(names: tuple[str, ...]) -> str:
+    if set(names) <= {"none"}:
+        return "no network connection"
+    return _listed("virtual switch")(names)
 
 
 _HAS: dict[str, Callable[[Any], str]] = {
@@ -120,7 +148,7 @@ _HAS: dict[str, Callable[[Any], str]] = {
     "guest system": lambda system: f"the guest system {system}",
     "size": lambda size: f"a size of {format_bytes(size)}",
     "resiliency": lambda kind: f"the resiliency {kind}",
-    "drives": lambda value: f"{_counted(value[0], f'{value[2]} drive'.strip())} with {format_bytes(int(value[1]))}",
+    "drives": _drives,
     "role": _NETWORK_ROLES.__getitem__,
     "speed": format_link_speed,
     "members": _listed("VM"),
@@ -128,7 +156,7 @@ _HAS: dict[str, Callable[[Any], str]] = {
     "dynamic memory": _dynamic_memory,
     "disks": lambda value: f"{_counted(value[0], 'disk')}, {format_bytes(int(value[1]))}",
     "adapters": lambda count: _counted(count, "network adapter"),
-    "switches": lambda names: "no network connection" if set(names) <= {"none"} else _listed("virtual switch")(names),
+    "switches": _switches,
     "iso": lambda path: f"the ISO {path}" if path else "an empty DVD drive",
     "devices": lambda count: _counted(count, "assigned device"),
     "version": lambda version: f"configuration version {version}",
@@ -201,24 +229,31 @@ _IS_OR_NOT = {
 
 
 def _used(old: _Facts, new: _Facts) -> ChangeWords:
-    more = new["used"] - old["used"]
-    amount, used = format_bytes(abs(more)), format_bytes(new["used"])
+    growth_bytes = new["used"] - old["used"]
+    amount = format_bytes(abs(growth_bytes))
+    used = format_bytes(new["used"])
+    more_or_less = "more" if growth_bytes > 0 else "less"
+    fuller_or_emptier = "fuller" if growth_bytes > 0 else "emptier"
     return ChangeWords(
         f"{format_bytes(old['used'])} used",
-        f"{used} used ({amount} {'more' if more > 0 else 'less'})",
-        f"is {amount} {'fuller' if more > 0 else 'emptier'}, with {used} of {format_bytes(new['size'])} used",
-        f"{{name}} is {amount} {'fuller' if more > 0 else 'emptier'}",
+        f"{used} used ({amount} {more_or_less})",
+        f"is {amount} {fuller_or_emptier}, with {used} of {format_bytes(new['size'])} used",
+        f"{{name}} is {amount} {fuller_or_emptier}",
     )
 
 
 def _memory(old: _Facts, new: _Facts) -> ChangeWords:
-    before, now = format_bytes(old["memory"]), format_bytes(new["memory"])
+    before = format_bytes(old["memory"])
+    now = format_bytes(new["memory"])
     return ChangeWords(f"{before} of memory", f"{now} of memory", summary=f"{{name}}: {before} to {now}")
 
 
 def _drive_state(old: _Facts, new: _Facts) -> ChangeWords:
-    was, now = DriveState(old["drive state"]), DriveState(new["drive state"])
-    before = (old.get("warning") if was is DriveState.OK else "") or label(was)
+    was = DriveState(old["drive state"])
+    now = DriveState(new["drive state"])
+    before = label(was)
+    if was is DriveState.OK and old.get("warning"):
+        before = old["warning"]
     if now is DriveState.OK:
         return ChangeWords(before, new.get("warning") or label(now), "works again")
     if now is DriveState.FAILED:
@@ -227,7 +262,8 @@ def _drive_state(old: _Facts, new: _Facts) -> ChangeWords:
 
 
 def _warning(old: _Facts, new: _Facts) -> ChangeWords:
-    before, now = old["warning"], new["warning"]
+    before = old["warning"]
+    now = new["warning"]
     predicate = f"reports {now}" if now else f"no longer reports {before}"
     return ChangeWords(before or "no warning", now or "no warning", predicate)
 
@@ -235,20 +271,32 @@ def _warning(old: _Facts, new: _Facts) -> ChangeWords:
 def _serial(old: _Facts, new: _Facts) -> ChangeWords:
     state = DriveState(new["drive state"])
     trouble = new.get("warning") if state is DriveState.OK else label(state)
-    now = f"serial number {new['serial']}{f' ({trouble})' if trouble else ''}"
+    now = f"serial number {new['serial']}"
+    if trouble:
+        now += f" ({trouble})"
     return ChangeWords(f"serial number {old['serial']}", now, f"was replaced by the one with {now}")
 
 
-def _items(fact: str, what: str) -> Callable[[_Facts, _Facts], ChangeWords]:
-    """Return the function for a list, of which only the items that came and went are told."""
+def _items(fact: str, noun: str) -> Callable[[_Facts, _Facts], ChangeWords]:
+    """Return the function that words the change of a list. It only names the items that came and went."""
 
-    def words(old: _Facts, new: _Facts) -> ChangeWords:
-        was, has = Counter[str](old[fact]), Counter[str](new[fact])
-        gone, come = (_listed(what)(tuple(items.elements())) if items else "" for items in (was - has, has - was))
-        predicate = f"has {come} instead of {gone}" if gone and come else f"now has {come}" if come else ""
-        return ChangeWords(gone.removeprefix("the "), come.removeprefix("the "), predicate or f"no longer has {gone}")
+    def names_in(items: Counter[str]) -> str:
+        return _listed(noun)(tuple(items.elements())) if items else ""
 
-    return words
+    def describe(old: _Facts, new: _Facts) -> ChangeWords:
+        old_items = Counter[str](old[fact])
+        new_items = Counter[str](new[fact])
+        removed = names_in(old_items - new_items)
+        added = names_in(new_items - old_items)
+        if removed and added:
+            predicate = f"has {added} instead of {removed}"
+        elif added:
+            predicate = f"now has {added}"
+        else:
+            predicate = f"no longer has {removed}"
+        return ChangeWords(removed.removeprefix("the "), added.removeprefix("the "), predicate)
+
+    return describe
 
 
 _SPECIAL: dict[str, Callable[[_Facts, _Facts], ChangeWords]] = {

@@ -22,9 +22,10 @@ from hvgui.exchange.inventory.comparing.change_words import change_words
 from hvgui.exchange.inventory.comparing.facts import Gaps, facts_of
 from hvgui.exchange.inventory.comparing.record_fields import FieldComparer, FieldDifference, LabObject, lab_objects
 
-_TELLING_BYTES = 100 * GIB
-_TELLING_SHARE, _TELLING_SHARE_OF_FREE = 0.01, 0.1
-"""The use of a volume always changes a little. It's told from any of these amounts on, but not below 1 GB."""
+_NOTABLE_BYTES = 100 * GIB
+_NOTABLE_SHARE = 0.01
+_NOTABLE_SHARE_OF_FREE = 0.1
+"""The use of a volume always changes a little. It's reported from any of these amounts on, but not below 1 GB."""
 _KNOWN_BY_NAME = ("VM", "node", "volume")
 """The kinds of objects whose names say what they are."""
 _SUPERSEDED_BY = {"warning": "drive state", "switches": "adapters"}
@@ -93,7 +94,7 @@ _FIELDS_OF_FACTS = {
     "storage pause": "storage_pause_seconds",
     "domain controller": "is_domain_controller",
 }
-"""The fields that would only repeat a fact that was told, if they aren't named like it."""
+"""For each fact, the record fields that would only repeat its change, unless they are named like the fact."""
 _MoreChanges = Callable[[ObjectFacts, ObjectFacts, Sequence["InventoryChange"]], Iterable["InventoryChange"]]
 """Gets an object before and now, with the changes of its facts, and returns further ones."""
 
@@ -149,9 +150,11 @@ def changes_between(
     are labs, so whatever no reading has counts too, and so do values that fluctuate or were assumed.
     """
     if every_field:
-        return _Labs(Cluster(lab), Cluster(newer)).changes()
+        return _LabComparison(Cluster(lab), Cluster(newer)).changes()
     # A lab keeps its GPUs if the cluster has none.
-    gaps = None if any(node.gpu_count for node in newer.nodes) else Gaps((), {("node", "*"): frozenset(("gpus",))})
+    gaps = None
+    if not any(node.gpu_count for node in newer.nodes):
+        gaps = Gaps((), {("node", "*"): frozenset(("gpus",))})
     return changes_in_facts(facts_of(Cluster(lab)), facts_of(Cluster(newer), gaps))
 
 
@@ -180,20 +183,21 @@ def compare_with_lab(lab: Readings, newer: Readings, file: str) -> ReadingCompar
     since = lab.own if refusal else lab.compared_with(now)
     if since is None:
         raise ValueError("the lab has no reading to compare with")
-    is_older = now.order < since.order
-    caveat = refusal or (f"{file} is older than the lab, so its changes lead back in time." if is_older else "")
-    return ReadingComparison(
-        since, changes_since(since, now), caveat, not refusal and not lab.has(now), since == lab.own
-    )
+    caveat = refusal
+    if not refusal and now.order < since.order:
+        caveat = f"{file} is older than the lab, so its changes lead back in time."
+    is_new = not refusal and not lab.has(now)
+    return ReadingComparison(since, changes_since(since, now), caveat, is_new, is_since_origin=since == lab.own)
 
 
 def why_no_reading(lab: Readings, newer: Readings, file: str) -> str:
     """Return a sentence on why a file can't be one of a lab's readings. Empty: it can."""
     if not lab.is_of(newer.cluster, newer.domain):
-        is_alike = lab.cluster.casefold() == newer.cluster.casefold()
-        theirs, ours = (
-            f"{readings.cluster}.{readings.domain}" if is_alike else readings.cluster for readings in (newer, lab)
-        )
+        ours = lab.cluster
+        theirs = newer.cluster
+        if ours.casefold() == theirs.casefold():
+            ours += f".{lab.domain}"
+            theirs += f".{newer.domain}"
         return f"{file} can't be a reading of {ours} because it describes another cluster, {theirs}."
     if not newer.origin:
         return f"{file} can't be added to the readings because it doesn't say when it was collected."
@@ -206,18 +210,20 @@ def changes_in_facts(
     """Return what differs between the facts of two clusters."""
     pairs = _pairs(before.objects, now.objects)
     # Drives and links come and go with their node, which is one change.
-    alone = {f"{facts.what} {facts.key}" for old, new in pairs if not (old and new) for facts in (old, new) if facts}
-    found: list[InventoryChange] = []
+    unpaired = [old or new for old, new in pairs if not (old and new)]
+    unpaired_keys = {f"{facts.what} {facts.key}" for facts in unpaired if facts}
+    changes: list[InventoryChange] = []
     for old, new in pairs:
         if old is not None and new is not None:
-            of_facts = list(_changed(old, new))
-            found += (*of_facts, *more(old, new, of_facts))
-        elif described := old or new:
-            unread = (before if old is None else now).unread
-            is_explained = described.what != "VM" and not alone.isdisjoint(described.parts_of)
-            if not is_explained and {described.what, *described.parts_of}.isdisjoint(unread):
-                found.append(_told(ChangeKind.ADDED if old is None else ChangeKind.REMOVED, described))
-    return tuple(found)
+            fact_changes = list(_fact_changes(old, new))
+            changes += (*fact_changes, *more(old, new, fact_changes))
+        elif facts := old or new:
+            unread = before.unread if old is None else now.unread
+            is_explained = facts.what != "VM" and not unpaired_keys.isdisjoint(facts.parts_of)
+            if not is_explained and {facts.what, *facts.parts_of}.isdisjoint(unread):
+                kind = ChangeKind.ADDED if old is None else ChangeKind.REMOVED
+                changes.append(_change_of(kind, facts))
+    return tuple(changes)
 
 
 def _pairs(
@@ -225,10 +231,10 @@ def _pairs(
 ) -> list[tuple[ObjectFacts | None, ObjectFacts | None]]:
     """Return each object with itself in the other reading, kind by kind. Those that were removed end their kind."""
     old = {(facts.what, facts.key): facts for facts in before}
-    found = [(old.pop((facts.what, facts.key), None), facts) for facts in now]
+    paired_by_key = [(old.pop((facts.what, facts.key), None), facts) for facts in now]
     by_name = {(facts.what, facts.name): facts for facts in old.values()}
     pairs: list[tuple[ObjectFacts | None, ObjectFacts | None]] = []
-    for was, new in found:
+    for was, new in paired_by_key:
         alike = by_name.get((new.what, new.name)) if was is None else None
         if alike is not None and _is_same_by_name(alike, new):
             del by_name[new.what, new.name], old[alike.what, alike.key]
@@ -236,8 +242,10 @@ def _pairs(
         else:
             pairs.append((was, new))
     pairs += ((facts, None) for facts in old.values())
-    kinds = {what: row for row, what in enumerate(dict.fromkeys(facts.what for facts in (*now, *before)))} | {"VM": inf}
-    return sorted(pairs, key=lambda pair: next(kinds[facts.what] for facts in pair if facts))
+    kinds = dict.fromkeys(facts.what for facts in (*now, *before))
+    rank_of_kind: dict[str, float] = {kind: rank for rank, kind in enumerate(kinds)}
+    rank_of_kind["VM"] = inf
+    return sorted(pairs, key=lambda pair: next(rank_of_kind[facts.what] for facts in pair if facts))
 
 
 def _is_same_by_name(old: ObjectFacts, new: ObjectFacts) -> bool:
@@ -245,11 +253,11 @@ def _is_same_by_name(old: ObjectFacts, new: ObjectFacts) -> bool:
     return new.what == "drive" or (new.what == "VM" and not ("name" in old.facts and "name" in new.facts))
 
 
-def _told(
-    kind: ChangeKind, facts: ObjectFacts, before: str = "", now: str = "", words: str = "", summary: str = ""
+def _change_of(
+    kind: ChangeKind, facts: ObjectFacts, before: str = "", now: str = "", predicate: str = "", summary: str = ""
 ) -> InventoryChange:
     change = InventoryChange(kind, facts.what, facts.name, before, now)
-    predicate = words or _usual_words(change)
+    predicate = predicate or _usual_words(change)
     if summary:
         summary = summary.format(name=facts.name)
     elif facts.what in _KNOWN_BY_NAME:
@@ -259,13 +267,15 @@ def _told(
     return replace(change, sentence=f"{change.subject} {predicate}.", summary=summary)
 
 
-def _changed(old: ObjectFacts, new: ObjectFacts) -> Iterator[InventoryChange]:
+def _fact_changes(old: ObjectFacts, new: ObjectFacts) -> Iterator[InventoryChange]:
     differing = [fact for fact, value in new.facts.items() if fact in old.facts and _differs(fact, old, value)]
-    for fact in ["serial"] if "serial" in differing else differing:
-        if _SUPERSEDED_BY.get(fact) in differing or (fact == "used" and not _is_telling(old, new)):
+    # A new serial number means another drive, whose other differences say nothing.
+    reported = ["serial"] if "serial" in differing else differing
+    for fact in reported:
+        if _SUPERSEDED_BY.get(fact) in differing or (fact == "used" and not _is_notable_use_change(old, new)):
             continue
         kind = ChangeKind.MOVED if fact in ("node", "stored on") else ChangeKind.CHANGED
-        yield replace(_told(kind, new, *change_words(fact, old.facts, new.facts)), fact=fact)
+        yield replace(_change_of(kind, new, *change_words(fact, old.facts, new.facts)), fact=fact)
 
 
 def _differs(fact: str, old: ObjectFacts, value: Fact) -> bool:
@@ -275,38 +285,50 @@ def _differs(fact: str, old: ObjectFacts, value: Fact) -> bool:
     return old.facts[fact] != value
 
 
-def _is_telling(old: ObjectFacts, new: ObjectFacts) -> bool:
+def _is_notable_use_change(old: ObjectFacts, new: ObjectFacts) -> bool:
     was, used, size = (int(str(value)) for value in (old.facts["used"], new.facts["used"], new.facts["size"]))
-    least = min(_TELLING_BYTES, _TELLING_SHARE * size, _TELLING_SHARE_OF_FREE * (size - used))
+    least = min(_NOTABLE_BYTES, _NOTABLE_SHARE * size, _NOTABLE_SHARE_OF_FREE * (size - used))
     return abs(used - was) >= max(GIB, least)
 
 
-class _Labs:
-    """Two labs. Their facts are told in the words of readings, followed by the fields that those don't cover."""
+class _LabComparison:
+    """Compares two labs: their facts in the words of readings, followed by the fields that those don't cover."""
 
     def __init__(self, before: Cluster, now: Cluster) -> None:
-        self._before, self._now, self._fields = before, now, FieldComparer(before, now)
-        self._old, self._new = ({(part.what, part.key): part for part in lab_objects(lab)} for lab in (before, now))
+        self._before = before
+        self._now = now
+        self._fields = FieldComparer(before, now)
+        self._old = {(part.what, part.key): part for part in lab_objects(before)}
+        self._new = {(part.what, part.key): part for part in lab_objects(now)}
 
     def changes(self) -> tuple[InventoryChange, ...]:
         """Return all differences."""
         # Most VMs of a large cluster are the same, and their facts take long to make.
         for key in [key for key, part in self._old.items() if part.what == "VM" and self._new.get(key) == part]:
             del self._old[key], self._new[key]
-        facts = _lab_facts(self._before, self._old), _lab_facts(self._now, self._new)
-        return changes_in_facts(*facts, self._of_fields) or changes_in_facts(
-            *facts, partial(self._of_fields, with_bookkeeping=True)
-        )
+        old_facts = _lab_facts(self._before, self._old)
+        new_facts = _lab_facts(self._now, self._new)
+        if changes := changes_in_facts(old_facts, new_facts, self._field_changes):
+            return changes
+        return changes_in_facts(old_facts, new_facts, partial(self._field_changes, with_bookkeeping=True))
 
-    def _of_fields(
-        self, old: ObjectFacts, new: ObjectFacts, told: Sequence[InventoryChange], *, with_bookkeeping: bool = False
+    def _field_changes(
+        self,
+        old: ObjectFacts,
+        new: ObjectFacts,
+        fact_changes: Sequence[InventoryChange],
+        *,
+        with_bookkeeping: bool = False,
     ) -> Iterator[InventoryChange]:
-        records = self._old[old.what, old.key].record, self._new[new.what, new.key].record
-        names = (_FIELDS_OF_FACTS.get(change.fact, change.fact.replace(" ", "_")) for change in told)
-        covered = [f".{name}." for of_fact in names for name in of_fact.split()]
-        for field in self._fields.differences(*records):
-            is_told = any(name in f".{'.'.join(field.path)}." for name in covered)
-            if not is_told and (with_bookkeeping or not field.is_bookkeeping):
+        old_record = self._old[old.what, old.key].record
+        new_record = self._new[new.what, new.key].record
+        covered_names = []
+        for change in fact_changes:
+            covered_names += _FIELDS_OF_FACTS.get(change.fact, change.fact.replace(" ", "_")).split()
+        for field in self._fields.differences(old_record, new_record):
+            path = ".".join(field.path)
+            is_covered = any(f".{name}." in f".{path}." for name in covered_names)
+            if not is_covered and (with_bookkeeping or not field.is_bookkeeping):
                 yield _field_change(new, field)
 
 
@@ -319,5 +341,5 @@ def _lab_facts(cluster: Cluster, objects: Mapping[tuple[str, str], LabObject]) -
 
 
 def _field_change(facts: ObjectFacts, field: FieldDifference) -> InventoryChange:
-    words = f"has {field.now} instead of {field.before} for '{field.words}'"
-    return replace(_told(ChangeKind.CHANGED, facts, field.before, field.now, words), fact=field.words)
+    predicate = f"has {field.now} instead of {field.before} for '{field.words}'"
+    return replace(_change_of(ChangeKind.CHANGED, facts, field.before, field.now, predicate), fact=field.words)

@@ -34,7 +34,7 @@ _CURVES = {
     Input.NETWORK_LOAD: "network_bytes_per_second",
 }
 _TABLES: dict[type, str] = {VirtualMachine: "vms", Node: "nodes", Link: "links", Volume: "volumes", San: "sans"}
-_Taking = Callable[[Any, Any], Any]
+_Transfer = Callable[[Any, Any], Any]
 """Returns the new reading's object with one value of the lab's, or None if that no longer fits."""
 
 
@@ -45,12 +45,14 @@ def with_entered_values(newer: ClusterRecord, lab: ClusterRecord, inputs: Iterab
     """
     entered: dict[tuple[Input, int], Origin] = {}
     # Nodes come first, because their size decides what fits.
-    for what in sorted(inputs, key=lambda what: what not in (Input.NODE_MEMORY, Input.NODE_PROCESSORS)):
-        taken = {subject_of(one): one for one in _taken(newer, lab, what)}
-        if taken:
-            newer = _with_subjects(newer, what, taken)
-            entered |= {(what, number): ENTERED for number in taken}
-    return replace(newer, sources=sources_with(newer, entered)) if entered else newer
+    for kind in sorted(inputs, key=lambda kind: kind not in (Input.NODE_MEMORY, Input.NODE_PROCESSORS)):
+        updated = {subject_of(subject): subject for subject in _with_lab_values(newer, lab, kind)}
+        if updated:
+            newer = _with_subjects(newer, kind, updated)
+            entered |= {(kind, number): ENTERED for number in updated}
+    if entered:
+        return replace(newer, sources=sources_with(newer, entered))
+    return newer
 
 
 def with_entered_storage(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
@@ -79,24 +81,28 @@ def with_earlier_jobs(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord
     return newer
 
 
-def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Subject]:
-    """Return the objects of the newer cluster that get this input from the lab."""
-    olds = {_key(lab, old): old for old in subjects_with(lab, what) if _was_entered(lab, what, old)}
-    take = _Takings(newer, lab).of(what) if olds else None
-    if take is None:
+def _with_lab_values(newer: ClusterRecord, lab: ClusterRecord, kind: Input) -> Iterator[Subject]:
+    """Yield the objects of the newer cluster that get this input from the lab, with its value."""
+    lab_subjects = {_key(lab, old): old for old in subjects_with(lab, kind) if _was_entered(lab, kind, old)}
+    if not lab_subjects:
         return
-    for new in subjects_with(newer, what):
-        old, source = olds.get(_key(newer, new)), _source(newer, what, new)
-        if old is not None and source not in (Source.READ, Source.MEASURED) and (made := take(new, old)):
-            yield made
+    transfer = _Transfers(newer, lab).of(kind)
+    if transfer is None:
+        return
+    for new in subjects_with(newer, kind):
+        old = lab_subjects.get(_key(newer, new))
+        if old is None or _source(newer, kind, new) in (Source.READ, Source.MEASURED):
+            continue
+        if updated := transfer(new, old):
+            yield updated
 
 
-def _was_entered(lab: ClusterRecord, what: Input, subject: Subject) -> bool:
-    return _source(lab, what, subject) is Source.ENTERED and not is_tried(lab, what, subject)
+def _was_entered(lab: ClusterRecord, kind: Input, subject: Subject) -> bool:
+    return _source(lab, kind, subject) is Source.ENTERED and not is_tried(lab, kind, subject)
 
 
-def _source(record: ClusterRecord, what: Input, subject: Subject) -> Source | None:
-    origin = origin_of(record, what, subject)
+def _source(record: ClusterRecord, kind: Input, subject: Subject) -> Source | None:
+    origin = origin_of(record, kind, subject)
     return None if origin is None else origin.source
 
 
@@ -104,23 +110,25 @@ def _key(record: ClusterRecord, subject: Subject) -> tuple[str, ...]:
     """Return what identifies an object in another reading."""
     if isinstance(subject, Link):
         node = next(node.name for node in record.nodes if node.id == subject.node)
-        return node.casefold(), next(one.name for one in record.networks if one.id == subject.network).casefold()
-    return (subject.guid.lower(),) if isinstance(subject, VirtualMachine) else (subject.name.casefold(),)
+        network = next(network.name for network in record.networks if network.id == subject.network)
+        return node.casefold(), network.casefold()
+    if isinstance(subject, VirtualMachine):
+        return (subject.guid.lower(),)
+    return (subject.name.casefold(),)
 
 
-def _with_subjects(record: ClusterRecord, what: Input, taken: dict[int, Subject]) -> ClusterRecord:
-    every: tuple[Any, ...] = tuple(taken.get(subject_of(one), one) for one in subjects_with(record, what))
-    record = replace(record, **{_TABLES[type(every[0])]: every})
-    if what is not Input.VOLUME_SIZE:
+def _with_subjects(record: ClusterRecord, kind: Input, updated: dict[int, Subject]) -> ClusterRecord:
+    table: tuple[Any, ...] = tuple(updated.get(subject_of(subject), subject) for subject in subjects_with(record, kind))
+    record = replace(record, **{_TABLES[type(table[0])]: table})
+    if kind is not Input.VOLUME_SIZE:
         return record
-    sizes = {volume.lun: volume.size_bytes for volume in every if volume.id in taken}
-    return replace(
-        record, luns=tuple(replace(lun, size_bytes=sizes.get(lun.id, lun.size_bytes)) for lun in record.luns)
-    )
+    sizes = {volume.lun: volume.size_bytes for volume in table if volume.id in updated}
+    luns = tuple(replace(lun, size_bytes=sizes.get(lun.id, lun.size_bytes)) for lun in record.luns)
+    return replace(record, luns=luns)
 
 
-class _Takings:
-    """How each input is taken over."""
+class _Transfers:
+    """The functions that copy each kind of input from an object of the lab to that of the new reading."""
 
     def __init__(self, newer: ClusterRecord, lab: ClusterRecord) -> None:
         self._newer = newer
@@ -128,14 +136,17 @@ class _Takings:
         self._assigned: Counter[int] = Counter()
         for vm in newer.vms:
             self._assigned[vm.owner] += vm.assigned_bytes
-        before, after = lab.calendar.first_day, newer.calendar.first_day
-        self._later_hours = 0 if before is None or after is None else 24 * (after - before).days % WEEK_HOURS
+        before = lab.calendar.first_day
+        after = newer.calendar.first_day
+        self._later_hours = 0
+        if before is not None and after is not None:
+            self._later_hours = 24 * (after - before).days % WEEK_HOURS
 
-    def of(self, what: Input) -> _Taking | None:
+    def of(self, kind: Input) -> _Transfer | None:
         """Return the function for an input. None: it can't be entered."""
-        if what in _CURVES:
-            return lambda new, old: self._load(_CURVES[what], new, old)
-        takings: dict[Input, _Taking] = {
+        if kind in _CURVES:
+            return lambda new, old: self._load(_CURVES[kind], new, old)
+        transfers: dict[Input, _Transfer] = {
             Input.VM_MEMORY: self._vm_memory,
             Input.VM_PROCESSORS: self._vm_processors,
             Input.MEMORY_WRITES: lambda new, old: with_memory_writes(new, memory_writes(old)),
@@ -147,7 +158,7 @@ class _Takings:
             Input.VOLUME_SIZE: self._volume_size,
             Input.STORAGE_SPEED: self._storage_speed,
         }
-        return takings.get(what)
+        return transfers.get(kind)
 
     def _load(self, name: str, new: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
         curve: LoadCurve = getattr(old.load, name)
@@ -167,16 +178,22 @@ class _Takings:
         return vm
 
     def _vm_processors(self, new: VirtualMachine, old: VirtualMachine) -> VirtualMachine | None:
-        return with_vm_size(new, vcpus=old.vcpus) if old.vcpus <= self._nodes[new.owner].processor.logical else None
+        if old.vcpus <= self._nodes[new.owner].processor.logical:
+            return with_vm_size(new, vcpus=old.vcpus)
+        return None
 
     def _if_it_fits(self, node: Node) -> Node | None:
-        return node if self._assigned[node.id] <= node.memory_for_vms_bytes else None
+        if self._assigned[node.id] <= node.memory_for_vms_bytes:
+            return node
+        return None
 
     def _processors(self, new: Node, old: Node) -> Node | None:
         """Take only their number, because the running VMs have the features of the new reading."""
         counts = {name: getattr(old.processor, name) for name in ("sockets", "cores_per_socket", "threads_per_core")}
         is_enough = all(vm.vcpus <= old.processor.logical for vm in self._newer.vms if vm.owner == new.id)
-        return replace(new, processor=replace(new.processor, **counts)) if is_enough else None
+        if is_enough:
+            return replace(new, processor=replace(new.processor, **counts))
+        return None
 
     def _volume_size(self, new: Volume, old: Volume) -> Volume | None:
         fits = new.used_bytes <= old.size_bytes and self._newer.pool.volume(new.lun) is None
@@ -184,6 +201,6 @@ class _Takings:
 
     @staticmethod
     def _storage_speed(new: San, old: San) -> San | None:
-        return (
-            None if new.is_pool or old.is_pool else replace(new, bytes_per_second=old.bytes_per_second, iops=old.iops)
-        )
+        if new.is_pool or old.is_pool:
+            return None
+        return replace(new, bytes_per_second=old.bytes_per_second, iops=old.iops)

@@ -36,18 +36,18 @@ from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.exchange.inventory.sections.nodes import short_name
 
 _POLICIES = frozenset((*GROUP_SETTINGS, *RESOURCE_SETTINGS))
-_OF_THE_ROLE = frozenset(("node", "clustered", *_POLICIES))
+_ROLE_FACTS = frozenset(("node", "clustered", *_POLICIES))
 """What the cluster knows of a VM whose node didn't answer."""
-_OF_THE_HOST = frozenset(("windows", "updates", "gpus"))
+_HOST_FACTS = frozenset(("windows", "updates", "gpus"))
 """What a node that didn't answer is assumed to have in common with another one."""
 _Properties = Mapping[str, tuple[str, ...]]
 """For some facts, the properties of which an object needs one. Without any, the import has used a default."""
-_OF_CLUSTER: _Properties = {
+_CLUSTER_PROPERTIES: _Properties = {
     "heartbeats": ("SameSubnetThreshold",),
     "balancer": ("AutoBalancerMode",),
     **CLUSTER_SETTINGS,
 }
-_OF_VM: _Properties = {
+_VM_PROPERTIES: _Properties = {
     "name": ("Name", "VMName"),
     "vm state": ("State", "EnabledState"),
     "memory": ("MemoryStartup", "Memory"),
@@ -57,7 +57,7 @@ _OF_VM: _Properties = {
     "switches": ("NetworkAdapters",),
     **VM_SETTINGS,
 }
-_OF_QUERY = {
+_FACTS_BY_QUERY = {
     "Get-VMSnapshot": ("checkpoints",),
     "checkpoints": ("checkpoints",),
     "Get-VMDvdDrive": ("iso",),
@@ -119,14 +119,16 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
     answered = {*hosts, *(short_name(vm.text("ComputerName", "PSComputerName")) for vm in vm_objects)}
     # The collector writes an empty list for a query that has failed.
     failed = bool(root.raw("problems"))
-    unread = [what for what, name in _SECTIONS.items() if not root.has(name) or (failed and not root.raw(name))]
-    unread += [] if root.has("affinityRules") else ["affinity rule"]
-    unread += [] if root.has("groupSets") else ["group set"]
+    unread = [kind for kind, name in _SECTIONS.items() if not root.has(name) or (failed and not root.raw(name))]
+    if not root.has("affinityRules"):
+        unread.append("affinity rule")
+    if not root.has("groupSets"):
+        unread.append("group set")
     missing: dict[tuple[str, str], frozenset[str]] = {}
     for node in cluster.nodes.values():
         host = hosts.get(short_name(node.name))
         if host is None or not host.raw("OperatingSystem"):
-            missing["node", _key(node.name)] = _OF_THE_HOST
+            missing["node", _key(node.name)] = _HOST_FACTS
         vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
         if short_name(node.name) not in answered or (vms and not any(vm.guid in listed for vm in vms)):
             unread.append(f"node {_key(node.name)}")
@@ -138,8 +140,10 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
         of_role = _lacking(groups.get(role), GROUP_SETTINGS) | _lacking(resources.get(role), RESOURCE_SETTINGS)
         missing["VM", vm.guid.lower()] = _gaps_of_vm(cluster, vm, listed.get(vm.guid), problems) | of_role
     witness = {"witness"} if cluster.quorum.model is None else set()
-    missing["cluster", ""] = _lacking(root.child("cluster"), _OF_CLUSTER) | witness | _gaps_of_hosts(hosts)
-    missing |= {(what, "*"): frozenset(facts) for name, (what, facts) in _NEEDS_SECTION.items() if not root.raw(name)}
+    missing["cluster", ""] = _lacking(root.child("cluster"), _CLUSTER_PROPERTIES) | witness | _gaps_of_hosts(hosts)
+    for section, (kind, facts) in _NEEDS_SECTION.items():
+        if not root.raw(section):
+            missing[kind, "*"] = frozenset(facts)
     return Gaps(tuple(unread), missing)
 
 
@@ -159,7 +163,7 @@ def _gaps_of_hosts(hosts: Mapping[str, PsObject]) -> frozenset[str]:
 
 def _gaps_of_vm(cluster: Cluster, vm: VirtualMachine, listed: PsObject | None, problems: set[str]) -> frozenset[str]:
     if listed is None:
-        return frozenset(_of_vm(cluster, vm).facts) - _OF_THE_ROLE
+        return frozenset(_vm_facts(cluster, vm).facts) - _ROLE_FACTS
     drives = list(listed.objects("HardDrives", "HardDiskDrives"))
     switches = (adapter.text("SwitchName") for adapter in listed.objects("NetworkAdapters"))
     is_read = {
@@ -168,30 +172,31 @@ def _gaps_of_vm(cluster: Cluster, vm: VirtualMachine, listed: PsObject | None, p
         "switches": all(switch_named(cluster, name) for name in switches if name),
     }
     place = f"{listed.text('ComputerName')}: {listed.text('Name')}"
-    failed = {
-        fact for query, facts in _OF_QUERY.items() if f"{place}: {query}".casefold() in problems for fact in facts
-    }
-    return _lacking(listed, _OF_VM) | failed | {fact for fact, known in is_read.items() if not known}
+    failed: set[str] = set()
+    for query, facts in _FACTS_BY_QUERY.items():
+        if f"{place}: {query}".casefold() in problems:
+            failed.update(facts)
+    return _lacking(listed, _VM_PROPERTIES) | failed | {fact for fact, known in is_read.items() if not known}
 
 
 def facts_of(cluster: Cluster, gaps: Gaps | None = None, vms: Iterable[VirtualMachine] | None = None) -> ClusterFacts:
     """Return the facts of a cluster, those of VMs last. `vms`: only of these VMs."""
     gaps = gaps or Gaps()
     objects = (
-        _of_cluster(cluster),
-        *(_of_node(cluster, node) for node in cluster.nodes.values() if node.is_member),
-        *_of_storage(cluster),
-        *_of_pool(cluster),
-        *_of_networks(cluster),
-        *_of_rules(cluster),
-        *(_of_vm(cluster, vm) for vm in (cluster.vms.values() if vms is None else vms)),
+        _cluster_facts(cluster),
+        *(_node_facts(cluster, node) for node in cluster.nodes.values() if node.is_member),
+        *_storage_facts(cluster),
+        *_pool_facts(cluster),
+        *_network_facts(cluster),
+        *_rule_facts(cluster),
+        *(_vm_facts(cluster, vm) for vm in (cluster.vms.values() if vms is None else vms)),
     )
-    for one in objects:
-        for key in (one.key, "*"):
-            for fact in gaps.of_objects.get((one.what, key), ()):
-                one.facts.pop(fact, None)
-    unread = (*gaps.unread, *(() if has_real_drives(cluster) else ("drive",)))
-    return ClusterFacts(tuple(one for one in objects if one.what not in unread), unread)
+    for subject in objects:
+        for key in (subject.key, "*"):
+            for fact in gaps.of_objects.get((subject.what, key), ()):
+                subject.facts.pop(fact, None)
+    unread = gaps.unread if has_real_drives(cluster) else (*gaps.unread, "drive")
+    return ClusterFacts(tuple(subject for subject in objects if subject.what not in unread), unread)
 
 
 def is_use_known(volume: Volume) -> bool:
@@ -204,28 +209,32 @@ def _key(name: str) -> str:
 
 
 def _without_guesses(cluster: Cluster, subject: Subject, facts: dict[str, Fact]) -> dict[str, Fact]:
-    origins = ((what, origin_of(cluster, what, subject)) for what in inputs_of(subject) if what in _INPUTS)
-    guessed = {fact for what, origin in origins if origin and origin.source.is_guess for fact in _INPUTS[what]}
+    guessed: set[str] = set()
+    for kind in inputs_of(subject):
+        origin = origin_of(cluster, kind, subject) if kind in _INPUTS else None
+        if origin and origin.source.is_guess:
+            guessed.update(_INPUTS[kind])
     return {fact: value for fact, value in facts.items() if fact not in guessed}
 
 
-def _named(what: str, name: str, facts: dict[str, Fact], *parts_of: str) -> ObjectFacts:
-    return ObjectFacts(what, _key(name), name, facts, tuple(map(_key, parts_of)))
+def _named(kind: str, name: str, facts: dict[str, Fact], *parts_of: str) -> ObjectFacts:
+    return ObjectFacts(kind, _key(name), name, facts, tuple(map(_key, parts_of)))
 
 
-def _of_cluster(cluster: Cluster) -> ObjectFacts:
-    quorum, beat = cluster.quorum, cluster.heartbeat
+def _cluster_facts(cluster: Cluster) -> ObjectFacts:
+    quorum = cluster.quorum
+    heartbeat = cluster.heartbeat
     facts: dict[str, Fact] = {
         "release": cluster.profile.name.replace("R2 (article)", "2008 R2"),
         "witness": (model_of(cluster).value, quorum.witness_share or quorum.cloud_account),
-        "heartbeats": (str(beat.same_subnet_threshold), str(beat.same_subnet_delay_ms)),
+        "heartbeats": (str(heartbeat.same_subnet_threshold), str(heartbeat.same_subnet_delay_ms)),
         "balancer": cluster.auto_balancer.mode.value,
         **cluster_settings(cluster),
     }
     return ObjectFacts("cluster", "", cluster.name, _without_guesses(cluster, cluster.profile, facts))
 
 
-def _of_node(cluster: Cluster, node: Node) -> ObjectFacts:
+def _node_facts(cluster: Cluster, node: Node) -> ObjectFacts:
     facts: dict[str, Fact] = {
         "node state": node.state.value,
         "memory": node.memory_bytes,
@@ -249,7 +258,7 @@ def _of_node(cluster: Cluster, node: Node) -> ObjectFacts:
     return _named("node", node.name, _without_guesses(cluster, node, facts))
 
 
-def _of_storage(cluster: Cluster) -> Iterator[ObjectFacts]:
+def _storage_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     states = health(cluster) if has_real_drives(cluster) else {}
     for volume in cluster.volumes.values():
         facts: dict[str, Fact] = {"size": volume.size_bytes, "volume state": volume.state.value}
@@ -257,11 +266,12 @@ def _of_storage(cluster: Cluster) -> Iterator[ObjectFacts]:
             facts["used"] = volume.used_bytes
         if volume.lun in states and (in_pool := cluster.pool.volume(volume.lun)):
             facts["health"] = states[volume.lun].value
-            facts |= {} if cluster.pool.assumed else {"resiliency": in_pool.resiliency.value}
+            if not cluster.pool.assumed:
+                facts["resiliency"] = in_pool.resiliency.value
         yield _named("volume", volume.name, _without_guesses(cluster, volume, facts))
-    passed = {disk.lun for vm in cluster.vms.values() for disk in vm.disks if disk.kind is DiskKind.PHYSICAL}
+    passed_through = {disk.lun for vm in cluster.vms.values() for disk in vm.disks if disk.kind is DiskKind.PHYSICAL}
     for lun in cluster.luns.values():
-        if lun.use is not LunUse.SHARED_VOLUME and lun.id not in passed:
+        if lun.use is not LunUse.SHARED_VOLUME and lun.id not in passed_through:
             yield _named("cluster disk", lun.name, {"size": lun.size_bytes})
 
 
@@ -270,7 +280,7 @@ def has_real_drives(cluster: Cluster) -> bool:
     return not cluster.pool.assumed or any(drive.model or drive.serial for drive in cluster.pool.drives)
 
 
-def _of_pool(cluster: Cluster) -> Iterator[ObjectFacts]:
+def _pool_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     pool = cluster.pool
     if not pool.exists:
         return
@@ -278,8 +288,9 @@ def _of_pool(cluster: Cluster) -> Iterator[ObjectFacts]:
     drives = (str(len(pool.drives)), str(size), "" if has_real_drives(cluster) else "assumed")
     yield ObjectFacts("pool", "", cluster.sans[pool.san].name, {"drives": drives})
     for key, name, drive in named_drives(cluster):
-        facts: dict[str, Fact] = {"drive state": drive.state.value, "warning": drive.warning}
-        facts |= {"size": drive.size_bytes} | ({"serial": drive.serial} if drive.serial else {})
+        facts: dict[str, Fact] = {"drive state": drive.state.value, "warning": drive.warning, "size": drive.size_bytes}
+        if drive.serial:
+            facts["serial"] = drive.serial
         yield ObjectFacts("drive", key, name, facts, (_key(f"node {cluster.nodes[drive.node].name}"),))
 
 
@@ -293,20 +304,22 @@ def named_drives(cluster: Cluster) -> Iterator[tuple[str, str, Drive]]:
         yield _key(drive.serial if has_serials else name), name, drive
 
 
-def _of_networks(cluster: Cluster) -> Iterator[ObjectFacts]:
+def _network_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     for network in cluster.networks.values():
         is_parted = bool(network.partition) or network.is_reported_partitioned
         yield _named("network", network.name, {"role": int(network.role), "partitioned": int(is_parted)})
     for link in cluster.links.values():
-        node, name = cluster.nodes[link.node], cluster.networks[link.network].name
+        node = cluster.nodes[link.node]
+        name = cluster.networks[link.network].name
         # The links of a node that is down only repeat that.
         facts: dict[str, Fact] = {"up": int(link.up)} if node.is_up else {}
-        facts |= _without_guesses(cluster, link, {"speed": round(link.bytes_per_second)}) if link.up else {}
+        if link.up:
+            facts |= _without_guesses(cluster, link, {"speed": round(link.bytes_per_second)})
         if node.is_member:
             yield _named("link", f"{node.name} to {name}", facts, f"node {node.name}", f"network {name}")
 
 
-def _of_rules(cluster: Cluster) -> Iterator[ObjectFacts]:
+def _rule_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     for rule in cluster.affinity.rules:
         members = tuple(sorted(cluster.vms[vm].name for vm in rule.vms if vm in cluster.vms))
         yield _named("affinity rule", rule.name, {"members": members, "enabled": int(rule.enabled)})
@@ -325,15 +338,17 @@ def _read_hardware(vm: VirtualMachine) -> dict[str, Fact]:
     return facts
 
 
-def _of_vm(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
+def _vm_facts(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
     def names(nodes: tuple[NodeId, ...]) -> tuple[str, ...]:
         return tuple(cluster.nodes[node].name for node in nodes if node in cluster.nodes)
 
-    memory, node = vm.memory.settings, cluster.nodes[vm.owner].name
+    memory = vm.memory.settings
+    node = cluster.nodes[vm.owner].name
     volumes = {cluster.volumes[disk.volume].name for disk in vm.disks if disk.volume in cluster.volumes}
-    switches = (
-        f"{switch_name(cluster, one) or 'none'}{f' (VLAN {one.vlan})' if one.vlan else ''}" for one in vm.adapters
-    )
+    switches = []
+    for adapter in vm.adapters:
+        switch = switch_name(cluster, adapter) or "none"
+        switches.append(f"{switch} (VLAN {adapter.vlan})" if adapter.vlan else switch)
     facts: dict[str, Fact] = {
         "node": node,
         "name": vm.name,
@@ -347,7 +362,7 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
         "adapters": len(vm.adapters),
         "switches": tuple(sorted(switches)),
         "iso": vm.dvd.path if vm.dvd else "",
-        "checkpoints": tuple(sorted(one.name for one in shown(vm.snapshots))),
+        "checkpoints": tuple(sorted(checkpoint.name for checkpoint in shown(vm.snapshots))),
         "compatibility": int(vm.processor_compatibility),
         "devices": len(vm.devices),
         **vm_settings(vm),

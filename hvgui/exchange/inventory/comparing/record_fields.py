@@ -45,8 +45,16 @@ _TABLES_OF_IDS: dict[object, str] = {
 _LISTED_AS_OBJECTS = ("nodes", "vms", "sans", "luns", "volumes", "networks", "links", "tasks", "paths", "switches")
 _BOOKKEEPING = frozenset(
     (
-        *("id", "task", "operations", "tips", "sources", "informed", "seen_features", "booted_vendor"),
-        *("file_bytes", "rewritten_bytes"),
+        "id",
+        "task",
+        "operations",
+        "tips",
+        "sources",
+        "informed",
+        "seen_features",
+        "booted_vendor",
+        "file_bytes",
+        "rewritten_bytes",
     )
 )
 """Fields that follow from other changes or from time, as a growing disk file does. So do moments and the last IDs."""
@@ -101,8 +109,8 @@ class FieldDifference(NamedTuple):
 def lab_objects(cluster: Cluster) -> Iterator[LabObject]:
     """Return all records of a cluster. What is no object of its own is part of the cluster."""
 
-    def named(what: str, name: str, record: msgspec.Struct, *parts_of: str) -> LabObject:
-        return LabObject(what, name.casefold(), name, record, tuple(part.casefold() for part in parts_of))
+    def named(kind: str, name: str, record: msgspec.Struct, *parts_of: str) -> LabObject:
+        return LabObject(kind, name.casefold(), name, record, tuple(part.casefold() for part in parts_of))
 
     yield LabObject("cluster", "", cluster.name, _without_objects(cluster.record()))
     yield from (named("node", node.name, node) for node in cluster.nodes.values())
@@ -114,13 +122,15 @@ def lab_objects(cluster: Cluster) -> Iterator[LabObject]:
         yield named("storage path", f"{server.name} to {san.name}", path, *parts_of)
     yield from (named("volume", volume.name, volume) for volume in cluster.volumes.values())
     for lun in cluster.luns.values():
-        yield named("LUN" if lun.use is LunUse.SHARED_VOLUME else "cluster disk", lun.name, lun)
+        kind = "LUN" if lun.use is LunUse.SHARED_VOLUME else "cluster disk"
+        yield named(kind, lun.name, lun)
     if cluster.pool.exists:
         yield LabObject("pool", "", cluster.sans[cluster.pool.san].name, replace(cluster.pool, drives=(), counted_ns=0))
         yield from (LabObject("drive", key, name, drive) for key, name, drive in named_drives(cluster))
     yield from (named("network", network.name, network) for network in cluster.networks.values())
     for link in cluster.links.values():
-        node, network = cluster.nodes[link.node].name, cluster.networks[link.network].name
+        node = cluster.nodes[link.node].name
+        network = cluster.networks[link.network].name
         yield named("link", f"{node} to {network}", link, f"node {node}", f"network {network}")
     for switch in cluster.switches.values():
         yield LabObject("virtual switch", str(switch.key), switch.name, switch)
@@ -151,30 +161,38 @@ class FieldComparer:
         self._clusters = (before, now)
 
     def differences(
-        self, old: msgspec.Struct, new: msgspec.Struct, path: tuple[str, ...] = (), words: str = ""
+        self, old: msgspec.Struct, new: msgspec.Struct, path: tuple[str, ...] = (), label_prefix: str = ""
     ) -> Iterator[FieldDifference]:
         """Return the innermost fields that differ."""
         for field in old.__struct_fields__:
             values = getattr(old, field), getattr(new, field)
             table = _table_of_ids(type(old), field)
-            yield from self._of_values(*values, (*path, field), f"{words} {_field_words(field)}".strip(), table)
+            yield from self._value_differences(
+                *values, (*path, field), f"{label_prefix} {_field_words(field)}".strip(), table
+            )
 
-    def _of_values(
-        self, old: object, new: object, path: tuple[str, ...], words: str, table: str
+    def _value_differences(
+        self, old: object, new: object, path: tuple[str, ...], field_label: str, table: str
     ) -> Iterator[FieldDifference]:
         if old == new:
             return
         if isinstance(old, msgspec.Struct) and isinstance(new, type(old)):
-            yield from self.differences(old, new, path, words)
+            yield from self.differences(old, new, path, field_label)
         elif isinstance(old, tuple) and isinstance(new, tuple) and _are_same_items(old, new):
             for number, items in enumerate(zip(old, new, strict=True), start=1):
-                yield from self._of_values(*items, path, f"{words} ({_name_of(items[1]) or number})", table)
+                yield from self._value_differences(
+                    *items, path, f"{field_label} ({_name_of(items[1]) or number})", table
+                )
         else:
             names = [getattr(cluster, table) if table else None for cluster in self._clusters]
-            before, now = _text(old, path[-1], names[0]), _text(new, path[-1], names[1])
+            before = _text(old, path[-1], names[0])
+            now = _text(new, path[-1], names[1])
             if before == now and isinstance(old, int | float | str):
-                before, now = repr(old), repr(new)
-            yield FieldDifference(path, words, before, now if now != before else f"{now}, with other values")
+                before = repr(old)
+                now = repr(new)
+            if before == now:
+                now += ", with other values"
+            yield FieldDifference(path, field_label, before, now)
 
 
 def _are_same_items(old: Collection[object], new: Collection[object]) -> bool:
@@ -202,8 +220,9 @@ def _unit_of(field: str) -> str:
 def _field_words(field: str) -> str:
     if field in _WORDS:
         return _WORDS[field]
-    unit = _unit_of(field)
-    return (field.removesuffix(f"_{unit}") if unit else field).removeprefix("is_").replace("_", " ")
+    if unit := _unit_of(field):
+        field = field.removesuffix(f"_{unit}")
+    return field.removeprefix("is_").replace("_", " ")
 
 
 def _name_of(record: object) -> str:
@@ -218,10 +237,16 @@ def _text(value: object, field: str, objects: Mapping[Any, Any] | None) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, enum.Enum):
-        return label(value) if isinstance(value, Labeled) else value.name.replace("_", " ").lower()
+        return _enum_text(value)
     if isinstance(value, int | float):
         return _number_text(value, field, objects)
     return one_line(value) if isinstance(value, str) else _name_of(value) or "present"
+
+
+def _enum_text(value: enum.Enum) -> str:
+    if isinstance(value, Labeled):
+        return label(value)
+    return value.name.replace("_", " ").lower()
 
 
 def _list_text(items: tuple[object, ...], field: str, objects: Mapping[Any, Any] | None) -> str:

@@ -62,8 +62,12 @@ RESOURCE_SETTINGS = {"possible owners": ("PossibleOwners",), "move type": ("Defa
 
 def cluster_settings(cluster: Cluster) -> dict[str, Fact]:
     """Return the settings of the cluster, and those that its hosts share."""
-    migration, profile, resiliency = cluster.migration, cluster.profile, cluster.resiliency
-    threshold = profile.move_type_threshold if migration.move_type_threshold is None else migration.move_type_threshold
+    migration = cluster.migration
+    profile = cluster.profile
+    resiliency = cluster.resiliency
+    threshold = migration.move_type_threshold
+    if threshold is None:
+        threshold = profile.move_type_threshold
     return {
         "transport": transport_of(cluster).value,
         "parallel migrations": migration.simultaneous or profile.live_migrations_per_node,
@@ -84,7 +88,8 @@ def cluster_settings(cluster: Cluster) -> dict[str, Fact]:
 
 def vm_settings(vm: VirtualMachine) -> dict[str, Fact]:
     """Return those settings of a VM that have an effect on it."""
-    memory, policy = vm.memory.settings, vm.failover
+    memory = vm.memory.settings
+    policy = vm.failover
     facts: dict[str, Fact] = {
         "processor weight": vm.scheduling.weight,
         "processor reserve": vm.scheduling.reserve_percent,

@@ -32,28 +32,34 @@ from hvgui.exchange.inventory.history.measurements import Series
 from hvgui.requests.verdicts.node_statements import usual_cpu_shares
 
 YEAR_SERIES = (
-    *("ClusterNode.Cpu.Usage", "ClusterNode.Memory.Usage.Guest", "Volume.Size.Total", "Volume.Size.Available"),
-    *("PhysicalDisk.Capacity.Size.Total", "PhysicalDisk.Capacity.Size.Used"),
+    "ClusterNode.Cpu.Usage",
+    "ClusterNode.Memory.Usage.Guest",
+    "Volume.Size.Total",
+    "Volume.Size.Available",
+    "PhysicalDisk.Capacity.Size.Total",
+    "PhysicalDisk.Capacity.Size.Used",
 )
 """The series of the performance history that a lab keeps by day."""
 _WEEK_STEP_SECONDS = 3600
 """Series with steps up to this length are those of the last week."""
 
 
-def _part(used: float | None, whole: int, words: Callable[[float], str] = format_bytes) -> str:
-    return f"{words(used)} of {words(whole)}" if whole and used is not None else ""
+def _used_of_total(used: float | None, total: int, format_amount: Callable[[float], str] = format_bytes) -> str:
+    if total and used is not None:
+        return f"{format_amount(used)} of {format_amount(total)}"
+    return ""
 
 
 TOTALS_COLUMNS: dict[str, Callable[[Reading], str]] = {
     "Read": lambda reading: reading.name,
     "VMs": lambda reading: f"{reading.totals.vms:,}",
-    "Memory of VMs": lambda reading: _part(reading.totals.assigned_bytes, reading.totals.memory_bytes),
+    "Memory of VMs": lambda reading: _used_of_total(reading.totals.assigned_bytes, reading.totals.memory_bytes),
     "Virtual processors": lambda reading: f"{reading.totals.vcpus:,}",
-    "Processors in use": lambda reading: _part(
+    "Processors in use": lambda reading: _used_of_total(
         reading.totals.busy_processors, reading.totals.logical_processors, "{:,.0f}".format
     ),
-    "Volumes": lambda reading: _part(reading.totals.volume_used_bytes, reading.totals.volume_bytes),
-    "Pool": lambda reading: _part(reading.totals.pool_used_bytes, reading.totals.pool_bytes),
+    "Volumes": lambda reading: _used_of_total(reading.totals.volume_used_bytes, reading.totals.volume_bytes),
+    "Pool": lambda reading: _used_of_total(reading.totals.pool_used_bytes, reading.totals.pool_bytes),
 }
 """The table of readings, as the window, the command and notebooks show it. What isn't known is empty."""
 
@@ -63,7 +69,7 @@ def readings_of(
 ) -> Readings:
     """Return the readings of a cluster that has just been imported: this one."""
     reading = _reading(cluster, collected, gaps, findings, has_loads=True)
-    return Readings((reading,), collected, _year(history), cluster.name, cluster.domain)
+    return Readings((reading,), collected, _daily_history(history), cluster.name, cluster.domain)
 
 
 def readings_of_first_state(first: ClusterRecord) -> Readings:
@@ -75,7 +81,7 @@ def readings_of_first_state(first: ClusterRecord) -> Readings:
 def with_findings(record: ClusterRecord, findings: Iterable[Finding]) -> ClusterRecord:
     """Return a cluster that has just been imported with other findings in its reading."""
     (reading,) = record.readings.by_date
-    packed = replace(reading.details(), findings=_kept(findings)).packed()
+    packed = replace(reading.details(), findings=_stored_findings(findings)).packed()
     return replace(record, readings=replace(record.readings, by_date=(replace(reading, packed=packed),)))
 
 
@@ -84,12 +90,13 @@ def findings_of(reading: Reading) -> tuple[Finding, ...]:
     return tuple(Finding(*finding) for finding in reading.details().findings)
 
 
-def _kept(findings: Iterable[Finding]) -> tuple[tuple[Level, str, str], ...]:
+def _stored_findings(findings: Iterable[Finding]) -> tuple[tuple[Level, str, str], ...]:
     return tuple((finding.severity, finding.where, finding.sentence) for finding in findings)
 
 
 def _reading(cluster: Cluster, collected: str, gaps: Gaps, findings: Iterable[Finding], *, has_loads: bool) -> Reading:
-    shares, vms = usual_cpu_shares(cluster), cluster.vms.values()
+    shares = usual_cpu_shares(cluster)
+    vms = cluster.vms.values()
     nodes = tuple(
         NodeSize(
             node.name,
@@ -119,7 +126,7 @@ def _reading(cluster: Cluster, collected: str, gaps: Gaps, findings: Iterable[Fi
         pool_bytes=pool.raw_bytes if pool else 0,
         pool_used_bytes=pool.footprint_bytes if pool else 0,
     )
-    details = ReadingDetails(tuple(map(_vm_size, vms)), facts_of(cluster, gaps), _kept(findings))
+    details = ReadingDetails(tuple(map(_vm_size, vms)), facts_of(cluster, gaps), _stored_findings(findings))
     return Reading(collected, totals, nodes, volumes, details.packed())
 
 
@@ -133,12 +140,12 @@ def _vm_size(vm: VirtualMachine) -> VmSize:
     return VmSize(vm.name, vm.guid, vm.memory_bytes, vm.vcpus, _total(disk.size_bytes for disk in vm.disks), files)
 
 
-def _year(history: Iterable[Series]) -> tuple[DailySeries, ...]:
-    found: dict[tuple[str, str], dict[date, float]] = {}
+def _daily_history(history: Iterable[Series]) -> tuple[DailySeries, ...]:
+    values_by_day: dict[tuple[str, str], dict[date, float]] = {}
     for series in history:
         if series.name in map(str.lower, YEAR_SERIES) and series.step_seconds > _WEEK_STEP_SECONDS:
-            found.setdefault((series.name, series.subject), {}).update(_days(series))
-    return tuple(daily_series(*key, found[key]) for key in sorted(found) if found[key])
+            values_by_day.setdefault((series.name, series.subject), {}).update(_days(series))
+    return tuple(daily_series(*key, values_by_day[key]) for key in sorted(values_by_day) if values_by_day[key])
 
 
 def _days(series: Series) -> Iterator[tuple[date, float]]:
