@@ -57,7 +57,7 @@ class InventoryError(Exception):
 def read_inventory_json(path: Path, findings: Findings, content: bytes | None = None) -> Value:
     """Like `read_json_file`, but a file of another kind is called what it is. Raises InventoryError."""
     if content is None:
-        content = _content(path)
+        content = _read_bytes(path)
         if message := wrong_file_message(path, FileKind.INVENTORY):
             raise InventoryError(message)
     return read_json_file(path, findings, content)
@@ -65,7 +65,7 @@ def read_inventory_json(path: Path, findings: Findings, content: bytes | None = 
 
 def read_json_file(path: Path, findings: Findings, content: bytes | None = None) -> Value:
     """Return the JSON value in a file, or in `content` that has come from it. Raises InventoryError."""
-    data = _content(path) if content is None else content
+    data = _read_bytes(path) if content is None else content
     text = _as_utf8(data, path, findings)
     if limit := _exceeded_limit(text):
         raise InventoryError(
@@ -74,8 +74,8 @@ def read_json_file(path: Path, findings: Findings, content: bytes | None = None)
         )
     try:
         value: Value = msgspec.json.Decoder(float_hook=_whole_if_possible).decode(text)
-    except (msgspec.DecodeError, UnicodeDecodeError) as wrong:
-        raise InventoryError(_broken(path, text, wrong)) from None
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise InventoryError(_syntax_error_message(path, text, error)) from None
     except RecursionError:
         raise InventoryError(f"{path.name} wasn't read because it is nested too deeply for an inventory.") from None
     return value
@@ -87,14 +87,17 @@ def _exceeded_limit(text: bytes) -> int:
     if marks <= MAX_VALUES:
         return 0
     unescaped = text.replace(b"\\\\", b"").replace(b'\\"', b"")
-    outside_texts = quotes = 0
+    outside_texts = 0
+    quotes = 0
     for start in range(0, len(unescaped), MIB):
         pieces = unescaped[start : start + MIB].split(b'"')
         outside_texts += _count_marks(b"".join(pieces[quotes % 2 :: 2]))
         quotes += len(pieces) - 1
         if outside_texts > MAX_VALUES:
             return MAX_VALUES
-    return MAX_HISTORY_VALUES if marks - outside_texts > MAX_HISTORY_VALUES else 0
+    if marks - outside_texts > MAX_HISTORY_VALUES:
+        return MAX_HISTORY_VALUES
+    return 0
 
 
 def _count_marks(text: bytes) -> int:
@@ -104,14 +107,16 @@ def _count_marks(text: bytes) -> int:
 def _whole_if_possible(text: str) -> int | float:
     """Some programs write every number with decimals. 3.0 is then the state 3, and 1.0 is true."""
     number = float(text)
-    return int(number) if number.is_integer() and abs(number) < 2**63 else number
+    if number.is_integer() and abs(number) < 2**63:
+        return int(number)
+    return number
 
 
-def _content(path: Path) -> bytes:
+def _read_bytes(path: Path) -> bytes:
     try:
-        what = why_not_a_file(path)
-        if what:
-            raise InventoryError(f"{path} {what}. Select the JSON file that the collector wrote.")
+        problem = why_not_a_file(path)
+        if problem:
+            raise InventoryError(f"{path} {problem}. Select the JSON file that the collector wrote.")
         size = path.stat().st_size
         if size > MAX_BYTES:
             raise InventoryError(
@@ -120,8 +125,8 @@ def _content(path: Path) -> bytes:
             )
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
-    except (OSError, ValueError) as wrong:
-        reason = wrong.strerror if isinstance(wrong, OSError) and wrong.strerror else str(wrong)
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
         raise InventoryError(f"Can't read {path}: {reason}.") from None
     if len(data) > MAX_BYTES:
         raise InventoryError(
@@ -136,8 +141,8 @@ def _as_utf8(data: bytes, path: Path, findings: Findings) -> bytes:
     """Return the text as UTF-8 without a BOM. PowerShell's `>` writes UTF-16, and older tools the ANSI code page."""
     try:
         read = as_utf8(data)
-    except DamagedTextError as wrong:
-        raise InventoryError(f"{path.name}: {wrong}. Copy the file again without converting it.") from None
+    except DamagedTextError as error:
+        raise InventoryError(f"{path.name}: {error}. Copy the file again without converting it.") from None
     if read.is_guess:
         page = read.encoding.replace("cp", "Windows-")
         findings.note(
@@ -146,18 +151,20 @@ def _as_utf8(data: bytes, path: Path, findings: Findings) -> bytes:
     return read.utf8
 
 
-def _broken(path: Path, text: bytes, wrong: Exception) -> str:
-    said = str(wrong)
-    offset = _OFFSET.search(said)
-    if "truncated" in said or "surrogate" in said:
-        at, what = len(text.rstrip()), "it ends with an incomplete character"
+def _syntax_error_message(path: Path, text: bytes, error: Exception) -> str:
+    message = str(error)
+    if "truncated" in message or "surrogate" in message:
+        position = len(text.rstrip())
+        reason = "it ends with an incomplete character"
     else:
-        at = int(offset[1]) if offset else 0
-        what = _OFFSET.sub("", said).removeprefix("JSON is malformed: ")
-    line = text.count(b"\n", 0, at) + 1
-    column = len(text[text.rfind(b"\n", 0, at) + 1 : at].decode("utf-8", "replace")) + 1
+        offset = _OFFSET.search(message)
+        position = int(offset[1]) if offset else 0
+        reason = _OFFSET.sub("", message).removeprefix("JSON is malformed: ")
+    line = text.count(b"\n", 0, position) + 1
+    line_start = text.rfind(b"\n", 0, position) + 1
+    column = len(text[line_start:position].decode("utf-8", "replace")) + 1
     return (
-        f"{path.name}, line {line}, column {column}: this isn't valid JSON ({what}). Copy the file again, or "
+        f"{path.name}, line {line}, column {column}: this isn't valid JSON ({reason}). Copy the file again, or "
         "run the collector again."
     )
 
@@ -205,11 +212,15 @@ def as_scalar(value: Value) -> bool | int | float | str | None:
 
 def _inner(value: dict[str, Value]) -> Value:
     """Return the value that represents an object: an enum's name (or else number), an object's Name or an ID's text."""
-    found: list[Value] = [
+    candidates: list[Value] = [
         inner for key, inner in value.items() if key.lower() in ("value", "name", "guid", "id") and inner is not None
     ]
-    texts = [inner for inner in found if isinstance(inner, str)]
-    return texts[0] if texts else found[0] if found else None
+    texts = [inner for inner in candidates if isinstance(inner, str)]
+    if texts:
+        return texts[0]
+    if candidates:
+        return candidates[0]
+    return None
 
 
 def as_number(value: Value) -> float | None:
@@ -231,7 +242,7 @@ def as_number(value: Value) -> float | None:
 def as_datetime(value: Value) -> datetime | None:
     """Return a date from `/Date(ms)/`, ISO text or an object that contains one, or None."""
     if isinstance(value, dict):
-        inner = {key.lower(): one for key, one in value.items()}
+        inner = {key.lower(): item for key, item in value.items()}
         value = inner.get("value") or inner.get("datetime")
     if not isinstance(value, str):
         return None
@@ -248,16 +259,21 @@ def as_datetime(value: Value) -> datetime | None:
 def as_span_seconds(value: Value) -> float | None:
     """Return seconds from `1.02:03:04`, a TimeSpan object or a number of seconds, or None."""
     if isinstance(value, dict):
-        inner = {key.lower(): one for key, one in value.items()}
-        ticks, seconds = as_number(inner.get("ticks")), as_number(inner.get("totalseconds"))
-        return seconds if seconds is not None else None if ticks is None else ticks / 1e7
+        inner = {key.lower(): item for key, item in value.items()}
+        ticks = as_number(inner.get("ticks"))
+        seconds = as_number(inner.get("totalseconds"))
+        if seconds is not None:
+            return seconds
+        if ticks is None:
+            return None
+        return ticks / 1e7
     if isinstance(value, str):
         match = _SPAN.fullmatch(value.strip())
         if match is None:
             return None
         sign, days, hours, minutes, seconds_text, fraction = match.groups()
-        whole = int(days or 0) * 86_400 + int(hours) * 3_600 + int(minutes) * 60 + int(seconds_text)
-        total = whole + float(f"0.{fraction or 0}")
+        whole_seconds = int(days or 0) * 86_400 + int(hours) * 3_600 + int(minutes) * 60 + int(seconds_text)
+        total = whole_seconds + float(f"0.{fraction or 0}")
         return -total if sign else total
     return as_number(value)
 
@@ -374,10 +390,10 @@ class PsObject:
             return None
         number = as_number(value)
         key: int | str = int(number) if number is not None else str(value).replace(" ", "").lower()
-        found = meanings.get(key)
-        if found is None:
+        meaning = meanings.get(key)
+        if meaning is None:
             self._ignore(names, f"is '{clean_text(value, 40)}', which is unknown.")
-        return found
+        return meaning
 
     def objects(self, *names: str) -> Iterator[PsObject]:
         """A property as a list of objects. Entries that aren't objects become findings."""
@@ -396,11 +412,14 @@ class PsObject:
         value = self.raw(*names)
         if isinstance(value, list) and len(value) == 1:
             value = value[0]
-        return PsObject(value if isinstance(value, dict) else {}, f"{self.where}.{names[0]}", self._findings)
+        values = value if isinstance(value, dict) else {}
+        return PsObject(values, f"{self.where}.{names[0]}", self._findings)
 
     def with_default(self, name: str, value: str) -> PsObject:
         """Return the object with this property, if it lacks it."""
-        return self if self.has(name) else PsObject({**self._values, name: value}, self.where, self._findings)
+        if self.has(name):
+            return self
+        return PsObject({**self._values, name: value}, self.where, self._findings)
 
     def names(self, *names: str, longest: int = LONGEST_NAME) -> tuple[str, ...]:
         """A property as a list of names."""
@@ -411,13 +430,13 @@ class PsObject:
         """Return the names of all properties."""
         return tuple(self._values)
 
-    def _read(self, reader: Callable[[Value], T | None], what: str, names: tuple[str, ...]) -> T | None:
+    def _read(self, reader: Callable[[Value], T | None], expected: str, names: tuple[str, ...]) -> T | None:
         value = self.raw(*names)
         if value is None:
             return None
         answer = reader(value)
         if answer is None:
-            self._ignore(names, f"isn't {what}. It was ignored.")
+            self._ignore(names, f"isn't {expected}. It was ignored.")
         return answer
 
     def _ignore(self, names: tuple[str, ...], why: str) -> None:

@@ -79,7 +79,9 @@ def bad_states(entry: PsObject, path: str) -> list[str]:
     value = entry.raw(path.rpartition(".")[2])
     if value is None:
         return []
-    return list(_bad_in_plain(value, path)) if isinstance(value, str | int) else _bad_in(value, path)
+    if isinstance(value, str | int):
+        return list(_bad_in_plain(value, path))
+    return _bad_in(value, path)
 
 
 @lru_cache(maxsize=1_024, typed=True)
@@ -89,17 +91,22 @@ def _bad_in_plain(value: str | int, path: str) -> tuple[str, ...]:
 
 
 def _bad_in(value: Value, path: str) -> list[str]:
-    words, numbers = set[str](), list[int]()
+    keywords = set[str]()
+    numbers = list[int]()
     for part in as_list(value):
         if (number := as_number(part)) is not None:
             numbers.append(int(number))
         else:
-            words.update(str(as_scalar(part)).replace(" ", "").lower().split(","))
+            keywords.update(str(as_scalar(part)).replace(" ", "").lower().split(","))
 
     def has_number(bad: int | None) -> bool:
-        return bad is not None and any(number & bad if path in _FLAGS else number == bad for number in numbers)
+        if bad is None:
+            return False
+        if path in _FLAGS:
+            return any(number & bad for number in numbers)
+        return bad in numbers
 
-    return [name for name, word, number in _bad_values(path) if word in words or has_number(number)]
+    return [name for name, word, number in _bad_values(path) if word in keywords or has_number(number)]
 
 
 @cache
@@ -133,9 +140,10 @@ def _topics(rows: list[InventoryProperty]) -> tuple[Topic, ...]:
 
 
 def _expression(pattern: str) -> re.Pattern[str]:
-    """Splitting at the placeholders gives texts and their names in turn."""
-    parts = (
-        f"(?P<{part}>{_NAME_PATTERNS.get(part, '.+')})" if place % 2 else re.escape(part)
-        for place, part in enumerate(_PLACEHOLDER.split(pattern))
-    )
+    """Return the regular expression for a query's pattern, with a named group for each placeholder."""
+    parts = []
+    # Splitting at the placeholders gives literal texts and the placeholders' names in turn.
+    for index, part in enumerate(_PLACEHOLDER.split(pattern)):
+        is_placeholder = index % 2 == 1
+        parts.append(f"(?P<{part}>{_NAME_PATTERNS.get(part, '.+')})" if is_placeholder else re.escape(part))
     return re.compile("".join(parts), re.IGNORECASE)
