@@ -44,7 +44,7 @@ _PLACES_OF_CODES: dict[tuple[str, int], Collection[int]] = {
     (EventProvider.WORKER, 18604): range(2, 7),
     (EventProvider.VMMS, 19100): (2, 3),
 }
-_OF_HYPER_V = (EventProvider.WORKER, EventProvider.VMMS, EventProvider.HIGH_AVAILABILITY)
+_HYPER_V_PROVIDERS = (EventProvider.WORKER, EventProvider.VMMS, EventProvider.HIGH_AVAILABILITY)
 _WIN32_RESULT = re.compile(r"\b0x8007[0-9a-f]{4}\b", re.IGNORECASE)
 _MIGRATION_FAILED = 21024
 _WITH_VM_LIST = (1681, 1682)
@@ -91,13 +91,13 @@ def _field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> s
     if _GUID.fullmatch(text):
         return names.guid(text)
     if kind[0] == EventProvider.CLUSTER:
-        return _field_of_cluster(kind[1], place, text, names)
-    if kind[0] in _OF_HYPER_V:
-        return _field_of_hyper_v(kind, place, text, names)
+        return _cluster_field(kind[1], place, text, names)
+    if kind[0] in _HYPER_V_PROVIDERS:
+        return _hyper_v_field(kind, place, text, names)
     return names.name(text)
 
 
-def _field_of_hyper_v(kind: tuple[str, int], place: int, text: str, names: EventNames) -> str:
+def _hyper_v_field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> str:
     if kind[0] == EventProvider.HIGH_AVAILABILITY and place == 0:
         return _named_after_vm(text, names)
     if kind == (EventProvider.VMMS, _MIGRATION_FAILED) and place == 2:
@@ -108,7 +108,7 @@ def _field_of_hyper_v(kind: tuple[str, int], place: int, text: str, names: Event
     return names.name(text)
 
 
-def _field_of_cluster(number: int, place: int, text: str, names: EventNames) -> str:
+def _cluster_field(number: int, place: int, text: str, names: EventNames) -> str:
     if number in _WITH_VM_LIST and place == 1:
         return _vm_list(text, names)
     if number in _ABOUT_A_NODE and place == 0 and text:

@@ -43,18 +43,21 @@ OLD_MEANING = "written by hvgui from a simulated cluster"
 """The `collector` of inventories in which CPUUsage is a share of the VM's own processors: those of hvgui up to 0.3."""
 DISAGREEMENT = 0.05
 """The share of a host's processors by which its total may differ from that of its VMs: it has work of its own."""
-_LEAST_CPU, _LEAST_DEMAND, _LEAST_IOPS = 0.001, 0.05, 0.1
+_LEAST_CPU = 0.001
+_LEAST_DEMAND = 0.05
+_LEAST_IOPS = 0.1
 """No guest is entirely idle. A disk load of 0 stands for one that isn't known."""
 _IMPOSSIBLE_PERCENT = 125.0
 """The VMs of a host can't use this much of it, even if they were asked one after the other."""
-_SMALLEST_IO_BYTES, _LARGEST_IO_BYTES = 512.0, 4.0 * MIB
+_SMALLEST_IO_BYTES = 512.0
+_LARGEST_IO_BYTES = 4.0 * MIB
 _LEAST_PRESSURE_PERCENT = 2.0
 _SCALING_ROUNDS = 8
 
 _INSTANT = Origin(Source.READ, "at one instant")
 _BELOW_ONE_STEP = Origin(Source.ESTIMATED, "Get-VM shows less than 1 % of the host")
 _TYPICAL = Origin(Source.ASSUMED, "a typical value")
-_NONE = Origin(Source.ASSUMED, "none, because it wasn't measured")
+_NOT_MEASURED = Origin(Source.ASSUMED, "none, because it wasn't measured")
 _SCALED = Origin(Source.ESTIMATED, "scaled to the measured total of the hosts")
 
 
@@ -68,7 +71,9 @@ class _Level(NamedTuple):
         """Return it as a curve. A week is rounded to three digits, which keeps lab files small."""
         values = np.maximum(self.values, least)
         if len(values) == 1:
-            return LoadCurve(level=values.item(), noise=noise) if values.item() else LoadCurve()
+            if values.item():
+                return LoadCurve(level=values.item(), noise=noise)
+            return LoadCurve()
         recorded = tuple(_in_three_digits(values).tolist())
         level = float(f"{values.mean():.3g}")
         return LoadCurve(CurveKind.RECORDED, level, period_seconds=HOUR_SECONDS, noise=noise, recorded=recorded)
@@ -77,7 +82,8 @@ class _Level(NamedTuple):
 def _in_three_digits(values: Values) -> Values:
     """Return values that aren't negative with three significant digits. Powers of ten are exact, their inverses not."""
     decimals = 2 - np.floor(np.log10(np.maximum(values, 1e-20)))
-    up, down = 10.0 ** np.maximum(decimals, 0), 10.0 ** np.maximum(-decimals, 0)
+    up = 10.0 ** np.maximum(decimals, 0)
+    down = 10.0 ** np.maximum(-decimals, 0)
     rounded: Values = np.rint(values * up / down) * down / up
     return rounded
 
@@ -88,15 +94,17 @@ def _steady(value: float, origin: Origin) -> _Level:
 
 def _weekly(week: Week, factor: float | Values) -> _Level:
     days = max(1, round(week.measured_hours / 24))
-    whole, source = (RECORDED_WEEK, "in the recording") if week.is_recorded else (MEASURED_WEEK, "of history")
-    how = whole.how if days == 7 else f"{days} of 7 days {source}; the others repeat them"
+    full_week = RECORDED_WEEK if week.is_recorded else MEASURED_WEEK
+    source = "in the recording" if week.is_recorded else "of history"
+    how = full_week.how if days == 7 else f"{days} of 7 days {source}; the others repeat them"
     return _Level(week.values * factor, Origin(Source.MEASURED, how))
 
 
 def _sampled(seconds: float | None) -> Origin:
     """Return the origin of a value in a sample of this length."""
-    is_told = seconds is not None and 0 < seconds < 1e7
-    return Origin(Source.MEASURED, f"a sample of {format_seconds(seconds or 0)}" if is_told else "a sample")
+    if seconds is not None and 0 < seconds < 1e7:
+        return Origin(Source.MEASURED, f"a sample of {format_seconds(seconds)}")
+    return Origin(Source.MEASURED, "a sample")
 
 
 def with_loads(
@@ -119,18 +127,19 @@ def with_loads(
         guest.cpu = guest.cpu_of_week() or guest.cpu
     _match_history(record.nodes, running, measured, findings)
     loaded = replace(record, vms=tuple(guest.with_load(findings) for guest in guests))
-    _tell_sources(loaded, findings)
+    _report_sources(loaded, findings)
     return loaded
 
 
 def weekly_demand(vm: VirtualMachine, measured: Measurements) -> Week | None:
     """Return the bytes that a guest wants in each hour of the week, if the history has its memory pressure."""
-    assigned, pressure = measured.week("VM.Memory.Assigned", vm.guid), measured.week("VM.Memory.Pressure", vm.guid)
+    assigned = measured.week("VM.Memory.Assigned", vm.guid)
+    pressure = measured.week("VM.Memory.Pressure", vm.guid)
     if pressure is None or not pressure.values.any() or (assigned is None and vm.memory.settings.dynamic):
         return None
     # Microsoft documents the pressure as a ratio, and its counter is in percent.
-    whole = 1.0 if pressure.values.max() < _LEAST_PRESSURE_PERCENT else 100.0
-    bytes_per_unit = (vm.memory_bytes if assigned is None else assigned.values) / whole
+    full_pressure = 1.0 if pressure.values.max() < _LEAST_PRESSURE_PERCENT else 100.0
+    bytes_per_unit = (vm.memory_bytes if assigned is None else assigned.values) / full_pressure
     return replace(pressure, values=pressure.values * bytes_per_unit)
 
 
@@ -138,11 +147,13 @@ class _Guest:
     """What an inventory knows about the load of one VM."""
 
     def __init__(self, vm: VirtualMachine, listed: PsObject, node: Node, measured: Measurements) -> None:
-        self.vm, self.listed, self._measured = vm, listed, measured
+        self.vm = vm
+        self.listed = listed
+        self._measured = measured
         self._own_per_host_percent = node.processor.logical / vm.vcpus / 100.0
         sample = measured.sample_of_vm(vm.guid) if vm.is_running else None
-        self._sample = None if sample is None else sample[0]
-        self._sampled = _sampled(None if sample is None else sample[1])
+        self._sample, sample_seconds = sample or (None, None)
+        self._sampled = _sampled(sample_seconds)
         self.cpu = self._written_cpu() or _steady(USUAL_CPU, _TYPICAL)
 
     def _counter(self, name: str) -> float | None:
@@ -153,11 +164,14 @@ class _Guest:
 
     def _written_cpu(self) -> _Level | None:
         percent = amount(self.listed, "CpuPercent")
-        return None if percent is None else _steady(min(1.0, percent / 100.0), Origin(Source.READ))
+        if percent is None:
+            return None
+        return _steady(min(1.0, percent / 100.0), Origin(Source.READ))
 
     def cpu_at_reading(self, *, is_own_share: bool) -> _Level:
         """Return how busy the VM's processors were while the cluster was read."""
-        percent, usage = self._counter("CpuPercent"), amount(self.listed, "CPUUsage")
+        percent = self._counter("CpuPercent")
+        usage = amount(self.listed, "CPUUsage")
         if percent is not None:
             return _steady(min(1.0, percent / 100.0), self._sampled)
         if usage is None or self.listed.has("CpuPercent"):
@@ -181,15 +195,17 @@ class _Guest:
     def with_load(self, findings: Findings) -> VirtualMachine:
         """Return the VM with all its loads, and with the writes to its memory that follow from them."""
         vm = self.vm
-        demand, disk, network = self._demand_bytes(), self._iops(), self._network()
+        demand = self._demand_bytes()
+        disk = self._iops()
+        network = self._network()
         levels = {
             Input.CPU_LOAD: self.cpu,
             Input.MEMORY_DEMAND: demand,
             Input.DISK_LOAD: disk,
             Input.NETWORK_LOAD: network,
         }
-        for what, level in levels.items():
-            findings.came_from(what, vm.id, level.origin)
+        for kind, level in levels.items():
+            findings.came_from(kind, vm.id, level.origin)
         # With Dynamic Memory, the demand can be many times the startup memory that the curve is a share of.
         settings = vm.memory.settings
         share = demand.values / settings.startup_bytes
@@ -198,7 +214,7 @@ class _Guest:
             self.cpu.curve(CPU_NOISE, _LEAST_CPU),
             # Noise would make Dynamic Memory work every second of the days until a maintenance window.
             wanted.curve(0.0, _LEAST_DEMAND),
-            disk.curve(CPU_NOISE, 0.0 if disk.origin is _NONE else _LEAST_IOPS),
+            disk.curve(CPU_NOISE, 0.0 if disk.origin is _NOT_MEASURED else _LEAST_IOPS),
             network.curve(CPU_NOISE),
         )
         uptime_seconds = self.listed.span_seconds("Uptime") if vm.is_running else None
@@ -208,7 +224,8 @@ class _Guest:
 
     def _demand_bytes(self) -> _Level:
         """Return the memory that the guest wants. Windows gives 0 if the guest doesn't tell it."""
-        vm, settings = self.vm, self.vm.memory.settings
+        vm = self.vm
+        settings = vm.memory.settings
         if (week := weekly_demand(vm, self._measured)) is not None:
             return _weekly(week, 1.0)
         assigned = self._week("VM.Memory.Assigned")
@@ -230,10 +247,13 @@ class _Guest:
         return sum(values) if values else None
 
     def _measured_or_none(self, series: str, factor: float, *counters: str) -> _Level:
-        week, total = self._week(series), self._sum(*counters)
+        week = self._week(series)
+        total = self._sum(*counters)
         if week is not None:
             return _weekly(week, factor)
-        return _steady(0.0, _NONE) if total is None else _steady(total, self._sampled)
+        if total is None:
+            return _steady(0.0, _NOT_MEASURED)
+        return _steady(total, self._sampled)
 
     def _iops(self) -> _Level:
         return self._measured_or_none("VHD.IOPS.Total", 1.0, "ReadIops", "WriteIops", "TotalIops")
@@ -250,7 +270,8 @@ class _Guest:
         if iops.values.any() and traffic.values.any() and len(iops.values) == len(traffic.values):
             size = float(traffic.values.mean() / max(_LEAST_IOPS, iops.values.mean()))
             load = replace(load, disk_bytes_per_io=float(round(min(_LARGEST_IO_BYTES, max(_SMALLEST_IO_BYTES, size)))))
-        reads, writes = self._counter("ReadIops"), self._counter("WriteIops")
+        reads = self._counter("ReadIops")
+        writes = self._counter("WriteIops")
         # A few operations say nothing about the share.
         if reads is not None and writes is not None and reads + writes >= 1.0:
             load = replace(load, disk_read_share=round(reads / (reads + writes), 3))
@@ -275,11 +296,12 @@ def _match_sample(node: Node, guests: Sequence[_Guest], measured: Measurements, 
     percent = None if sample is None else amount(sample, "CpuPercent")
     if percent is None or not guests:
         return
-    host, of_vms = min(1.0, percent / 100.0), _used(guests).item() / node.processor.logical
+    host = min(1.0, percent / 100.0)
+    vms_share = _busy_processors(guests).item() / node.processor.logical
     # A VM with history doesn't keep the load that it had during the sample.
-    if abs(host - of_vms) > DISAGREEMENT and any(guest.cpu_of_week() is None for guest in guests):
+    if abs(host - vms_share) > DISAGREEMENT and any(guest.cpu_of_week() is None for guest in guests):
         _scale(guests, np.array([host * node.processor.logical]))
-        findings.note(node.name, _disagreement("The host was", host, "its VMs", of_vms))
+        findings.note(node.name, _disagreement("The host was", host, "its VMs", vms_share))
 
 
 def _match_history(
@@ -295,25 +317,26 @@ def _match_history(
         return
     logical = sum(nodes[node].processor.logical for node in weeks)
     shares = (np.minimum(week.values / 100.0, 1.0) * nodes[node].processor.logical for node, week in weeks.items())
-    hosts, of_vms = sum(shares, np.zeros(WEEK_HOURS)) / logical, np.resize(_used(guests), WEEK_HOURS) / logical
-    differs = np.abs(hosts - of_vms) > DISAGREEMENT
+    hosts = sum(shares, np.zeros(WEEK_HOURS)) / logical
+    vms_share = np.resize(_busy_processors(guests), WEEK_HOURS) / logical
+    differs = np.abs(hosts - vms_share) > DISAGREEMENT
     if differs.any():
-        _scale(guests, np.where(differs, hosts, of_vms) * logical)
-        worst = np.abs(hosts - of_vms).argmax()
+        _scale(guests, np.where(differs, hosts, vms_share) * logical)
+        worst = np.abs(hosts - vms_share).argmax()
         hours = f"In {differs.sum()} of the week's {WEEK_HOURS} hours, the history of the hosts differs from the VMs'."
         findings.note(
-            "history", f"{hours} {_disagreement('At worst they were', hosts[worst], 'the VMs', of_vms[worst])}"
+            "history", f"{hours} {_disagreement('At worst they were', hosts[worst], 'the VMs', vms_share[worst])}"
         )
 
 
-def _disagreement(subject: str, host: float, vms: str, of_vms: float) -> str:
+def _disagreement(subject: str, host: float, vms: str, vms_share: float) -> str:
     return (
-        f"{subject} {100 * host:.0f} % busy, but {vms} add up to {100 * of_vms:.0f} %. The loads of the VMs were "
+        f"{subject} {100 * host:.0f} % busy, but {vms} add up to {100 * vms_share:.0f} %. The loads of the VMs were "
         "scaled to the measured total, as far as their processors allow."
     )
 
 
-def _used(guests: Sequence[_Guest]) -> Values:
+def _busy_processors(guests: Sequence[_Guest]) -> Values:
     """Return how many logical processors the VMs use together."""
     return sum((guest.cpu.values * guest.vm.vcpus for guest in guests), np.zeros(1))
 
@@ -328,7 +351,7 @@ def _scale(guests: Sequence[_Guest], processors: Values) -> None:
         guest.cpu = _Level(values, _SCALED)
 
 
-def _tell_sources(record: ClusterRecord, findings: Findings) -> None:
+def _report_sources(record: ClusterRecord, findings: Findings) -> None:
     """Add one finding for the loads that weren't measured, and one for what never is."""
     running = [vm for vm in record.vms if vm.is_running]
     for vm in running:

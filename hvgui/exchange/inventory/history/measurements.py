@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, as_number
 from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.exchange.inventory.sections.nodes import short_name
 
@@ -62,11 +62,12 @@ class Measurements:
         self._findings = findings
         self.series = tuple(series for entry in root.objects("history") if (series := self._series(entry)))
         self._weeks: dict[tuple[str, str], Week | None] = {}
-        self._hourly, self._recorded = _hourly(self.series), _hourly(recorded)
-        self._of_nodes = {short_name(sample.text("ComputerName")): sample for sample in root.objects("samples")}
-        self._of_vms = {
+        self._hourly = _hourly(self.series)
+        self._recorded = _hourly(recorded)
+        self._node_samples = {short_name(sample.text("ComputerName")): sample for sample in root.objects("samples")}
+        self._vm_samples = {
             guid_in(vm.text("Id")): (vm, sample.number("Seconds"))
-            for sample in self._of_nodes.values()
+            for sample in self._node_samples.values()
             for vm in sample.objects("VMs")
         }
         self.collected = _local_time(root, self.series)
@@ -74,11 +75,11 @@ class Measurements:
 
     def sample_of_node(self, name: str) -> PsObject | None:
         """Return a node's sample, if it has one."""
-        return self._of_nodes.get(short_name(name))
+        return self._node_samples.get(short_name(name))
 
     def sample_of_vm(self, guid: str) -> tuple[PsObject, float | None] | None:
         """Return a VM's part of a sample with the sample's length in seconds, if it has one."""
-        return self._of_vms.get(guid)
+        return self._vm_samples.get(guid)
 
     def week(self, name: str, subject: str) -> Week | None:
         """Return the usual week of a series, or None if the history has less than a day of it."""
@@ -86,16 +87,20 @@ class Measurements:
         if key not in self._hourly and key not in self._recorded:
             return None
         if key not in self._weeks:
-            of_windows, recorded = (self._week_of(source.get(key, [])) for source in (self._hourly, self._recorded))
-            self._weeks[key] = fuller_week(of_windows, recorded and replace(recorded, is_recorded=True))
+            from_windows = self._week_of(self._hourly.get(key, []))
+            recorded = self._week_of(self._recorded.get(key, []))
+            if recorded is not None:
+                recorded = replace(recorded, is_recorded=True)
+            self._weeks[key] = fuller_week(from_windows, recorded)
         return self._weeks[key]
 
-    def _week_of(self, found: list[Series]) -> Week | None:
-        if not found or self.collected is None:
+    def _week_of(self, history: list[Series]) -> Week | None:
+        if not history or self.collected is None:
             return None
         midnight = self.collected.replace(hour=0, minute=0, second=0, microsecond=0)
-        sums, counts = np.zeros(WEEK_HOURS), np.zeros(WEEK_HOURS)
-        for series in found:
+        sums = np.zeros(WEEK_HOURS)
+        counts = np.zeros(WEEK_HOURS)
+        for series in history:
             middles = (np.arange(len(series.values)) + 0.5) * series.step_seconds
             seconds = (series.start - midnight).total_seconds() + middles
             is_known = ~np.isnan(series.values)
@@ -103,7 +108,9 @@ class Measurements:
             sums += np.bincount(hours, series.values[is_known], WEEK_HOURS)
             counts += np.bincount(hours, minlength=WEEK_HOURS)
         measured_hours = int(np.count_nonzero(counts))
-        return Week(_without_gaps(sums, counts), measured_hours) if measured_hours >= MIN_HOURS else None
+        if measured_hours >= MIN_HOURS:
+            return Week(_without_gaps(sums, counts), measured_hours)
+        return None
 
     def usual_at(self, name: str, subject: str, moment: datetime) -> float | None:
         """Return the value that a series usually has at that hour of the week, or None if it has no week."""
@@ -114,15 +121,19 @@ class Measurements:
         return float(week.values[int((moment - midnight).total_seconds() // HOUR_SECONDS) % WEEK_HOURS])
 
     def _series(self, entry: PsObject) -> Series | None:
-        name, start, step = entry.text("Series").lower(), entry.moment("Start"), entry.number("StepSeconds")
+        name = entry.text("Series").lower()
+        start = entry.moment("Start")
+        step = entry.number("StepSeconds")
         values = _values(entry)
         has_times = start is not None and start.year in _YEARS and step is not None and 1 <= step <= _MAX_STEP_SECONDS
-        if not name or start is None or step is None or not has_times or values is None:
-            text = "A series of the performance history can't be read and was left out."
-            self._findings.assumed(text, entry.text("Name", "Id") or entry.where)
-            return None
-        subject = guid_in(entry.text("Id")) or entry.text("Name").lower()
-        return Series(name, short_name(subject) if name.startswith("clusternode.") else subject, start, step, values)
+        if name and has_times and start is not None and step is not None and values is not None:
+            subject = guid_in(entry.text("Id")) or entry.text("Name").lower()
+            if name.startswith("clusternode."):
+                subject = short_name(subject)
+            return Series(name, subject, start, step, values)
+        text = "A series of the performance history can't be read and was left out."
+        self._findings.assumed(text, entry.text("Name", "Id") or entry.where)
+        return None
 
 
 def fuller_week(first: Week | None, second: Week | None) -> Week | None:
@@ -147,17 +158,25 @@ def amount(sample: PsObject, name: str) -> float | None:
 def _values(entry: PsObject) -> Values | None:
     given = entry.raw("Values")
     try:
-        if isinstance(given, str):
-            texts = given.split(",", MAX_SERIES_VALUES)
-            has_gaps = "" in texts or " " in given
-            numbers = [float(text) if text.strip() else np.nan for text in texts] if has_gaps else [*map(float, texts)]
-        else:
-            numbers = [np.nan if (number := as_number(value)) is None else number for value in as_list(given)]
+        numbers = _numbers_in_text(given) if isinstance(given, str) else _numbers_in_list(given)
     except ValueError:
         return None
     values = np.array(numbers, dtype=np.float64)
     values[(values < 0.0) | (values > _MAX_VALUE)] = np.nan
     return values if len(values) <= MAX_SERIES_VALUES else None
+
+
+def _numbers_in_text(text: str) -> list[float]:
+    """Return the numbers between commas, with NaN for each empty place. Raises ValueError."""
+    parts = text.split(",", MAX_SERIES_VALUES)
+    if "" not in parts and " " not in text:
+        return list(map(float, parts))  # Most series have no gaps, and this is much quicker.
+    return [float(part) if part.strip() else np.nan for part in parts]
+
+
+def _numbers_in_list(values: Value) -> list[float]:
+    numbers = map(as_number, as_list(values))
+    return [np.nan if number is None else number for number in numbers]
 
 
 def _without_gaps(sums: Values, counts: Values) -> Values:

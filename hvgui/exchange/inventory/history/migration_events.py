@@ -15,8 +15,11 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, a
 from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
-MIGRATION_BEGINS, MIGRATION_ENDS, _WITH_BLACKOUT = 20413, (20415, 20417, 20418), (20415, 20417)
-_SHORTEST_SECONDS, _LONGEST_SECONDS = 0.5, 6 * 3600.0
+MIGRATION_BEGINS = 20413
+MIGRATION_ENDS = (20415, 20417, 20418)
+_WITH_BLACKOUT = (20415, 20417)
+_SHORTEST_SECONDS = 0.5
+_LONGEST_SECONDS = 6 * 3600.0
 """Outside of these, the two events don't belong together, or the clocks of two nodes differ."""
 _YEARS = range(2000, 3000)
 _CLOCK_AHEAD = timedelta(days=1)
@@ -53,7 +56,9 @@ def logged_time(entry: PsObject, name: str, collected: datetime | None) -> datet
     time = entry.moment(name)
     if time is None or time.year not in _YEARS:
         return None
-    return time if collected is None or time - collected <= _CLOCK_AHEAD else None
+    if collected is None or time - collected <= _CLOCK_AHEAD:
+        return time
+    return None
 
 
 def logged_migrations(root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> list[MigrationEvent]:
@@ -64,9 +69,11 @@ def logged_migrations(root: PsObject, nodes: InventoryNodes, collected: datetime
 
 def _events(root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> Iterator[_Event]:
     for event in root.objects("migrationEvents"):
-        number, time = event.count("Id") or 0, logged_time(event, "TimeCreated", collected)
+        number = event.count("Id") or 0
+        time = logged_time(event, "TimeCreated", collected)
         texts = [clean_text(value) for value in as_list(event.raw("Properties"))]
-        name, properties = texts[:1], texts[1:]
+        name = texts[:1]
+        properties = texts[1:]
         vm_guid = next(filter(None, map(guid_in, properties + name)), "")
         if number in (MIGRATION_BEGINS, *MIGRATION_ENDS) and time is not None and vm_guid:
             yield _Event(time, number, vm_guid, nodes.find(event.text("MachineName")), properties)

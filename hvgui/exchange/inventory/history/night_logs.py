@@ -14,7 +14,9 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, c
 from hvgui.exchange.inventory.history.migration_events import logged_migrations, logged_time
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
-SYSTEM_LOG, SETUP_LOG, MIGRATION_LOG = "System", "Setup", "Microsoft-Windows-Hyper-V-VMMS-Admin"
+SYSTEM_LOG = "System"
+SETUP_LOG = "Setup"
+MIGRATION_LOG = "Microsoft-Windows-Hyper-V-VMMS-Admin"
 _MAX_MIGRATION_EVENTS = 1000
 """The collector reads no more of a node, so what came before those is unknown."""
 _MAX_OFFSET_MINUTES = 16 * 60
@@ -86,7 +88,8 @@ class NightLogs:
     """Moments are seconds since 1970 in UTC, and nodes are the names that the inventory has for them."""
 
     def __init__(self, root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> None:
-        self._nodes, self._zone = nodes, UTC if collected is None else collected.tzinfo
+        self._nodes = nodes
+        self._zone = UTC if collected is None else collected.tzinfo
         self._collected = collected
         self._names = {node.id: node.name for node in nodes.records}
         self.nodes = [node.name for node in nodes.records if node.is_member]
@@ -97,7 +100,7 @@ class NightLogs:
         self.role_moves: list[LoggedMove] = []
         """The log only has their starts."""
         for event in root.objects("maintenanceEvents"):
-            self._take(event)
+            self._add_event(event)
         self.role_moves.sort()
         for log in root.objects("eventLogs"):
             if (oldest := self._seconds(log, "Oldest")) is not None:
@@ -124,33 +127,43 @@ class NightLogs:
     def local(self, moment: float) -> datetime:
         """Return what the cluster's clocks showed. Daylight saving time may have begun or ended since."""
         nearest = min(self._offsets, key=lambda time: abs(time - moment), default=None)
-        zone = self._zone if nearest is None else timezone(timedelta(minutes=round(self._offsets[nearest])))
+        zone = self._zone
+        if nearest is not None:
+            zone = timezone(timedelta(minutes=round(self._offsets[nearest])))
         return datetime.fromtimestamp(round(moment), zone)
 
     def _name(self, text: str) -> str:
         node = self._nodes.find(text)
         return "" if node is None else self._names[node]
 
-    def _take(self, event: PsObject) -> None:
-        provider, time = event.text("ProviderName").lower(), self._seconds(event, "TimeCreated")
+    def _add_event(self, event: PsObject) -> None:
+        provider = event.text("ProviderName").lower()
+        time = self._seconds(event, "TimeCreated")
         kind = _BY_LOWER_NAME.get(provider, {}).get(event.count("Id") or 0)
         if kind is None or time is None:
             return
-        offset, node = event.number("UtcOffsetMinutes"), self._name(event.text("MachineName"))
+        offset = event.number("UtcOffsetMinutes")
+        node = self._name(event.text("MachineName"))
         if offset is not None and abs(offset) <= _MAX_OFFSET_MINUTES:
             self._offsets[time] = offset
-        about = _properties(event)
+        properties = _properties(event)
         if kind is Happening.RUN_STOPPED:
             self._times["", kind].add(time)
         elif kind is Happening.ROLE_MOVES:
-            # Older releases only name the target.
-            named = [self._name(text) for text in about[1:3]]
-            source, target = named if len(named) == 2 else (node, "".join(named))
-            if about and source and source != target:
-                self.role_moves.append(LoggedMove(time, time, about[0], source, target))
-        # The node that coordinates a run logs the steps of all others.
-        elif node := self._name("".join(about[:1])) if provider == _CAU_RUNS.lower() else node:
-            self._times[node, kind].add(time)
+            self._add_role_move(time, node, properties)
+        else:
+            if provider == _CAU_RUNS.lower():
+                # The node that coordinates a run logs the steps of all others.
+                node = self._name(properties[0] if properties else "")
+            if node:
+                self._times[node, kind].add(time)
+
+    def _add_role_move(self, time: float, logging_node: str, properties: list[str]) -> None:
+        named_nodes = [self._name(text) for text in properties[1:3]]
+        # Older releases only name the target.
+        source, target = named_nodes if len(named_nodes) == 2 else (logging_node, "".join(named_nodes))
+        if properties and source and source != target:
+            self.role_moves.append(LoggedMove(time, time, properties[0], source, target))
 
     def _note_cut_migration_logs(self, root: PsObject) -> None:
         times: defaultdict[str, list[float]] = defaultdict(list)
@@ -165,7 +178,8 @@ class NightLogs:
         for past in logged_migrations(root, self._nodes, self._collected):
             if past.source is not None:
                 target = "" if past.target is None else self._names[past.target]
-                start, end = past.start.timestamp(), past.end.timestamp()
+                start = past.start.timestamp()
+                end = past.end.timestamp()
                 yield LoggedMove(start, end, past.vm_guid, self._names[past.source], target)
 
     def _seconds(self, entry: PsObject, name: str) -> float | None:

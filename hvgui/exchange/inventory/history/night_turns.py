@@ -26,7 +26,8 @@ from hvgui.exchange.inventory.history.measurements import Series
 from hvgui.exchange.inventory.history.night_logs import MIGRATION_LOG, SETUP_LOG, Happening, LoggedMove, NightLogs
 from hvgui.exchange.inventory.history.past_resyncs import RESYNC_SERIES, resync_of
 
-_MINUTE, _HOUR = 60.0, 3600.0
+_MINUTE = 60.0
+_HOUR = 3600.0
 LONGEST_STEP_SECONDS = 4 * _HOUR
 """Events that are further apart don't belong to one turn."""
 _SECOND_RESTART_SECONDS = 2 * _HOUR
@@ -92,21 +93,22 @@ class LoggedTurn:
 
 def crashes_of(logs: NightLogs) -> list[tuple[float, str]]:
     """Return when which node started without having been shut down."""
-    found = []
+    crashes = []
     for node in logs.nodes:
         before = -inf
         for start in logs.times(node, Happening.STARTED):
             # The log may begin between a shutdown and its start.
             is_known = logs.has_restarts_since(node, max(before, start - LONGEST_STEP_SECONDS))
             if is_known and not logs.times(node, Happening.SHUT_DOWN, start=before, end=start):
-                found.append((start, node))
+                crashes.append((start, node))
             before = start
-    return sorted(found)
+    return sorted(crashes)
 
 
 def turns_of(logs: NightLogs, history: Sequence[Series], *, has_pool: bool) -> list[LoggedTurn]:
     """Return the turns with their steps, in the order of their restarts."""
-    turns = _joined(sorted((turn for node in logs.nodes for turn in _bare_turns(logs, node)), key=lambda t: t.down))
+    bare_turns = (turn for node in logs.nodes for turn in _bare_turns(logs, node))
+    turns = _joined(sorted(bare_turns, key=lambda turn: turn.down))
     for number, turn in enumerate(turns):
         earlier = [other for other in turns[max(0, number - len(logs.nodes)) : number] if other.up <= turn.down]
         since = max(((turn.paused or turn.down) - LONGEST_STEP_SECONDS, *(other.up for other in earlier)))
@@ -115,7 +117,8 @@ def turns_of(logs: NightLogs, history: Sequence[Series], *, has_pool: bool) -> l
             away = [move for move in _between(moves, since, turn.down) if move.source == turn.node]
             if drained := _largest_run([move for move in away if move not in taken and not _echoes(move, taken)]):
                 following = next((other for other in turns[number + 1 :] if other.down > turn.up), None)
-                turn.drained, turn.returned = drained, _returned(turn, drained, moves, following)
+                turn.drained = drained
+                turn.returned = _returned(turn, drained, moves, following)
                 break
     for turn in turns:
         _add_steps(turn, logs, has_pool=has_pool)
@@ -128,23 +131,23 @@ def turns_of(logs: NightLogs, history: Sequence[Series], *, has_pool: bool) -> l
 
 def _bare_turns(logs: NightLogs, node: str) -> Iterator[LoggedTurn]:
     restarts = _pairs(logs, node, Happening.SHUT_DOWN, Happening.STARTED)
-    asked = _pairs(logs, node, Happening.RESTARTING, Happening.RESTARTED)
+    cau_restarts = _pairs(logs, node, Happening.RESTARTING, Happening.RESTARTED)
     for paused, following in pairwise((*logs.times(node, Happening.PAUSED), inf)):
         limit = min(following, paused + _LONGEST_CAU_TURN_SECONDS)
         resumed = next(iter(logs.times(node, Happening.RESUMED, start=paused, end=limit)), None)
         until = min(limit, paused + LONGEST_STEP_SECONDS) if resumed is None else resumed
         seen = [span for span in restarts if paused <= span[0] <= until]
         restarts = [span for span in restarts if span not in seen]
-        yield LoggedTurn(node, [span for span in asked if paused <= span[0] <= until] or seen, paused, resumed)
+        yield LoggedTurn(node, [span for span in cau_restarts if paused <= span[0] <= until] or seen, paused, resumed)
     yield from (LoggedTurn(node, [span]) for span in restarts)
 
 
 def _pairs(logs: NightLogs, node: str, begins: Happening, ends: Happening) -> list[Span]:
-    found = []
+    spans = []
     for start, following in pairwise((*logs.times(node, begins), inf)):
         if later := logs.times(node, ends, start=start, end=min(following, start + LONGEST_STEP_SECONDS)):
-            found.append((start, later[0]))
-    return found
+            spans.append((start, later[0]))
+    return spans
 
 
 def _joined(turns: list[LoggedTurn]) -> list[LoggedTurn]:
@@ -168,7 +171,9 @@ def _between(moves: Sequence[LoggedMove], start: float, end: float) -> Sequence[
 
 def _echoes(move: LoggedMove, taken: set[LoggedMove]) -> bool:
     """Return whether the cluster's log tells of a move back that Hyper-V's log has too."""
-    return move.start == move.end and any(
+    if move.start != move.end:
+        return False  # Only the cluster's moves have no duration.
+    return any(
         move.target == other.target and other.start - _CLOCKS_DIFFER_SECONDS <= move.start <= other.end
         for other in taken
     )
@@ -190,28 +195,31 @@ def _returned(
     turn: LoggedTurn, drained: Sequence[LoggedMove], moves: Sequence[LoggedMove], following: LoggedTurn | None
 ) -> list[LoggedMove]:
     """Return the moves that bring a node's VMs back. The next drain may send some of them there too, among others."""
-    own, back = {move.what for move in drained}, turn.restarts[-1][1] if turn.restarts else turn.up
+    drained_vms = {move.what for move in drained}
+    back = turn.restarts[-1][1] if turn.restarts else turn.up
     until = min(turn.up + LONGEST_STEP_SECONDS, inf if following is None else following.down)
-    found: dict[str, LoggedMove] = {}
+    first_returns: dict[str, LoggedMove] = {}
     for move in _between(moves, back - _CLOCKS_DIFFER_SECONDS, until):
-        if move.what in own and move.target in (turn.node, "") and move.source != turn.node:
-            found.setdefault(move.what, move)
-        elif following is not None and move.source == following.node and move.what not in own:
+        if move.what in drained_vms and move.target in (turn.node, "") and move.source != turn.node:
+            first_returns.setdefault(move.what, move)
+        elif following is not None and move.source == following.node and move.what not in drained_vms:
             break
-    run = _largest_run(list(found.values()))
-    return run if 2 * len(run) > len(own) else []
+    run = _largest_run(list(first_returns.values()))
+    return run if 2 * len(run) > len(drained_vms) else []
 
 
 def _add_steps(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> None:
     """Add the drain, the installation and the restarts."""
-    node, down = turn.node, turn.down
+    node = turn.node
+    down = turn.down
     # Updates that an earlier restart has completed don't make this one part of a patch night.
     done = max(logs.times(node, Happening.STARTED, end=down), default=-inf) + _SIGN_OF_LIFE_SECONDS
     _note_updates(turn, logs, max(min(done, down), down - _STAGED_SECONDS))
     begun = logs.times(node, Happening.UPDATE_BEGAN, start=max(done, down - _STAGED_SECONDS), end=down)
     ready = turn.paused
     if turn.drained:
-        first, last = turn.drained[0].start, min(down, max(move.end for move in turn.drained))
+        first = turn.drained[0].start
+        last = min(down, max(move.end for move in turn.drained))
         ready = max(last, turn.paused or last)
         turn.was_staged = bool(begun) and begun[-1] < first and turn.paused is None
         oldest = logs.begins(node, MIGRATION_LOG)
@@ -233,15 +241,19 @@ def _add_steps(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> None:
     if not turn.restarts:
         turn.unknown.append(NightStep.RESTART)
     for (start, end), later in zip(turn.restarts, (*turn.restarts[1:], None), strict=False):
-        turn.add(NightStep.RESTART, start, end if later else _ready_again(turn, logs, has_pool=has_pool))
         if later:
+            turn.add(NightStep.RESTART, start, end)
             turn.add(NightStep.INSTALL, end, later[0])
+        else:
+            turn.add(NightStep.RESTART, start, _ready_again(turn, logs, has_pool=has_pool))
 
 
 def _note_updates(turn: LoggedTurn, logs: NightLogs, since: float) -> None:
     """Note whether an update needed the restart: Windows has said so, or the update only ended after it."""
-    node, down, ends = turn.node, turn.down, (Happening.UPDATE_INSTALLED, Happening.UPDATE_FAILED)
-    begun, ended = (logs.times(node, *kinds, start=since, end=down) for kinds in ((Happening.UPDATE_BEGAN,), ends))
+    node = turn.node
+    down = turn.down
+    begun = logs.times(node, Happening.UPDATE_BEGAN, start=since, end=down)
+    ended = logs.times(node, Happening.UPDATE_INSTALLED, Happening.UPDATE_FAILED, start=since, end=down)
     later = logs.times(node, Happening.UPDATE_INSTALLED, start=down, end=turn.up + _SIGN_OF_LIFE_SECONDS)
     ends_later = bool(later) and not logs.times(node, Happening.UPDATE_BEGAN, start=down, end=later[0])
     started = max(logs.times(node, Happening.STARTED, end=down), default=-inf)
@@ -267,7 +279,8 @@ def _ready_again(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> float:
 
 def _add_return(turn: LoggedTurn, following: LoggedTurn | None, history: Sequence[Series], *, has_pool: bool) -> None:
     """Add the repair and the move back. A repair that goes on while VMs move back counts from when they are done."""
-    back, repaired = turn.end, None
+    back = turn.end
+    repaired = None
     if has_pool and (turn.restarts or turn.resumed):
         # Depending on the release, its drives leave the pool with the drain or with the shutdown.
         left = {start for _, start, _ in turn.steps if start <= turn.down}
@@ -284,7 +297,8 @@ def _add_return(turn: LoggedTurn, following: LoggedTurn | None, history: Sequenc
     if has_pool and repaired is None:
         turn.unknown.append(NightStep.REPAIR)
     if turn.returned:
-        first, last = turn.returned[0].start, max(move.end for move in turn.returned)
+        first = turn.returned[0].start
+        last = max(move.end for move in turn.returned)
         turn.repaired_first = repaired is not None and first - back > (repaired - back) / 2
         if repaired is not None and turn.repaired_first:
             turn.add(NightStep.REPAIR, back, min(repaired, first))

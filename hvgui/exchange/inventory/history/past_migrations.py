@@ -59,7 +59,9 @@ def _migration(logged: MigrationEvent, vm: VirtualMachine, at_once: float, measu
 def _memory_bytes(vm: VirtualMachine, time: datetime, measured: Measurements) -> int:
     """Return the memory that a VM had. With Dynamic Memory, it has less on a patch night than during office hours."""
     settings = vm.memory.settings
-    usual = measured.usual_at("VM.Memory.Assigned", vm.guid, time) if settings.dynamic else None
+    if not settings.dynamic:
+        return vm.memory_bytes
+    usual = measured.usual_at("VM.Memory.Assigned", vm.guid, time)
     if not usual:
         return vm.memory_bytes
     return min(max(round(usual / MIB) * MIB, settings.least_bytes), settings.most_bytes)

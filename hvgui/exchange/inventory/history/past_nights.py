@@ -61,15 +61,18 @@ def past_nights_of(
     nights = whole_nights(rounds)[-MAX_NIGHTS:]
     since = max(turn.end for turn in rounds[nights[-1]][-1]) if nights else 0.0
     others = [evening for evening in evenings if evening[0].start > since]
-    told = [*([] if nights else [_why_none(logs)]), *_no_nights(logs, others, [c for c in crashes if c[0] > since])]
-    if nights:
-        last = nights[-1]
-        part = "" if last.is_complete else " The logs have only part of it."
-        found = f"The last patch night was on {last.name}, with {list_names([t.node for t in last.turns], _MAX_NAMES)}."
-        findings.note("patch nights", " ".join((f"{found}{part}", *told)))
-    else:
-        findings.note("patch nights", " ".join(told))
-    return nights, " ".join(told)
+    later_crashes = [(moment, node) for moment, node in crashes if moment > since]
+    remarks = [] if nights else [_why_no_night(logs)]
+    remarks += _why_no_later_night(logs, others, later_crashes)
+    summary = [_last_night_sentence(nights[-1])] if nights else []
+    findings.note("patch nights", " ".join((*summary, *remarks)))
+    return nights, " ".join(remarks)
+
+
+def _last_night_sentence(night: PastNight) -> str:
+    nodes = list_names([turn.node for turn in night.turns], _MAX_NAMES)
+    sentence = f"The last patch night was on {night.name}, with {nodes}."
+    return sentence if night.is_complete else f"{sentence} The logs have only part of it."
 
 
 def _trust_doubtful_updates(evening: Evening, logs: NightLogs) -> None:
@@ -79,20 +82,27 @@ def _trust_doubtful_updates(evening: Evening, logs: NightLogs) -> None:
             turn.has_updates |= turn.may_have_updates
 
 
-def _why_none(logs: NightLogs) -> str:
+def _why_no_night(logs: NightLogs) -> str:
     unread = [node for node in logs.nodes if not logs.has_restarts_since(node, logs.read - 1)]
     if len(unread) == len(logs.nodes):
         return "No patch night is known, because the System log of no node was read. See the findings of the import."
     starts = [start for node in logs.nodes if (start := logs.begins(node, "System")) is not None]
-    reach = f", which go back to {format_day(logs.local(max(starts)).date())}," if starts else ""
-    lacking = f" The System log of {list_names(unread, _MAX_NAMES)} wasn't read." if unread else ""
-    return f"The event logs{reach} have no patch night.{lacking}"
+    reach = ""
+    if starts:
+        reach = f", which go back to {format_day(logs.local(max(starts)).date())},"
+    sentence = f"The event logs{reach} have no patch night."
+    if unread:
+        sentence += f" The System log of {list_names(unread, _MAX_NAMES)} wasn't read."
+    return sentence
 
 
-def _no_nights(logs: NightLogs, evenings: Sequence[Evening], crashes: Sequence[tuple[float, str]]) -> Iterator[str]:
+def _why_no_later_night(
+    logs: NightLogs, evenings: Sequence[Evening], crashes: Sequence[tuple[float, str]]
+) -> Iterator[str]:
     """Tell of the latest restart and the latest crash, which users might take for a night."""
     for evening in evenings[-1:]:
-        names, day = _names(evening), format_day(logs.local(evening[0].start).date())
+        names = _names(evening)
+        day = format_day(logs.local(evening[0].start).date())
         if any(turn.has_updates for turn in evening):
             yield f"Only {names} was patched on {day}, so that doesn't replace a night of several nodes."
         else:
@@ -136,7 +146,8 @@ def _night(parts: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[fl
             spans = (PastStep(step, round(start - zero, 1), round(end - start, 1)) for step, start, end in turn.steps)
             steps.setdefault(turn.node, []).extend(spans)
         elapsed = max(turn.end for turn in part) - zero
-    start, end = turns[0].start, max(turn.end for turn in turns)
+    start = turns[0].start
+    end = max(turn.end for turn in turns)
     others = [node for node in logs.nodes if node not in steps]
     unseen = [node for node in others if not logs.has_restarts_since(node, start - _BREAK_SECONDS)]
     is_running = bool(others) and logs.read - end < _JUST_NOW_SECONDS
@@ -162,10 +173,10 @@ def _night(parts: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[fl
     )
 
 
-def _turn(own: Sequence[LoggedTurn], steps: Sequence[PastStep]) -> PastTurn:
-    unknown = tuple(step for step in NightStep if any(step in turn.unknown for turn in own))
-    is_typical = all(turn.has_updates and turn.restarts and not turn.was_staged for turn in own)
-    return PastTurn(own[0].node, tuple(steps), unknown, own[0].resync, is_typical)
+def _turn(node_turns: Sequence[LoggedTurn], steps: Sequence[PastStep]) -> PastTurn:
+    unknown = tuple(step for step in NightStep if any(step in turn.unknown for turn in node_turns))
+    is_typical = all(turn.has_updates and turn.restarts and not turn.was_staged for turn in node_turns)
+    return PastTurn(node_turns[0].node, tuple(steps), unknown, node_turns[0].resync, is_typical)
 
 
 def _gaps(turns: Sequence[LoggedTurn]) -> Iterator[str]:
@@ -183,18 +194,19 @@ def _oddities(parts: Sequence[Evening], logs: NightLogs) -> Iterator[str]:
     restarts = Counter(turn.node for turn in turns for _ in turn.restarts)
     for count in sorted(set(restarts.values()) - {1}):
         names = _names([turn for turn in turns if restarts[turn.node] == count])
-        yield f"{names} restarted {'twice' if count == 2 else f'{count} times'}. hvgui plans one restart per node."
+        times = "twice" if count == 2 else f"{count} times"
+        yield f"{names} restarted {times}. hvgui plans one restart per node."
     if staged := [turn for turn in turns if turn.was_staged]:
         yield f"The updates of {_names(staged)} were installed before the drain. hvgui installs them after it."
     if empty := [turn for turn in turns if not turn.drained and NightStep.DRAIN not in turn.unknown]:
         yield f"No VMs left {_names(empty)} before the restart."
     if idle := [turn for turn in turns if not turn.has_updates]:
         yield f"{_names(idle)} restarted without a sign of updates."
-    for kind, words in (
+    for kind, opening in (
         (Happening.UPDATE_FAILED, "An update failed on"),
         (Happening.DRAIN_FAILED, "A drain failed on"),
     ):
-        if hit := [turn for turn in turns if logs.times(turn.node, kind, start=turn.start, end=turn.end)]:
-            yield f"{words} {_names(hit)}."
+        if affected := [turn for turn in turns if logs.times(turn.node, kind, start=turn.start, end=turn.end)]:
+            yield f"{opening} {_names(affected)}."
     if logs.times("", Happening.RUN_STOPPED, start=turns[0].start, end=turns[-1].end + _BREAK_SECONDS):
         yield "Cluster-Aware Updating failed or was canceled."
