@@ -61,8 +61,11 @@ def keep_values_of_failed_queries(known: JsonObject, read: JsonObject) -> None:
 
 
 class _EarlierValues:
+    """Copies the values of failed queries from the known inventory into the one that was just read."""
+
     def __init__(self, known: JsonObject, read: JsonObject) -> None:
-        self._known, self._read = known, read
+        self._known = known
+        self._read = read
         self._assumed_topics = {clean_text(gap.get("Topic")) for gap in entries_in(known, "gaps")}
         self._kept_since = {
             _query_key(query): problem.get(LAST_READ)

@@ -35,7 +35,8 @@ from hvgui.exchange.inventory.sections.nodes import short_name
 _OF_EACH_NODE = ("samples", "errorLogs", "replicaCertificates")
 _LOGS = ("migrationEvents", "maintenanceEvents", "eventLogs", "incidentLogs")
 _WHOLE_NODE = ("{node}", "{node}: node")
-_ALL_VMS, _ONE_VM = ("{node}: VMs", "{node}: Get-VM"), "{node}: {vm}"
+_ALL_VMS = ("{node}: VMs", "{node}: Get-VM")
+_ONE_VM = "{node}: {vm}"
 _TOPICS = {topic.value: rules for topic, rules in TOPICS.items() if topic is not Topic.NODE}
 
 
@@ -77,10 +78,14 @@ def _as_object(entry: JsonObject) -> PsObject:
 
 
 class _InventoryMerge:
+    """One merge of a new inventory into an old one. It edits both, so call `merged` only once."""
+
     def __init__(
         self, old: JsonObject, new: JsonObject, extent: ReadingExtent | None, existing_vms: Collection[str]
     ) -> None:
-        self._old, self._new, self._existing_vms = old, new, existing_vms
+        self._old = old
+        self._new = new
+        self._existing_vms = existing_vms
         self._is_whole = extent is None
         self._extent = extent or ReadingExtent(cluster=True, nodes=tuple(members_of(new)))
         self._result = self._cluster_sections()
@@ -207,20 +212,20 @@ class _InventoryMerge:
         # A reading that has skipped the logs must not look as if it had them.
         logs = [section for section in _LOGS if section in self._new]
         for section in (*_OF_EACH_NODE, *logs):
-            kept = [entry for entry in entries_in(self._old, section) if node_key(entry) in self._kept_nodes]
+            kept_entries = [entry for entry in entries_in(self._old, section) if node_key(entry) in self._kept_nodes]
             read = [entry for entry in entries_in(self._new, section) if node_key(entry) not in self._kept_nodes]
-            if kept or read or section in self._result:
-                self._result[section] = [*kept, *read]
+            if kept_entries or read or section in self._result:
+                self._result[section] = [*kept_entries, *read]
 
     def _merge_history(self) -> None:
         read = entries_in(self._new, "history")
         if not read:
             return
-        kept = entries_in(self._old, "history")
+        kept_series = entries_in(self._old, "history")
         if self._is_whole:
-            kept = [series for series in kept if vm_key(series) in self._kept_vms]
+            kept_series = [series for series in kept_series if vm_key(series) in self._kept_vms]
         renewed = set(map(_series_key, read))
-        self._result["history"] = [*(series for series in kept if _series_key(series) not in renewed), *read]
+        self._result["history"] = [*(series for series in kept_series if _series_key(series) not in renewed), *read]
 
     def _keep_problems(self) -> None:
         """What a kept part lacked when it was read, it still lacks."""
@@ -262,9 +267,9 @@ class _InventoryMerge:
             for fault in entries_in(self._old, "faults")
             if name_key(fault) in self._kept_nodes or vm_key(fault) in self._kept_vms
         ]
-        for section, kept in (("gaps", gaps), ("faults", faults)):
-            if kept:
-                entries = (*entries_in(self._new, section), *kept)
+        for section, kept_entries in (("gaps", gaps), ("faults", faults)):
+            if kept_entries:
+                entries = (*entries_in(self._new, section), *kept_entries)
                 self._result[section] = [*{msgspec.json.encode(entry): entry for entry in entries}.values()]
 
     def _gap_of_kept_parts(self, gap: JsonObject) -> JsonObject | None:
@@ -272,12 +277,12 @@ class _InventoryMerge:
         parts = {About.NODES: ("Nodes", self._kept_nodes), About.VMS: ("VmIds", set(self._kept_vms))}
         if rules is None or rules.about not in parts:
             return None
-        name, kept = parts[rules.about]
+        name, kept_keys = parts[rules.about]
         if named := as_list(gap.get(name)):
-            kept = kept.intersection(clean_text(key).lower() for key in named)
-        if not kept:
+            kept_keys = kept_keys.intersection(clean_text(key).lower() for key in named)
+        if not kept_keys:
             return None
-        return {"Topic": gap["Topic"], "Cause": gap.get("Cause"), name: [*sorted(kept)]}
+        return {"Topic": gap["Topic"], "Cause": gap.get("Cause"), name: [*sorted(kept_keys)]}
 
 
 def _series_key(series: JsonObject) -> tuple[str, ...]:
