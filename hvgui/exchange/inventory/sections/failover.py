@@ -46,7 +46,8 @@ from hvgui.exchange.inventory.format.enumerations import (
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_number
 from hvgui.requests.failover.failover_policy import LONGEST_SECONDS, MOVE_TYPES
 
-_USUAL_THRESHOLD = _USUAL_PERIOD = 4_294_967_295
+_USUAL_THRESHOLD = 4_294_967_295
+_USUAL_PERIOD = 4_294_967_295
 """What an unset FailoverThreshold or ResiliencyPeriod is written as (-1 as an unsigned number)."""
 _MAX_FAILURES = 1_000_000
 _LONGEST_HOURS = 10_000.0
@@ -60,11 +61,12 @@ _ALL = 4_294_967_295
 _OTHER_ROLES = "It lists roles that aren't virtual machines in this inventory. These roles were left out."
 
 T = TypeVar("T")
-_PARTS = 10_000
+_BANDWIDTH_PARTS = 10_000
 """SMBBandwidthLimitFactor divides a node's link bandwidth into this many parts."""
 _LONGEST_SECONDS = 7 * 86_400
 
-_TRANSPORT, _STORED = "VirtualMachineMigrationPerformanceOption", "MaximumStorageMigrations"
+_TRANSPORT = "VirtualMachineMigrationPerformanceOption"
+_STORAGE_MIGRATIONS = "MaximumStorageMigrations"
 
 
 class Role(msgspec.Struct):
@@ -105,9 +107,9 @@ class InventoryRoles:
         self.known = root.has("groups") or root.has("resources")
         self._roles: dict[str, Role] = {}
         for group in root.objects("groups"):
-            self._group(group)
+            self._add_group(group)
         for resource in root.objects("resources"):
-            self._resource(resource)
+            self._add_resource(resource)
         self._by_guid = {role.vm_guid: role for role in self._roles.values() if role.vm_guid}
 
     def of(self, guid: str, name: str) -> Role | None:
@@ -115,7 +117,8 @@ class InventoryRoles:
         role = self._by_guid.get(guid)
         if role is None:
             by_name = self._roles.get(name.lower())
-            role = by_name if by_name is not None and not by_name.vm_guid and not by_name.matched else None
+            if by_name is not None and not by_name.vm_guid and not by_name.matched:
+                role = by_name
         if role is not None:
             role.matched = True
         return role
@@ -128,7 +131,7 @@ class InventoryRoles:
         """Return the roles of VMs that no node reported."""
         return [role for role in self._roles.values() if not role.matched and (role.certain or role.vm_guid)]
 
-    def _group(self, group: PsObject) -> None:
+    def _add_group(self, group: PsObject) -> None:
         kind = group.raw("GroupType")
         if kind is not None and not _is_vm_group(group):
             return
@@ -164,22 +167,25 @@ class InventoryRoles:
         usual = FailoverPolicy()
         threshold = group.number("FailoverThreshold")
         period = group.number("FailoverPeriod")
-        most = None if threshold is None or not 0 <= threshold < _USUAL_THRESHOLD else int(threshold)
-        if most is not None and most > _MAX_FAILURES:
-            self._findings.note(group.where, f"FailoverThreshold is {most:,}. The default value was assumed.")
-            most = None
+        most_failures = None
+        if threshold is not None and 0 <= threshold < _USUAL_THRESHOLD:
+            most_failures = int(threshold)
+        if most_failures is not None and most_failures > _MAX_FAILURES:
+            self._findings.note(group.where, f"FailoverThreshold is {most_failures:,}. The default value was assumed.")
+            most_failures = None
         if period is not None and not 0 < period <= _LONGEST_HOURS:
             self._findings.note(group.where, f"FailoverPeriod is {period:g} hours. {usual.period_hours:g} was assumed.")
             period = None
+        period_hours = usual.period_hours if period is None else float(period)
         hours = [group.number(name) for name in ("FailbackWindowStart", "FailbackWindowEnd")]
-        known = [int(hour) for hour in hours if hour is not None and 0 <= hour < 24]
-        failback = Failback.PREVENT
-        if group.has("AutoFailbackType") and group.one_of(FAILBACK_TYPES, "AutoFailbackType"):
-            failback = Failback.BETWEEN_HOURS if len(known) == 2 else Failback.IMMEDIATELY
-        first, last = known if failback is Failback.BETWEEN_HOURS else (0, 0)
-        return FailoverPolicy(most, usual.period_hours if period is None else float(period), failback, first, last)
+        window = [int(hour) for hour in hours if hour is not None and 0 <= hour < 24]
+        if not group.has("AutoFailbackType") or not group.one_of(FAILBACK_TYPES, "AutoFailbackType"):
+            return FailoverPolicy(most_failures, period_hours, Failback.PREVENT, 0, 0)
+        if len(window) == 2:
+            return FailoverPolicy(most_failures, period_hours, Failback.BETWEEN_HOURS, window[0], window[1])
+        return FailoverPolicy(most_failures, period_hours, Failback.IMMEDIATELY, 0, 0)
 
-    def _resource(self, resource: PsObject) -> None:
+    def _add_resource(self, resource: PsObject) -> None:
         kind = resource.text("ResourceType").lower()
         if kind and kind != "virtual machine":
             return
@@ -195,7 +201,8 @@ class InventoryRoles:
                     Level.ERROR,
                 )
                 return
-            role = self._roles[group.lower()] = Role(group, resource.where, owner=resource.text("OwnerNode"))
+            role = Role(group, resource.where, owner=resource.text("OwnerNode"))
+            self._roles[group.lower()] = role
         role.vm_guid = role.vm_guid or guid
         role.possible_owners = role.possible_owners or resource.names("PossibleOwners")
         role.configuration_owners = role.configuration_owners or resource.names("ConfigurationOwners")
@@ -220,14 +227,18 @@ def _is_vm_group(group: PsObject) -> bool:
 def core_groups(root: PsObject) -> frozenset[str]:
     """Return the names of the cluster's own groups in lowercase. Windows translates them, but not their types."""
     types = ("cluster", "availablestorage", "1", "2")
-    found = (one for one in root.objects("groups") if one.flag("IsCoreGroup") or one.text("GroupType").lower() in types)
-    return frozenset(("cluster group", "available storage", *(one.text("Name").lower() for one in found)))
+    names = {"cluster group", "available storage"}
+    for group in root.objects("groups"):
+        if group.flag("IsCoreGroup") or group.text("GroupType").lower() in types:
+            names.add(group.text("Name").lower())
+    return frozenset(names)
 
 
 def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> HeartbeatSettings:
     """Return the cluster's heartbeat settings. Missing or invalid values get their defaults."""
-    usual, ranges = usual_heartbeat(profile), ranges_of(profile)
-    found: dict[str, int] = {}
+    usual = usual_heartbeat(profile)
+    ranges = ranges_of(profile)
+    valid_values: dict[str, int] = {}
     for field, name, accepted in (
         ("same_subnet_delay_ms", "SameSubnetDelay", ranges.delay_ms),
         ("same_subnet_threshold", "SameSubnetThreshold", ranges.threshold),
@@ -249,8 +260,8 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
                 f"{assumed} was assumed.",
             )
             continue
-        found[field] = value
-    return replace(usual, **found)
+        valid_values[field] = value
+    return replace(usual, **valid_values)
 
 
 def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> ClusterRecord:
@@ -269,106 +280,110 @@ def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> Clu
 def _volumes(record: ClusterRecord, root: PsObject) -> dict[str, tuple[VolumeId, ...]]:
     """Return volumes by every name that a rule can use: their disk's name, its ID and its group."""
     disks = {lun.id: lun.name.lower() for lun in record.luns}
-    found: dict[str, tuple[VolumeId, ...]] = {}
+    by_name: dict[str, tuple[VolumeId, ...]] = {}
     for volume in record.volumes:
         name = disks[volume.lun]
-        found[name] = (*found.get(name, ()), volume.id)
-    for one in root.objects("sharedVolumes"):
-        volumes = found.get(one.text("Name").lower(), ())
-        found |= {key.strip("{}").lower(): volumes for key in (one.text("Id"), one.text("OwnerGroup")) if key}
-    return found
+        by_name[name] = (*by_name.get(name, ()), volume.id)
+    for entry in root.objects("sharedVolumes"):
+        volumes = by_name.get(entry.text("Name").lower(), ())
+        by_name |= {key.strip("{}").lower(): volumes for key in (entry.text("Id"), entry.text("OwnerGroup")) if key}
+    return by_name
 
 
 def _named(root: PsObject, section: str, topic: Topic, findings: Findings) -> Iterator[tuple[str, PsObject]]:
     """The objects of a section by their names, each name once."""
     taken: set[str] = set()
-    for one in root.objects(section):
-        name = one.text("Name", longest=_LONGEST_NAME)
+    for entry in root.objects(section):
+        name = entry.text("Name", longest=_LONGEST_NAME)
         if not name:
-            findings.unsure(topic, one.where, "This entry has no name. It was left out.", Level.ERROR)
+            findings.unsure(topic, entry.where, "This entry has no name. It was left out.", Level.ERROR)
         elif name.lower() in taken:
-            findings.unsure(topic, one.where, f"{name} is listed twice. The second one was left out.", Level.ERROR)
+            findings.unsure(topic, entry.where, f"{name} is listed twice. The second one was left out.", Level.ERROR)
         else:
             taken.add(name.lower())
-            yield name, one
+            yield name, entry
 
 
 def _rules(
     root: PsObject, roles: Mapping[str, VmId], volumes: Mapping[str, tuple[VolumeId, ...]], findings: Findings
 ) -> Iterator[AffinityRule]:
-    for name, one in _named(root, "affinityRules", Topic.AFFINITY_RULES, findings):
-        text = one.text("RuleType", longest=40)
+    for name, entry in _named(root, "affinityRules", Topic.AFFINITY_RULES, findings):
+        text = entry.text("RuleType", longest=40)
         key = text.replace(" ", "").lower()
         kind = AFFINITY_KINDS.get(int(key) if key.isdecimal() else key)
         if kind is None:
             why = f"has the type '{text}', which is unknown" if text else "has no type"
             findings.unsure(
-                Topic.AFFINITY_RULES, one.where, f"The affinity rule {name} {why}. It was left out.", Level.ERROR
+                Topic.AFFINITY_RULES, entry.where, f"The affinity rule {name} {why}. It was left out.", Level.ERROR
             )
             continue
-        members = [member.strip("{}").lower() for member in one.names("Groups")]
+        members = [member.strip("{}").lower() for member in entry.names("Groups")]
         vms = tuple(dict.fromkeys(roles[member] for member in members if member in roles))
         named = tuple(dict.fromkeys(volume for member in members for volume in volumes.get(member, ())))
         if any(member not in roles and member not in volumes for member in members):
-            if vms and one.flag("Enabled") is not False:
+            if vms and entry.flag("Enabled") is not False:
                 findings.unsure(Topic.AFFINITY_RULES, name, _OTHER_ROLES)
             else:
                 findings.assumed(_OTHER_ROLES, name)
-        yield AffinityRule(name, kind, vms, named, one.flag("Enabled") is not False)
+        yield AffinityRule(name, kind, vms, named, entry.flag("Enabled") is not False)
 
 
 def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iterator[GroupSet]:
     taken: set[VmId] = set()
-    for name, one in _named(root, "groupSets", Topic.GROUP_SETS, findings):
-        members = [member.lower() for member in one.names("GroupNames")]
+    for name, entry in _named(root, "groupSets", Topic.GROUP_SETS, findings):
+        members = [member.lower() for member in entry.names("GroupNames")]
         if any(member not in roles for member in members):
             findings.assumed(_OTHER_ROLES, name)
-        found = dict.fromkeys(roles[member] for member in members if member in roles)
-        vms = tuple(vm for vm in found if vm not in taken)
+        member_vms = dict.fromkeys(roles[member] for member in members if member in roles)
+        vms = tuple(vm for vm in member_vms if vm not in taken)
         taken.update(vms)
         usual = GroupSet(name, vms)
-        startup = one.one_of(STARTUP_SETTINGS, "StartupDelayTrigger", "StartupSetting")
-        count = one.count("StartupCount", most=_ALL) or 0
-        delay = one.count("StartupDelay", most=int(LONGEST_SECONDS))
+        startup = entry.one_of(STARTUP_SETTINGS, "StartupDelayTrigger", "StartupSetting")
+        count = entry.count("StartupCount", most=_ALL) or 0
+        delay = entry.count("StartupDelay", most=int(LONGEST_SECONDS))
         yield GroupSet(
             name,
             vms,
-            one.names("ProviderNames", "Providers"),
+            entry.names("ProviderNames", "Providers"),
             startup or usual.startup,
             count if count < len(vms) else 0,
             usual.startup_delay_seconds if delay is None else float(delay),
-            bool(one.flag("IsGlobal")),
+            bool(entry.flag("IsGlobal")),
         )
 
 
 def without_dependency_cycles(sets: tuple[GroupSet, ...], findings: Findings) -> GroupSets:
     """Return the sets without dependencies on missing sets and without circular dependencies."""
-    known = {one.name.casefold(): one for one in sets}
+    by_name = {group_set.name.casefold(): group_set for group_set in sets}
     after = {
-        name: [other.casefold() for other in one.after if other.casefold() in known] for name, one in known.items()
+        name: [other.casefold() for other in group_set.after if other.casefold() in by_name]
+        for name, group_set in by_name.items()
     }
-    wrong = [name for name, others in after.items() if known[name].is_global and not _are_global(known, others)]
-    wrong = wrong or _circle(after)
-    while wrong:
-        for name in wrong:
+    # All other sets wait for a global one, so it can't wait for any of them.
+    circular = [name for name, others in after.items() if by_name[name].is_global and not _are_global(by_name, others)]
+    circular = circular or _set_in_cycle(after)
+    while circular:
+        for name in circular:
             after[name] = []
             findings.unsure(
                 Topic.GROUP_SETS,
-                known[name].name,
+                by_name[name].name,
                 "This set has a circular dependency. Its dependencies were left out.",
                 Level.ERROR,
             )
-        wrong = _circle(after)
-    return GroupSets(
-        tuple(replace(one, after=tuple(known[other].name for other in after[name])) for name, one in known.items())
-    )
+        circular = _set_in_cycle(after)
+    repaired = []
+    for name, group_set in by_name.items():
+        providers = tuple(by_name[other].name for other in after[name])
+        repaired.append(replace(group_set, after=providers))
+    return GroupSets(tuple(repaired))
 
 
 def _are_global(known: Mapping[str, GroupSet], names: Sequence[str]) -> bool:
     return all(known[name].is_global for name in names)
 
 
-def _circle(after: Mapping[str, Sequence[str]]) -> list[str]:
+def _set_in_cycle(after: Mapping[str, Sequence[str]]) -> list[str]:
     """Return one set in a dependency cycle, or an empty value if every set can start."""
     try:
         TopologicalSorter(after).prepare()
@@ -388,7 +403,7 @@ def rules_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]
         {
             "Name": rule.name,
             "RuleType": next(key for key, kind in AFFINITY_KINDS.items() if kind is rule.kind),
-            "Groups": [*_known(rule.vms, roles), *_known(rule.volumes, volumes)],
+            "Groups": [*_existing_names(rule.vms, roles), *_existing_names(rule.volumes, volumes)],
             "Enabled": int(rule.enabled),
         }
         for rule in record.affinity.rules
@@ -399,29 +414,29 @@ def sets_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
     """Return the sets in inventory format."""
     return [
         {
-            "Name": one.name,
-            "GroupNames": _known(one.vms, roles),
-            "ProviderNames": list(one.after),
-            "StartupDelayTrigger": next(key for key, kind in STARTUP_SETTINGS.items() if kind is one.startup),
-            "StartupCount": one.startup_count or _ALL,
-            "StartupDelay": round(one.startup_delay_seconds),
-            "IsGlobal": one.is_global,
+            "Name": group_set.name,
+            "GroupNames": _existing_names(group_set.vms, roles),
+            "ProviderNames": list(group_set.after),
+            "StartupDelayTrigger": next(key for key, kind in STARTUP_SETTINGS.items() if kind is group_set.startup),
+            "StartupCount": group_set.startup_count or _ALL,
+            "StartupDelay": round(group_set.startup_delay_seconds),
+            "IsGlobal": group_set.is_global,
         }
-        for one in record.group_sets.sets
+        for group_set in record.group_sets.sets
     ]
 
 
-def _known(members: Sequence[K], names: Mapping[K, str]) -> list[Value]:
+def _existing_names(members: Sequence[K], names: Mapping[K, str]) -> list[Value]:
     """Return the names of the members that still exist."""
-    return [names[one] for one in members if one in names]
+    return [names[member] for member in members if member in names]
 
 
 def migration_of(root: PsObject, profile: Profile, findings: Findings) -> MigrationSettings:
     """Return the cluster's own settings and those that all its hosts share. Platform defaults stay None."""
     about = root.child("cluster")
     hosts = [host.child("VMHost") for host in root.objects("hosts") if host.has("VMHost")]
-    transports = [found for host in hosts if (found := host.one_of(TRANSPORTS, _TRANSPORT)) is not None]
-    stored = [count for host in hosts if (count := host.count(_STORED, most=1_000))]
+    transports = [transport for host in hosts if (transport := host.one_of(TRANSPORTS, _TRANSPORT)) is not None]
+    storage_limits = [count for host in hosts if (count := host.count(_STORAGE_MIGRATIONS, most=1_000))]
     if len(set(transports)) > 1:
         used = transports[0].value
         findings.fault(
@@ -432,43 +447,50 @@ def migration_of(root: PsObject, profile: Profile, findings: Findings) -> Migrat
     at_once = about.count("MaximumParallelMigrations", most=1_000) or None
     if at_once is None and profile.functional_level >= SETS_HOSTS:
         # A 2022 cluster without the September 2022 update: the hosts' own numbers apply.
-        own = [count for host in hosts if (count := host.count("MaximumVirtualMachineMigrations", most=1_000))]
-        at_once = min(own, default=None)
-    limit = about.count("SMBBandwidthLimitFactor", most=_PARTS)
+        host_limits = [count for host in hosts if (count := host.count("MaximumVirtualMachineMigrations", most=1_000))]
+        at_once = min(host_limits, default=None)
+    limit = about.count("SMBBandwidthLimitFactor", most=_BANDWIDTH_PARTS)
     is_limited = about.flag("SetSMBBandwidthLimit")
-    share = None if limit is None or is_limited is None else limit / _PARTS if is_limited else 0.0
+    share = None
+    if limit is not None and is_limited is not None:
+        share = limit / _BANDWIDTH_PARTS if is_limited else 0.0
     return MigrationSettings(
-        _unlike(transports[0] if transports else None, profile.transport),
-        _unlike(at_once, profile.live_migrations_per_node),
-        _unlike(min(stored, default=None), profile.storage_migrations_per_node),
-        _unlike(share, profile.smb_limit_share),
-        _unlike(about.count("MoveTypeThreshold", most=10_000), profile.move_type_threshold),
+        _unless_default(transports[0] if transports else None, profile.transport),
+        _unless_default(at_once, profile.live_migrations_per_node),
+        _unless_default(min(storage_limits, default=None), profile.storage_migrations_per_node),
+        _unless_default(share, profile.smb_limit_share),
+        _unless_default(about.count("MoveTypeThreshold", most=10_000), profile.move_type_threshold),
     )
 
 
 def with_smb_limit(record: ClusterRecord, hosts: Mapping[str, PsObject]) -> MigrationSettings:
     """Return the settings with the hosts' own limit for live migrations over SMB, if the cluster has none. Up to 2019
     this is the only one."""
-    if record.migration.smb_limit_share or (
-        record.migration.smb_limit_share is None and record.profile.smb_limit_share
-    ):
+    cluster_share = record.migration.smb_limit_share
+    if cluster_share is None:
+        cluster_share = record.profile.smb_limit_share
+    if cluster_share:
         return record.migration
     shares = []
     for node in record.nodes:
         host = hosts.get(node.name.lower())
-        limits = [] if host is None else [one for one in host.objects("SmbBandwidthLimits") if _is_for_migration(one)]
+        if host is None:
+            continue
+        limits = list(filter(_is_for_migration, host.objects("SmbBandwidthLimits")))
         limit = limits[0].number("BytesPerSecond") if limits else None
         speed = sum(link.bytes_per_second for link in record.links if link.node == node.id)
         if limit and limit > 0 and speed:
             shares.append(min(1.0, limit / speed))
-    return replace(record.migration, smb_limit_share=round(min(shares), 4)) if shares else record.migration
+    if shares:
+        return replace(record.migration, smb_limit_share=round(min(shares), 4))
+    return record.migration
 
 
 def _is_for_migration(limit: PsObject) -> bool:
     return bool(limit.one_of(SMB_TRAFFIC, "Category"))
 
 
-def _unlike(value: T | None, usual: T) -> T | None:
+def _unless_default(value: T | None, usual: T) -> T | None:
     return None if value == usual else value
 
 
@@ -512,9 +534,9 @@ def version_of(vm: PsObject, profile: Profile) -> float:
 
 def checkpoints_of(vm: PsObject, profile: Profile) -> CheckpointType | None:
     """Return the checkpoint type of a VM, or None for the platform's default."""
-    found = vm.one_of(CHECKPOINT_TYPES, "CheckpointType") if vm.has("CheckpointType") else None
+    kind = vm.one_of(CHECKPOINT_TYPES, "CheckpointType") if vm.has("CheckpointType") else None
     usual = CheckpointType.PRODUCTION if profile.features.production_checkpoints else CheckpointType.STANDARD
-    return None if found is usual else found
+    return None if kind is usual else kind
 
 
 def id_of_network(network: NetworkId) -> str:
@@ -524,39 +546,41 @@ def id_of_network(network: NetworkId) -> str:
 
 def settings_of_cluster(record: ClusterRecord) -> dict[str, Value]:
     """Return the cluster's settings that differ from the platform's defaults, for an inventory."""
-    migration, resiliency, balancer = record.migration, record.resiliency, record.auto_balancer
-    told: dict[str, Value] = {}
+    migration = record.migration
+    resiliency = record.resiliency
+    balancer = record.auto_balancer
+    settings: dict[str, Value] = {}
     if migration.simultaneous is not None:
-        told["MaximumParallelMigrations"] = migration.simultaneous
+        settings["MaximumParallelMigrations"] = migration.simultaneous
     if migration.smb_limit_share is not None:
-        told["SetSMBBandwidthLimit"] = int(migration.smb_limit_share > 0)
-        told["SMBBandwidthLimitFactor"] = round(migration.smb_limit_share * _PARTS)
+        settings["SetSMBBandwidthLimit"] = int(migration.smb_limit_share > 0)
+        settings["SMBBandwidthLimitFactor"] = round(migration.smb_limit_share * _BANDWIDTH_PARTS)
     if migration.move_type_threshold is not None:
-        told["MoveTypeThreshold"] = migration.move_type_threshold
+        settings["MoveTypeThreshold"] = migration.move_type_threshold
     if migration.networks or migration.excludes_all_networks:
-        told["MigrationNetworkOrder"] = ";".join(map(id_of_network, migration.networks))
-        others = (one.id for one in record.networks if one.id not in migration.networks)
-        told["MigrationExcludeNetworks"] = ";".join(map(id_of_network, others))
+        settings["MigrationNetworkOrder"] = ";".join(map(id_of_network, migration.networks))
+        others = (network.id for network in record.networks if network.id not in migration.networks)
+        settings["MigrationExcludeNetworks"] = ";".join(map(id_of_network, others))
     if resiliency != ResiliencySettings():
-        told["ResiliencyLevel"] = resiliency.level_number
-        told["ResiliencyDefaultPeriod"] = round(resiliency.default_period_seconds)
-        told["QuarantineThreshold"] = resiliency.quarantine_threshold
-        told["QuarantineDuration"] = round(resiliency.quarantine_seconds)
+        settings["ResiliencyLevel"] = resiliency.level_number
+        settings["ResiliencyDefaultPeriod"] = round(resiliency.default_period_seconds)
+        settings["QuarantineThreshold"] = resiliency.quarantine_threshold
+        settings["QuarantineDuration"] = round(resiliency.quarantine_seconds)
     if record.quorum.preferred_site:
-        told["PreferredSite"] = record.quorum.preferred_site
+        settings["PreferredSite"] = record.quorum.preferred_site
     if record.affinity.enforces_classes:
-        told["ClusterEnforcedAntiAffinity"] = 1
+        settings["ClusterEnforcedAntiAffinity"] = 1
     if balancer != AutoBalancer():
-        told["AutoBalancerMode"] = next(key for key, one in BALANCER_MODES.items() if one is balancer.mode)
-        told["AutoBalancerLevel"] = next(key for key, one in BALANCER_LEVELS.items() if one is balancer.level)
-    return told
+        settings["AutoBalancerMode"] = next(key for key, mode in BALANCER_MODES.items() if mode is balancer.mode)
+        settings["AutoBalancerLevel"] = next(key for key, level in BALANCER_LEVELS.items() if level is balancer.level)
+    return settings
 
 
 def settings_of_host(migration: MigrationSettings) -> dict[str, Value]:
     """Return the settings of each node that differ from the platform's defaults, for an inventory."""
-    told: dict[str, Value] = {}
+    settings: dict[str, Value] = {}
     if migration.transport is not None:
-        told[_TRANSPORT] = next(key for key, one in TRANSPORTS.items() if one is migration.transport)
+        settings[_TRANSPORT] = next(key for key, transport in TRANSPORTS.items() if transport is migration.transport)
     if migration.storage_simultaneous is not None:
-        told[_STORED] = migration.storage_simultaneous
-    return told
+        settings[_STORAGE_MIGRATIONS] = migration.storage_simultaneous
+    return settings

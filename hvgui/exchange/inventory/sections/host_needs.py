@@ -91,7 +91,8 @@ def _local_parents(drive: PsObject, storage: InventoryStorage) -> Iterator[str]:
 def guardians_of(entry: PsObject) -> Iterator[TpmGuardian]:
     """Yield the guardians of a VM's virtual TPM whose two certificates were read."""
     for guardian in entry.objects("TpmGuardians"):
-        encryption, signing = guardian.text("EncryptionCertificate"), guardian.text("SigningCertificate")
+        encryption = guardian.text("EncryptionCertificate")
+        signing = guardian.text("SigningCertificate")
         if encryption and signing:
             yield TpmGuardian(encryption.upper(), signing.upper())
 
@@ -100,7 +101,8 @@ def discs_of(entry: PsObject, owner: NodeId, storage: InventoryStorage) -> Itera
     """Yield the discs in a VM's DVD drives. A path that is no image is a physical drive of the node."""
     for drive in entry.objects("DvdDrives"):
         if path := drive.text("Path", longest=LONGEST_PATH):
-            yield DvdImage(path, owner if storage.is_local(path) else None, drive.flag("Exists") is False)
+            local_node = owner if storage.is_local(path) else None
+            yield DvdImage(path, local_node, drive.flag("Exists") is False)
 
 
 def host_offers_table(node: Node) -> dict[str, Value]:
@@ -126,4 +128,6 @@ def host_needs_table(vm: VirtualMachine) -> dict[str, Value]:
 def parent_table(vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
     """Return the VM's first local parent disk, for the entry of a differencing disk."""
     parents = [file.path for file in vm.local_files if file.use is FileUse.PARENT_DISK]
-    return {"ParentPath": parents[0]} if parents and disk.kind is DiskKind.DIFFERENCING else {}
+    if parents and disk.kind is DiskKind.DIFFERENCING:
+        return {"ParentPath": parents[0]}
+    return {}

@@ -56,15 +56,15 @@ class InventoryNetworks:
         named = self._named(listed)
         for row, name in enumerate(named):
             self._ids[name.lower()] = NetworkId(row)
-        self._some_role = any(one.text("Role").replace(" ", "").lower() in _ROLE_TEXTS for one in named.values())
-        ways_out = self._gateways(interfaces)
+        self._has_any_role = any(entry.text("Role").replace(" ", "").lower() in _ROLE_TEXTS for entry in named.values())
+        with_gateway = self._gateways(interfaces)
         self._down = {
             NetworkId(row)
             for row, one in enumerate(named.values())
             if one.has("State") and one.one_of(NETWORK_UP, "State") is False
         }
         self.records = [
-            self._network(NetworkId(row), name, one, ways_out) for row, (name, one) in enumerate(named.items())
+            self._network(NetworkId(row), name, one, with_gateway) for row, (name, one) in enumerate(named.items())
         ]
         if not self.records:
             findings.missing(
@@ -90,8 +90,8 @@ class InventoryNetworks:
         matched = self._by_switch[switch]
         if matched is not None:
             return matched
-        clients = [one for one in self.records if one.role is NetworkRole.CLUSTER_AND_CLIENT] or self.records
-        chosen = min(clients, key=lambda one: (not one.has_gateway, one.id))
+        clients = [network for network in self.records if network.role is NetworkRole.CLUSTER_AND_CLIENT]
+        chosen = min(clients or self.records, key=lambda network: (not network.has_gateway, network.id))
         self._findings.assumed(
             f"The cluster network of the virtual switch '{switch}' couldn't be determined. {chosen.name} was assumed.",
             where,
@@ -100,24 +100,26 @@ class InventoryNetworks:
 
     def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...] | None:
         """MigrationNetworkOrder, or else the usual order, without MigrationExcludeNetworks. None: neither is set."""
-        by_id = {one.text("Id").lower(): NetworkId(row) for row, one in enumerate(named.values()) if one.has("Id")}
+        by_id = {
+            entry.text("Id").lower(): NetworkId(row) for row, entry in enumerate(named.values()) if entry.has("Id")
+        }
         chosen = _ids_in(cluster.text("MigrationNetworkOrder", longest=_LONGEST_ORDER))
         excluded = _ids_in(cluster.text("MigrationExcludeNetworks", longest=_LONGEST_ORDER))
-        for network in (*chosen, *excluded):
-            if network not in by_id:
+        for guid in (*chosen, *excluded):
+            if guid not in by_id:
                 self._findings.note(
                     "cluster",
-                    f"Its live migration networks include {network[:60]}, which isn't listed. This network was "
-                    "left out.",
+                    f"Its live migration networks include {guid[:60]}, which isn't listed. This network was left out.",
                 )
         if not chosen and not excluded:
             return None
-        usable = [one for one in self.records if one.role is not NetworkRole.NONE]
-        usual = sorted(usable, key=lambda one: (one.has_gateway, -one.metric, one.id))
-        order = dict.fromkeys([by_id[one] for one in chosen if one in by_id] or [one.id for one in usual])
-        barred = {by_id[one] for one in excluded if one in by_id}
-        allowed = tuple(network for network in order if network not in barred)
-        return allowed or tuple(network.id for network in usual if network.id not in barred)
+        usable = [network for network in self.records if network.role is not NetworkRole.NONE]
+        usable.sort(key=lambda network: (network.has_gateway, -network.metric, network.id))
+        usual_order = [network.id for network in usable]
+        chosen_order = [by_id[guid] for guid in chosen if guid in by_id]
+        barred = {by_id[guid] for guid in excluded if guid in by_id}
+        allowed = tuple(network for network in dict.fromkeys(chosen_order or usual_order) if network not in barred)
+        return allowed or tuple(network for network in usual_order if network not in barred)
 
     def _named_like(self, switch: str) -> NetworkId | None:
         """Return the network whose adapter (`vEthernet (Client)`) or whose own name contains the switch's name."""
@@ -126,47 +128,46 @@ class InventoryNetworks:
         for adapter, network in self._network_of_adapter.items():
             if switch.lower() in adapter:
                 return network
-        for one in self.records:
-            if switch.lower() in one.name.lower():
-                return one.id
+        for record in self.records:
+            if switch.lower() in record.name.lower():
+                return record.id
         return None
 
     def _named(self, listed: list[PsObject]) -> dict[str, PsObject]:
         named: dict[str, PsObject] = {}
         taken: set[str] = set()
-        for one in listed:
-            name = one.text("Name") or f"Network {len(named) + 1}"
+        for entry in listed:
+            name = entry.text("Name") or f"Network {len(named) + 1}"
             if name.lower() in taken:
                 self._findings.unsure(
                     Topic.NETWORKS,
-                    one.where,
+                    entry.where,
                     f"The network {name} is listed twice. The second one was left out.",
                     Level.ERROR,
                 )
             else:
                 taken.add(name.lower())
-                named[name] = one
+                named[name] = entry
         return named
 
-    def _network(self, network: NetworkId, name: str, one: PsObject, ways_out: set[str]) -> Network:
-        role = one.one_of(NETWORK_ROLES, "Role")
+    def _network(self, network: NetworkId, name: str, entry: PsObject, with_gateway: set[str]) -> Network:
+        role = entry.one_of(NETWORK_ROLES, "Role")
         if role is None:
-            role = NetworkRole.NONE if self._some_role else NetworkRole.CLUSTER_AND_CLIENT
-            used = "No cluster use" if self._some_role else "Cluster and client use"
+            role = NetworkRole.NONE if self._has_any_role else NetworkRole.CLUSTER_AND_CLIENT
+            used = "No cluster use" if self._has_any_role else "Cluster and client use"
             self._findings.missing(name, f"Its role is unknown. {used} was assumed.", Topic.NETWORKS)
-        metric = one.count("Metric", most=10_000_000)
-        gateway = name.lower() in ways_out
+        metric = entry.count("Metric", most=10_000_000)
+        gateway = name.lower() in with_gateway
         if not any(adapter.has("DefaultIPGateway") for adapter in self._adapters.values()):
-            gateway = role is NetworkRole.CLUSTER_AND_CLIENT and (
-                metric is None or metric >= _FIRST_METRIC_WITH_GATEWAY
-            )
+            has_gateway_metric = metric is None or metric >= _FIRST_METRIC_WITH_GATEWAY
+            gateway = role is NetworkRole.CLUSTER_AND_CLIENT and has_gateway_metric
             self._findings.assumed(
                 "The inventory doesn't say whether the network has a gateway. This was inferred from its "
                 "role and metric.",
                 name,
             )
-        address = one.text("Address")
-        is_parted = one.text("State").lower() in ("2", "partitioned")
+        address = entry.text("Address")
+        is_parted = entry.text("State").lower() in ("2", "partitioned")
         if is_parted:
             self._findings.fault(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
         metric = 1000 if metric is None else metric
@@ -174,23 +175,25 @@ class InventoryNetworks:
 
     def _adapters_by_address(self) -> dict[tuple[NodeId, str], PsObject]:
         """The hosts' adapters by node and address."""
-        found: dict[tuple[NodeId, str], PsObject] = {}
+        adapters: dict[tuple[NodeId, str], PsObject] = {}
         for key, host in self._nodes.hosts.items():
             node = self._nodes.find(key)
-            for adapter in host.objects("Adapters") if node is not None else ():
+            if node is None:
+                continue
+            for adapter in host.objects("Adapters"):
                 for address in adapter.names("IPAddress"):
-                    found.setdefault((node or NodeId(0), address), adapter)
-        return found
+                    adapters.setdefault((node, address), adapter)
+        return adapters
 
     def _gateways(self, interfaces: list[PsObject]) -> set[str]:
         """The networks on which some node has a default gateway."""
-        found: set[str] = set()
-        for one in interfaces:
-            node = self._nodes.find(one.text("Node"))
-            adapter = self._adapters.get((node, one.text("Address"))) if node is not None else None
+        networks: set[str] = set()
+        for interface in interfaces:
+            node = self._nodes.find(interface.text("Node"))
+            adapter = self._adapters.get((node, interface.text("Address"))) if node is not None else None
             if adapter is not None and adapter.names("DefaultIPGateway"):
-                found.add(one.text("Network").lower())
-        return found
+                networks.add(interface.text("Network").lower())
+        return networks
 
     def _links(self, interfaces: list[PsObject]) -> list[Link]:
         if not interfaces:
@@ -206,40 +209,42 @@ class InventoryNetworks:
                 for network in self.records
             ]
         links: dict[tuple[NodeId, NetworkId], Link] = {}
-        for one in interfaces:
-            link = self._link(one)
+        for interface in interfaces:
+            link = self._link(interface)
             if link is None:
                 continue
             first = links.setdefault(link.key, link)
             text = "The node has a second interface on the same network, which was left out."
             if first.up != link.up:
-                self._findings.unsure(Topic.NETWORKS, one.where, f"{text} Only one of the two is up.")
+                self._findings.unsure(Topic.NETWORKS, interface.where, f"{text} Only one of the two is up.")
             elif first is not link:
-                self._findings.note(one.where, text)
+                self._findings.note(interface.where, text)
         return list(links.values())
 
-    def _link(self, one: PsObject) -> Link | None:
-        node, network = self._nodes.find(one.text("Node")), self._ids.get(one.text("Network").lower())
-        name = one.text("Name") or one.where
+    def _link(self, interface: PsObject) -> Link | None:
+        node = self._nodes.find(interface.text("Node"))
+        network = self._ids.get(interface.text("Network").lower())
+        name = interface.text("Name") or interface.where
         if node is None or network is None:
-            lacking = f"node {one.text('Node')!r}" if node is None else f"network {one.text('Network')!r}"
+            lacking = f"node {interface.text('Node')!r}" if node is None else f"network {interface.text('Network')!r}"
             self._findings.unsure(
                 Topic.NETWORKS,
-                one.where,
+                interface.where,
                 f"The interface {name} belongs to {lacking}, which isn't listed. The interface was left out.",
                 Level.ERROR,
             )
             return None
-        up = one.one_of(INTERFACE_UP, "State") if one.has("State") else True
-        address = one.text("Address")
+        up = interface.one_of(INTERFACE_UP, "State") if interface.has("State") else True
+        address = interface.text("Address")
         adapter = self._adapters.get((node, address))
         speed = _speed(adapter)
+        connection_name = "" if adapter is None else adapter.text("NetConnectionID")
         link = Link(
             node,
             network,
             speed or GIGABIT,
             up=up is not False and network not in self._down,
-            adapter=(adapter.text("NetConnectionID") if adapter is not None else "") or one.text("Adapter") or name,
+            adapter=connection_name or interface.text("Adapter") or name,
             address=address,
         )
         if speed is None:
@@ -256,7 +261,7 @@ def _speed(adapter: PsObject | None) -> float | None:
 
 
 def _ids_in(text: str) -> tuple[str, ...]:
-    return tuple(one.strip().lower() for one in text.split(";") if one.strip())
+    return tuple(part.strip().lower() for part in text.split(";") if part.strip())
 
 
 def _lists_adapters(switch: PsObject) -> bool:
@@ -268,14 +273,15 @@ class InventorySwitches:
     """The switches of all hosts by name. Hosts that list none are assumed to have all of them."""
 
     def __init__(self, nodes: InventoryNodes, networks: InventoryNetworks, findings: Findings) -> None:
-        self._networks, self._findings = networks, findings
+        self._networks = networks
+        self._findings = findings
         self._node_names = {node.id: node.name for node in nodes.records}
-        self._every = [node.id for node in nodes.records]
+        self._all_nodes = [node.id for node in nodes.records]
         self._by_name: dict[str, VirtualSwitch] = {}
         listed = {nodes.find(key): list(host.objects("Switches")) for key, host in nodes.hosts.items()}
-        self._told = [node for node, switches in listed.items() if node is not None and switches]
+        self._nodes_with_switches = [node for node, switches in listed.items() if node is not None and switches]
         namesakes: dict[str, list[tuple[NodeId, PsObject]]] = {}
-        for node in self._told:
+        for node in self._nodes_with_switches:
             for entry in listed[node]:
                 self._add(node, entry)
                 namesakes.setdefault(entry.text("Name"), []).append((node, entry))
@@ -283,12 +289,12 @@ class InventorySwitches:
             self._compare_spellings(name, namesakes[name])
             self._compare_adapters(name, namesakes[name])
         for key, host in nodes.hosts.items():
-            if self._told and host.has("Switches") and not any(host.quiet_objects("Switches")):
+            if self._nodes_with_switches and host.has("Switches") and not any(host.quiet_objects("Switches")):
                 text = "It lists no virtual switches. Those of the other nodes were assumed."
                 findings.unsure(Topic.SWITCHES, host.text("ComputerName") or key, text)
 
-    def _add(self, node: NodeId, one: PsObject) -> None:
-        name = one.text("Name")
+    def _add(self, node: NodeId, entry: PsObject) -> None:
+        name = entry.text("Name")
         before = self._by_name.get(name)
         if not name or (before is None and len(self._by_name) >= MAX_SWITCHES):
             self._findings.unsure(
@@ -298,9 +304,9 @@ class InventorySwitches:
                 Level.ERROR,
             )
             return
-        kind = one.one_of(SWITCH_KINDS, "SwitchType") or self._assumed_kind(node, one)
+        kind = entry.one_of(SWITCH_KINDS, "SwitchType") or self._assumed_kind(node, entry)
         if before is None:
-            self._by_name[name] = self._made(name, kind, one, node)
+            self._by_name[name] = self._new_switch(name, kind, entry, node)
             return
         if before.kind is not kind:
             text = f"The virtual switch {name} is {label(kind)} on this node and {label(before.kind)} on another node."
@@ -312,7 +318,7 @@ class InventorySwitches:
                     self._node_names[node], f"{text} It was assumed to be {label(before.kind)} on all nodes."
                 )
             if kind is SwitchKind.EXTERNAL:
-                before = replace(self._made(name, kind, one, node), nodes=before.nodes)
+                before = replace(self._new_switch(name, kind, entry, node), nodes=before.nodes)
         self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
 
     def _compare_spellings(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
@@ -344,17 +350,19 @@ class InventorySwitches:
             self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
         return SwitchKind.EXTERNAL
 
-    def _made(self, name: str, kind: SwitchKind, one: PsObject, node: NodeId) -> VirtualSwitch:
+    def _new_switch(self, name: str, kind: SwitchKind, entry: PsObject, node: NodeId) -> VirtualSwitch:
         is_external = kind is SwitchKind.EXTERNAL
-        members = (one.names("NetAdapterNames") or one.names("NetAdapterInterfaceDescriptions")) if is_external else ()
+        members: tuple[str, ...] = ()
+        if is_external:
+            members = entry.names("NetAdapterNames") or entry.names("NetAdapterInterfaceDescriptions")
         return VirtualSwitch(
             name,
             kind,
             self._networks.of_switch(name, name) if is_external else None,
             (node,),
             members if len(members) > 1 else (),
-            not is_external or one.flag("AllowManagementOS") is not False,
-            one.count("VlanId", most=HIGHEST_VLAN) or 0,
+            not is_external or entry.flag("AllowManagementOS") is not False,
+            entry.count("VlanId", most=HIGHEST_VLAN) or 0,
         )
 
     @property
@@ -362,14 +370,15 @@ class InventorySwitches:
         """Return the switches that differ from each network's default switch, and the missing ones."""
         if not self._by_name:
             return ()
-        silent = [node for node in self._every if node not in self._told]
-        found = {}
+        silent = [node for node in self._all_nodes if node not in self._nodes_with_switches]
+        switches = {}
         for switch in self._by_name.values():
             nodes = tuple(sorted({*(switch.nodes or ()), *silent}))
-            found[switch.name] = replace(switch, nodes=None if len(nodes) == len(self._every) else nodes)
-        own = {one.name: default_switch(one) for one in self._networks.records}
-        missing = (own[one.name] for one in self._networks.records if self._is_missing(one))
-        changed = (switch for name, switch in found.items() if switch != own.get(name))
+            is_everywhere = len(nodes) == len(self._all_nodes)
+            switches[switch.name] = replace(switch, nodes=None if is_everywhere else nodes)
+        defaults = {network.name: default_switch(network) for network in self._networks.records}
+        missing = (defaults[network.name] for network in self._networks.records if self._is_missing(network))
+        changed = (switch for name, switch in switches.items() if switch != defaults.get(name))
         return (*changed, *(replace(switch, nodes=()) for switch in missing))
 
     def _is_missing(self, network: Network) -> bool:
@@ -383,12 +392,12 @@ class InventorySwitches:
         switch = self._by_name.get(name) or self._unlisted(name, vm)
         if switch is None:
             return self._networks.of_switch(name, vm), ""
-        own = {one.name for one in self._networks.records if one.id == switch.network}
-        return switch.network, "" if switch.name in own else switch.name
+        default_names = {network.name for network in self._networks.records if network.id == switch.network}
+        return switch.network, "" if switch.name in default_names else switch.name
 
     def _unlisted(self, name: str, vm: str) -> VirtualSwitch | None:
         """Return the switch for a name that no host lists in this spelling. None: no host's switches were read."""
-        if not name or not self._told or len(self._by_name) >= MAX_SWITCHES:
+        if not name or not self._nodes_with_switches or len(self._by_name) >= MAX_SWITCHES:
             return None
         for switch in self._by_name.values():
             if switch.name.casefold() == name.casefold():
@@ -409,11 +418,10 @@ def _with_networks(node: Node, networks: tuple[Network, ...], host: PsObject | N
     # An unconfigured host leaves the choice to its cluster, although it reports that it accepts no network.
     if host is None or host.child("VMHost").flag("UseAnyNetworkForMigration"):
         return node
-    subnets = [one.text("Subnet") for one in host.objects("MigrationNetworks")]
-    subnets = [subnet for subnet in subnets if subnet]
+    subnets = [subnet for entry in host.objects("MigrationNetworks") if (subnet := entry.text("Subnet"))]
     if not subnets:
         return node
-    accepted = tuple(one.id for one in networks if any(_is_in(one.address, subnet) for subnet in subnets))
+    accepted = tuple(network.id for network in networks if any(_is_in(network.address, subnet) for subnet in subnets))
     return replace(node, migration_networks=accepted)
 
 
@@ -428,5 +436,7 @@ def host_networks_table(record: ClusterRecord, node: Node) -> dict[str, Value]:
     """Return the inventory properties of a host that accepts only certain networks."""
     if node.migration_networks is None:
         return {}
-    accepted = [one.address for one in record.networks if one.id in node.migration_networks and one.address]
+    accepted = [
+        network.address for network in record.networks if network.id in node.migration_networks and network.address
+    ]
     return {"MigrationNetworks": [{"Subnet": subnet} for subnet in accepted or [_NO_NETWORK]]}

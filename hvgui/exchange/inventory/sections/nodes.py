@@ -44,7 +44,8 @@ _WITHOUT_THREADS = Origin(Source.ASSUMED, "one logical processor for each core")
 _MAX_UPDATES = 500
 _CORE_EDITIONS = frozenset((12, 13, 14, 29, 39, 40, 41, 42))
 """Win32_OperatingSystem.OperatingSystemSKU of Server Core installations up to 2008 R2, and of Hyper-V Server (42)."""
-_ISOLATED, _QUARANTINED = 1, 2
+_ISOLATED = 1
+_QUARANTINED = 2
 """Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
 _TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
 
@@ -71,18 +72,21 @@ _MAX_SYSTEMS = 1_000
 _DEEPEST = 8
 """Four levels: site, rack, chassis and node."""
 
-_WHOLE, _PARTS, _EACH = "AssignableDevices", "GpuPartitions", "AssignedDevices"
-_DISMOUNTED, _DIVIDED = "DismountedDevices", "PartitionableGpus"
+_WHOLE_COUNT = "AssignableDevices"
+_PARTITION_COUNT = "GpuPartitions"
+_ASSIGNED_DEVICES = "AssignedDevices"
+_DISMOUNTED = "DismountedDevices"
+_PARTITIONABLE = "PartitionableGpus"
 _MAX_DEVICES = 64
 _OLD_WINDOWS = "6."
 """Releases up to 2012 R2, which can't assign devices to VMs."""
 _GPU = "GPU"
 _DISPLAY = "03"
 """The PCI class of graphics processors."""
-_OTHERS = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
+_OTHER_DEVICES = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
 """Names of other devices by the PCI class."""
 _VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
-_MAKE_GPUS = ("10DE", "1002")
+_GPU_VENDORS = ("10DE", "1002")
 """Vendors whose devices count as GPUs if the class isn't specified."""
 _VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
 
@@ -99,7 +103,7 @@ class InventoryNodes:
         self._findings = findings
         self.hosts = self._by_name(root, "hosts", ("ComputerName", "Name", "PSComputerName"))
         listed = self._by_name(root, "nodes", ("Name", "NodeName"))
-        names = {key: one.text("Name", "NodeName") for key, one in listed.items()}
+        names = {key: entry.text("Name", "NodeName") for key, entry in listed.items()}
         if listed:
             for key, host in self.hosts.items():
                 if key not in listed:
@@ -122,7 +126,7 @@ class InventoryNodes:
             )
             for key, name in names.items()
         ]
-        self.records = [self._like_its_neighbours(node, described) for node in described]
+        self.records = [self._completed_from_others(node, described) for node in described]
         self._doubt_unrecognized(described)
 
     def _doubt_unrecognized(self, described: Sequence[Node]) -> None:
@@ -141,7 +145,7 @@ class InventoryNodes:
 
     def find_all(self, names: tuple[str, ...], where: str) -> tuple[NodeId, ...]:
         """Return the named nodes in order, without duplicates. Unknown names become findings."""
-        found: dict[NodeId, None] = {}
+        nodes: dict[NodeId, None] = {}
         for name in names:
             node = self.find(name)
             if node is None:
@@ -149,29 +153,29 @@ class InventoryNodes:
                     where, f"The node {name} isn't in the inventory. This reference to it was left out."
                 )
             else:
-                found[node] = None
-        return tuple(found)
+                nodes[node] = None
+        return tuple(nodes)
 
     def versions(self) -> dict[str, str]:
         """The version of Windows by node, where it is known."""
-        found = {key: host.child("OperatingSystem").text("Version") for key, host in self.hosts.items()}
-        return {key: version for key, version in found.items() if version}
+        versions = {key: host.child("OperatingSystem").text("Version") for key, host in self.hosts.items()}
+        return {key: version for key, version in versions.items() if version}
 
     def _by_name(self, root: PsObject, section: str, properties: tuple[str, ...]) -> dict[str, PsObject]:
-        found: dict[str, PsObject] = {}
-        for one in root.objects(section):
-            name = one.text(*properties)
+        entries: dict[str, PsObject] = {}
+        for entry in root.objects(section):
+            name = entry.text(*properties)
             if not short_name(name):
                 self._findings.unsure(
-                    Topic.NODES, one.where, "This computer has no name and was left out.", Level.ERROR
+                    Topic.NODES, entry.where, "This computer has no name and was left out.", Level.ERROR
                 )
-            elif short_name(name) in found:
+            elif short_name(name) in entries:
                 self._findings.unsure(
-                    Topic.NODES, one.where, f"{name} is listed twice. The second one was left out.", Level.ERROR
+                    Topic.NODES, entry.where, f"{name} is listed twice. The second one was left out.", Level.ERROR
                 )
             else:
-                found[short_name(name)] = one
-        return found
+                entries[short_name(name)] = entry
+        return entries
 
     def _names_without_cluster(self, vms: list[PsObject]) -> dict[str, str]:
         """Without Get-ClusterNode the hosts are the nodes, or else the computers that the VMs are on."""
@@ -192,7 +196,7 @@ class InventoryNodes:
     def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
         if any_hosts and not host.property_names():
             self._findings.missing(name, "The collector couldn't read this node. Its hardware was assumed.")
-        cut_off = _cut_off(member)
+        cut_off = _isolation_flags(member)
         state = NodeState.ISOLATED if cut_off else _state(member)
         system = host.child("ComputerSystem")
         installed = self._memory_bytes(name, host, system)
@@ -201,6 +205,7 @@ class InventoryNodes:
         if not host.raw("Processors") and not _vm_host(host).has("LogicalProcessorCount"):
             self._findings.came_from(Input.NODE_PROCESSORS, node, _LIKE_ANOTHER)
         own_domain = system.text("Domain") or domain
+        is_drain_failed = state is NodeState.PAUSED and has_failed_drain(member)
         return Node(
             node,
             name.split(".", maxsplit=1)[0] if name else name,
@@ -213,14 +218,14 @@ class InventoryNodes:
             (host.child("OperatingSystem").text("SystemDrive") or "C:")[:2],
             member.text("Manufacturer") or system.text("Manufacturer"),
             member.text("Model") or system.text("Model"),
-            drain=DrainState.FAILED if state is NodeState.PAUSED and has_failed_drain(member) else DrainState.NONE,
+            drain=DrainState.FAILED if is_drain_failed else DrainState.NONE,
             installation=_installation(host),
             # Both periods restart when the lab is created, because no cmdlet reports when they began.
             isolated_since_ns=0 if cut_off & _ISOLATED else None,
             quarantined_until_ns=0 if cut_off & _QUARANTINED else None,
         )
 
-    def _like_its_neighbours(self, node: Node, described: list[Node]) -> Node:
+    def _completed_from_others(self, node: Node, described: list[Node]) -> Node:
         """Fill in a node's missing values from another node, since the servers of a cluster are usually identical."""
         if node.processor.model == _UNKNOWN:
             known = (other.processor for other in described if other.processor.model != _UNKNOWN)
@@ -230,13 +235,14 @@ class InventoryNodes:
                 like = Processor(like.model, like.vendor, 1, logical, 1, like.features, like.slat)
             node = msgspec.structs.replace(node, processor=like)
         if not node.installation.system:
-            told = (other.installation for other in described if other.installation.system)
-            own, usual = node.installation, next(told, node.installation)
+            known_installations = (other.installation for other in described if other.installation.system)
+            partial = node.installation
+            usual = next(known_installations, partial)
             host = self.hosts.get(short_name(node.name))
             if host is not None and host.child("OperatingSystem").property_names():
-                installation = replace(own, system=usual.system, service_pack=usual.service_pack)
+                installation = replace(partial, system=usual.system, service_pack=usual.service_pack)
             else:
-                installation = replace(usual, updates=own.updates or usual.updates)
+                installation = replace(usual, updates=partial.updates or usual.updates)
             node = replace(node, installation=installation)
         if not node.memory_bytes:
             installed = next((other.memory_bytes for other in described if other.memory_bytes), 0)
@@ -277,8 +283,8 @@ class InventoryNodes:
         )
         features = assumed_features(vendor, model)
         # Windows says "no" once Hyper-V runs, whatever the processor has: the hypervisor hides it.
-        told = first.flag("SecondLevelAddressTranslationExtensions")
-        slat = bool(told) or assumed_slat(vendor, model)
+        reports_slat = first.flag("SecondLevelAddressTranslationExtensions")
+        slat = bool(reports_slat) or assumed_slat(vendor, model)
         return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
 
     def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, of_hyper_v: int | None) -> None:
@@ -304,13 +310,14 @@ def has_failed_drain(member: PsObject) -> bool:
     return "DrainFailed" in flags or bool(bad_states(member, "nodes.DrainStatus"))
 
 
-def _cut_off(member: PsObject) -> int:
+def _isolation_flags(member: PsObject) -> int:
     """Return whether a node is isolated or in quarantine, as flags."""
     flags = member.raw("StatusInformation")
-    number, told = as_number(flags), clean_text(flags).lower()
+    number = as_number(flags)
+    flag_names = clean_text(flags).lower()
     if number is not None:
         return int(number) & (_ISOLATED | _QUARANTINED)
-    return _ISOLATED * ("isolated" in told) | _QUARANTINED * ("quarantined" in told)
+    return _ISOLATED * ("isolated" in flag_names) | _QUARANTINED * ("quarantined" in flag_names)
 
 
 def _state(member: PsObject) -> NodeState:
@@ -324,7 +331,7 @@ def _installation(host: PsObject) -> Installation:
     The firmware's virtualization setting can't be queried once Hyper-V runs, because the hypervisor hides it.
     """
     about = host.child("OperatingSystem")
-    updates = {one.text("HotFixID").upper() for one in host.objects("Updates")}
+    updates = {update.text("HotFixID").upper() for update in host.objects("Updates")}
     sku = about.count("OperatingSystemSKU", most=100_000)
     bits = about.text("OSArchitecture")
     kind = about.text("InstallationType").lower()
@@ -378,10 +385,10 @@ def fit_node_memory(nodes: list[Node], assigned_bytes: dict[NodeId, int], findin
 
     First the parent partition's reserve is reduced, then the installed memory is raised to the next typical size.
     """
-    return [_settled(node, assigned_bytes.get(node.id, 0), findings) for node in nodes]
+    return [_with_enough_memory(node, assigned_bytes.get(node.id, 0), findings) for node in nodes]
 
 
-def _settled(node: Node, assigned: int, findings: Findings) -> Node:
+def _with_enough_memory(node: Node, assigned: int, findings: Findings) -> Node:
     installed = node.memory_bytes
     if installed and assigned <= node.memory_for_vms_bytes:
         return node
@@ -422,7 +429,7 @@ def profile_of(
     if level is not None:
         name = _BY_LEVEL.get(int(level))
         if name is not None:
-            return _told(name, int(level) == 7, findings)
+            return _profile_with_note(name, int(level) == 7, findings)
         findings.note(
             cluster.where, f"ClusterFunctionalLevel {level:g} is unknown. The version of Windows is used instead."
         )
@@ -435,7 +442,7 @@ def profile_of(
                 "The nodes run different releases of Windows. The oldest release is used.",
             )
         build = min(builds.values())
-        return _told(_profile_name(build), build == 9200, findings)
+        return _profile_with_note(_profile_name(build), build == 9200, findings)
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
     if vm_version > max(profile.vm_version, _FIRST_VM_VERSION):
         # An older release would refuse to run the VMs that it has.
@@ -463,7 +470,7 @@ def _profile_name(build: int) -> str:
     return [name for first, name in _BY_BUILD if build >= first][-1]
 
 
-def _told(name: str, is_2012: bool, findings: Findings) -> Profile:
+def _profile_with_note(name: str, is_2012: bool, findings: Findings) -> Profile:
     if is_2012:
         findings.note("cluster", "Windows Server 2012 isn't simulated. Windows Server 2012 R2 is used instead.")
     return profile_named(name)
@@ -476,34 +483,37 @@ def first_build(profile: Profile) -> int:
 
 def with_fault_domains(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:
     """Return the nodes with their site, rack and chassis."""
-    domains = {one.text("Name").lower(): one for one in root.objects("faultDomains")}
-    return tuple(_placed(node, domains) for node in nodes) if domains else tuple(nodes)
+    domains = {entry.text("Name").lower(): entry for entry in root.objects("faultDomains")}
+    if domains:
+        return tuple(_placed(node, domains) for node in nodes)
+    return tuple(nodes)
 
 
 def _placed(node: Node, domains: dict[str, PsObject]) -> Node:
-    found, name = dict[str, str](), node.name.lower()
+    names_by_kind = dict[str, str]()
+    name = node.name.lower()
     for _ in range(_DEEPEST):
         domain = domains.get(name)
         if domain is None:
             break
-        found[domain.one_of(FAULT_DOMAINS, "Type") or ""] = domain.text("Name")
+        names_by_kind[domain.one_of(FAULT_DOMAINS, "Type") or ""] = domain.text("Name")
         name = domain.text("ParentName").lower()
-    site, rack, chassis = (found.get(kind, "") for kind in ("site", "rack", "chassis"))
+    site, rack, chassis = (names_by_kind.get(kind, "") for kind in ("site", "rack", "chassis"))
     return replace(node, site=site, rack=rack, chassis=chassis)
 
 
 def fault_domains_table(nodes: Sequence[Node]) -> list[Value]:
     """Return the tree for an exported inventory, empty if no node has a site, a rack or a chassis."""
-    found: dict[tuple[str, str], Value] = {}
+    domains: dict[tuple[str, str], Value] = {}
     for node in nodes:
         parent = ""
         if not (node.site or node.rack or node.chassis):
             continue
         for kind, name in (("Site", node.site), ("Rack", node.rack), ("Chassis", node.chassis), ("Node", node.name)):
             if name:
-                found[kind, name] = {"Name": name, "Type": kind, "ParentName": parent}
+                domains[kind, name] = {"Name": name, "Type": kind, "ParentName": parent}
                 parent = name
-    return list(found.values())
+    return list(domains.values())
 
 
 def with_storage_systems(
@@ -514,21 +524,22 @@ def with_storage_systems(
     listed = {lun.name.lower() for lun in luns}
     by_name: dict[str, int] = {}
     sans = [san]
-    for one in list(root.objects("storageSystems"))[:_MAX_SYSTEMS]:
-        site, rack = (places.get(place.lower(), place) for place in (one.text("Site"), one.text("Rack")))
-        name, disks = one.text("Name") or f"SAN {site or len(sans)}", one.names("ClusterDisks")
+    for system in list(root.objects("storageSystems"))[:_MAX_SYSTEMS]:
+        site, rack = (places.get(place.lower(), place) for place in (system.text("Site"), system.text("Rack")))
+        name = system.text("Name") or f"SAN {site or len(sans)}"
+        disks = system.names("ClusterDisks")
         for kind, place in (("site", site), ("rack", rack)):
             if place and place.lower() not in places:
                 text = f"No node is in the {kind} '{place}' of the storage system {name}. Check its spelling."
-                findings.unsure(Topic.FAULT_DOMAINS, one.where, text)
+                findings.unsure(Topic.FAULT_DOMAINS, system.where, text)
         for disk in disks:
             if disk.lower() in listed:
                 continue
             text = f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored."
             if site or rack:
-                findings.unsure(Topic.FAULT_DOMAINS, one.where, text)
+                findings.unsure(Topic.FAULT_DOMAINS, system.where, text)
             else:
-                findings.note(one.where, text)
+                findings.note(system.where, text)
         by_name.update(dict.fromkeys((disk.lower() for disk in disks), len(sans)))
         sans.append(replace(san, name=name, site=site, rack=rack))
     placed = [by_name.get(lun.name.lower(), 0) for lun in luns]
@@ -575,21 +586,25 @@ class _Gpus(NamedTuple):
 
 def devices_of(vm: PsObject) -> tuple[HostDevice, ...]:
     """Return the host devices that are assigned to a VM, whole or partitioned."""
-    whole, parts = (vm.count(key, most=_MAX_DEVICES) or 0 for key in (_WHOLE, _PARTS))
-    others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _names_of_others(vm)][:whole]
-    gpus = [HostDevice(DeviceKind.ASSIGNED, _GPU)] * (whole - len(others))
-    return (*gpus, *others, *[HostDevice(DeviceKind.PARTITION, _GPU)] * parts)
+    whole_count = vm.count(_WHOLE_COUNT, most=_MAX_DEVICES) or 0
+    partition_count = vm.count(_PARTITION_COUNT, most=_MAX_DEVICES) or 0
+    others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _names_of_others(vm)][:whole_count]
+    gpus = [HostDevice(DeviceKind.ASSIGNED, _GPU)] * (whole_count - len(others))
+    partitions = [HostDevice(DeviceKind.PARTITION, _GPU)] * partition_count
+    return (*gpus, *others, *partitions)
 
 
 def devices_table(vm: VirtualMachine) -> dict[str, Value]:
     """Return a VM's devices in inventory format, or an empty table if it has none."""
     if not vm.devices:
         return {}
-    whole = [one for one in vm.devices if one.kind is DeviceKind.ASSIGNED]
-    classes = {name: f"{kind}00" for kind, name in _OTHERS.items()}
-    others: list[Value] = [{"ClassCode": classes.get(one.name, "FF00")} for one in whole if not one.is_gpu]
-    told: dict[str, Value] = {_WHOLE: len(whole), _PARTS: len(vm.devices) - len(whole)}
-    return told | {_EACH: others} if others else told
+    assigned = [device for device in vm.devices if device.kind is DeviceKind.ASSIGNED]
+    classes = {name: f"{kind}00" for kind, name in _OTHER_DEVICES.items()}
+    others: list[Value] = [{"ClassCode": classes.get(device.name, "FF00")} for device in assigned if not device.is_gpu]
+    table: dict[str, Value] = {_WHOLE_COUNT: len(assigned), _PARTITION_COUNT: len(vm.devices) - len(assigned)}
+    if others:
+        table[_ASSIGNED_DEVICES] = others
+    return table
 
 
 def gpus_table(node: Node) -> dict[str, Value]:
@@ -607,26 +622,26 @@ def with_gpus(
     findings: Findings,
 ) -> tuple[Node, ...]:
     """Return the nodes with their GPUs. A node that wasn't read is assumed to have the same as another node."""
-    of_node: dict[str, list[PsObject]] = {}
+    vms_by_node: dict[str, list[PsObject]] = {}
     for vm in vms:
-        if vm.has(_WHOLE, _PARTS):
-            of_node.setdefault(short_name(vm.text("ComputerName", "PSComputerName")), []).append(vm)
+        if vm.has(_WHOLE_COUNT, _PARTITION_COUNT):
+            vms_by_node.setdefault(short_name(vm.text("ComputerName", "PSComputerName")), []).append(vm)
     listed = tuple(nodes)
-    found = {key: _gpus_of(host, of_node.get(key, []), profile, findings) for key, host in hosts.items()}
-    like = next((gpus for gpus in found.values() if gpus is not None and gpus.number), None)
-    if like is None:
+    gpus_by_node = {key: _gpus_of(host, vms_by_node.get(key, []), profile, findings) for key, host in hosts.items()}
+    fallback = next((gpus for gpus in gpus_by_node.values() if gpus is not None and gpus.number), None)
+    if fallback is None:
         return listed
     if any(host.has("Gpus") for host in hosts.values()):
-        like = _Gpus()  # written by hvgui or added by hand, so a node without them has none
-    return tuple(_with(node, found.get(short_name(node.name)), like, findings) for node in listed)
+        fallback = _Gpus()  # written by hvgui or added by hand, so a node without them has none
+    return tuple(_with_node_gpus(node, gpus_by_node.get(short_name(node.name)), fallback, findings) for node in listed)
 
 
-def _with(node: Node, gpus: _Gpus | None, like: _Gpus, findings: Findings) -> Node:
-    if gpus is None and like.number:
+def _with_node_gpus(node: Node, gpus: _Gpus | None, fallback: _Gpus, findings: Findings) -> Node:
+    if gpus is None and fallback.number:
         findings.assumed(
             "The node's GPUs couldn't be read. It was assumed to have the same GPUs as another node.", node.name
         )
-    gpus = like if gpus is None else gpus
+    gpus = fallback if gpus is None else gpus
     return replace(node, gpu_count=gpus.number, gpu_name=gpus.name, gpu_partitions=gpus.partitions)
 
 
@@ -637,37 +652,42 @@ def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Fi
         count = gpus.count("Count", most=MAX_GPUS) or 0
         parts = gpus.count("PartitionCount", most=MAX_PARTITIONS) or 0
         return _Gpus(count, gpus.text("Name") or _GPU, parts) if count else _Gpus()
-    if not host.has(_DISMOUNTED, _DIVIDED):
-        return _Gpus() if host.child("OperatingSystem").text("Version").startswith(_OLD_WINDOWS) else None
-    whole, divided = _dismounted(host, vms), list(_divided(host))
-    has_partition = any(vm.count(_PARTS, most=_MAX_DEVICES) for vm in vms)
+    if not host.has(_DISMOUNTED, _PARTITIONABLE):
+        if host.child("OperatingSystem").text("Version").startswith(_OLD_WINDOWS):
+            return _Gpus()
+        return None
+    dismounted = _dismounted_gpus(host, vms)
+    partitionable = list(_partitionable_gpus(host))
+    has_partition = any(vm.count(_PARTITION_COUNT, most=_MAX_DEVICES) for vm in vms)
     gives_partitions = profile.functional_level >= first_level_of(DeviceKind.PARTITION, is_clustered=True)
-    if not divided or not (has_partition or (gives_partitions and not whole.number)):
-        return whole
-    if whole.number:
+    if not partitionable or not (has_partition or (gives_partitions and not dismounted.number)):
+        return dismounted
+    if dismounted.number:
         where = host.text("ComputerName", "Name")
         findings.unsure(
             Topic.NODE_DEVICES,
             where,
             "Some of its GPUs are partitioned and others are dismounted. The dismounted ones were ignored.",
         )
-    fewest = min(gpu.partitions for gpu in divided)
-    return _Gpus(min(len(divided), MAX_GPUS), _commonest(gpu.name for gpu in divided), fewest)
+    fewest = min(gpu.partitions for gpu in partitionable)
+    return _Gpus(min(len(partitionable), MAX_GPUS), _commonest(gpu.name for gpu in partitionable), fewest)
 
 
-def _divided(host: PsObject) -> Iterator[_Gpus]:
-    for gpu in host.objects(_DIVIDED):
+def _partitionable_gpus(host: PsObject) -> Iterator[_Gpus]:
+    for gpu in host.objects(_PARTITIONABLE):
         parts = gpu.count("PartitionCount", most=65_535)
         if parts:
-            yield _Gpus(1, gpu.text("VideoController") or _by_vendor(gpu.text("Name")), min(parts, MAX_PARTITIONS))
+            yield _Gpus(1, gpu.text("VideoController") or _name_by_vendor(gpu.text("Name")), min(parts, MAX_PARTITIONS))
 
 
-def _dismounted(host: PsObject, vms: list[PsObject]) -> _Gpus:
+def _dismounted_gpus(host: PsObject, vms: list[PsObject]) -> _Gpus:
     """Return the GPUs for direct assignment, both free ones and those already assigned to VMs."""
-    devices = (*host.objects(_DISMOUNTED), *(device for vm in vms for device in vm.objects(_EACH)))
+    devices = (*host.objects(_DISMOUNTED), *(device for vm in vms for device in vm.objects(_ASSIGNED_DEVICES)))
     by_place = {place: device for device in devices if (place := device.text("LocationPath", "InstanceID"))}
-    names = [_by_vendor(device.text("InstanceID")) for device in by_place.values() if _is_gpu(device)]
-    return _Gpus(min(len(names), MAX_GPUS), _commonest(names)) if names else _Gpus()
+    names = [_name_by_vendor(device.text("InstanceID")) for device in by_place.values() if _is_gpu(device)]
+    if names:
+        return _Gpus(min(len(names), MAX_GPUS), _commonest(names))
+    return _Gpus()
 
 
 def _commonest(names: Iterable[str]) -> str:
@@ -676,20 +696,21 @@ def _commonest(names: Iterable[str]) -> str:
 
 def _names_of_others(vm: PsObject) -> Iterator[str]:
     """Return the names of a VM's directly assigned devices that aren't GPUs."""
-    for device in vm.objects(_EACH):
+    for device in vm.objects(_ASSIGNED_DEVICES):
         if not _is_gpu(device):
-            yield _OTHERS.get(device.text("ClassCode")[:2], _OTHERS["FF"])
+            yield _OTHER_DEVICES.get(device.text("ClassCode")[:2], _OTHER_DEVICES["FF"])
 
 
 def _is_gpu(device: PsObject) -> bool:
-    kind, vendor = device.text("ClassCode"), _VENDOR.search(device.text("InstanceID"))
+    kind = device.text("ClassCode")
+    vendor = _VENDOR.search(device.text("InstanceID"))
     if kind:
         return kind.startswith(_DISPLAY)
     # A VM that gets its device from a pool has no specific one until it starts. Pools are meant for GPUs.
-    return vendor is None or vendor[1].upper() in _MAKE_GPUS
+    return vendor is None or vendor[1].upper() in _GPU_VENDORS
 
 
-def _by_vendor(path: str) -> str:
+def _name_by_vendor(path: str) -> str:
     vendor = _VENDOR.search(path)
     make = _VENDORS.get(vendor[1].upper()) if vendor else None
     return f"{make} {_GPU}" if make else _GPU

@@ -100,7 +100,9 @@ def with_inventory_pool(
     record: ClusterRecord, root: PsObject, nodes: InventoryNodes, findings: Findings
 ) -> ClusterRecord:
     """Return the cluster with its pool, if it has one. Raises InventoryError if that is too large to read."""
-    return _PoolReader(record, root, nodes, findings).record() if has_pool(root) else record
+    if has_pool(root):
+        return _PoolReader(record, root, nodes, findings).record()
+    return record
 
 
 def has_pool(root: PsObject) -> bool:
@@ -109,8 +111,13 @@ def has_pool(root: PsObject) -> bool:
 
 
 class _PoolReader:
+    """Reads the pool of one inventory, and collects the doubts about it. Call `record` once."""
+
     def __init__(self, record: ClusterRecord, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
-        self._record, self._root, self._nodes, self._findings = record, root, nodes, findings
+        self._record = record
+        self._root = root
+        self._nodes = nodes
+        self._findings = findings
         self._about = root.child("storagePool")
         self._members = [node.id for node in record.nodes if node.is_member] or [node.id for node in record.nodes]
         self._names = {node.id: node.name for node in record.nodes}
@@ -132,16 +139,21 @@ class _PoolReader:
         if not drives:
             pool = self._with_assumed_drives(pool, is_described=bool(disks))
         pool = self._with_repairs(replace(pool, in_maintenance=tuple(sorted(self._in_maintenance))), disks)
-        for node in self._record.nodes if self._record.profile.drained_drives.are_out else ():
-            if node.id in self._in_maintenance and node.state is NodeState.PAUSED:
-                pool = pool.with_drained(node.id)
+        if self._record.profile.drained_drives.are_out:
+            for node in self._record.nodes:
+                if node.id in self._in_maintenance and node.state is NodeState.PAUSED:
+                    pool = pool.with_drained(node.id)
         record = self._placed(pool)
         cluster = Cluster(replace(record, vms=()))
         self._check(cluster, disks, has_drives=bool(drives))
         sans = (pool_capacity.as_san(cluster), *record.sans[1:])
-        more = f" {len(self._doubts) - 1:,} more findings of the import concern it." if len(self._doubts) > 2 else ""
-        assumed = " ".join(self._doubts[:1] if more else self._doubts) + more
-        return replace(record, sans=sans, pool=replace(pool, assumed=assumed))
+        return replace(record, sans=sans, pool=replace(pool, assumed=self._summary_of_doubts()))
+
+    def _summary_of_doubts(self) -> str:
+        if len(self._doubts) <= 2:
+            return " ".join(self._doubts)
+        first, *others = self._doubts
+        return f"{first} {len(others):,} more findings of the import concern it."
 
     def _doubt(self, sentence: str, *, is_first: bool = False) -> None:
         """Report what was assumed, and keep it for the verdicts."""
@@ -150,17 +162,17 @@ class _PoolReader:
             self._doubts.insert(0 if is_first else len(self._doubts), sentence)
 
     def _listed(self, section: str) -> list[PsObject]:
-        found = list(self._root.objects(section))
-        if len(found) > MAX_POOL_OBJECTS:
+        entries = list(self._root.objects(section))
+        if len(entries) > MAX_POOL_OBJECTS:
             raise InventoryError(f"it wasn't read because {section} has more than {MAX_POOL_OBJECTS:,} entries.")
-        return found
+        return entries
 
     def _placed(self, pool: StoragePool) -> ClusterRecord:
         """Move the pool's LUNs to it. Of the other storage systems, those remain that still have LUNs."""
         inside = {volume.lun for volume in pool.volumes}
         used = sorted({lun.san for lun in self._luns.values() if lun.id not in inside})
         rows = {san: SanId(row) for row, san in enumerate(used, start=1)}
-        own = San(_POOL, self._about.text("FriendlyName") or "Storage Spaces Direct", 1.0e9, is_pool=True)
+        pool_san = San(_POOL, self._about.text("FriendlyName") or "Storage Spaces Direct", 1.0e9, is_pool=True)
         others = [replace(self._record.sans[san], id=row) for san, row in rows.items()]
         if others:
             self._findings.note(
@@ -169,7 +181,7 @@ class _PoolReader:
                 f"{others[0].bytes_per_second / 1e6:,.0f} MB/s was assumed.",
             )
         luns = (replace(lun, san=_POOL if lun.id in inside else rows[lun.san]) for lun in self._luns.values())
-        return replace(self._record, sans=(own, *others), luns=tuple(luns), pool=pool)
+        return replace(self._record, sans=(pool_san, *others), luns=tuple(luns), pool=pool)
 
     def _repair_speed(self) -> RepairSpeed:
         speeds: dict[int | str, RepairSpeed] = {speed.queue_depth: speed for speed in RepairSpeed}
@@ -179,13 +191,14 @@ class _PoolReader:
 
     def _drives(self) -> tuple[Drive, ...]:
         """Return the listed drives, numbered by their slots. Empty: none of them has capacity."""
-        found: dict[str, PsObject] = {}
+        by_id: dict[str, PsObject] = {}
         for entry in self._listed("physicalDisks"):
-            if found.setdefault(entry.text("UniqueId").lower() or entry.where, entry) is not entry:
+            if by_id.setdefault(entry.text("UniqueId").lower() or entry.where, entry) is not entry:
                 self._doubt(f"The drive {entry.where} is listed twice. It was counted once.")
-        owned = [(self._nodes.find(listed.text("Node")), listed) for listed in found.values()]
+        owned = [(self._nodes.find(listed.text("Node")), listed) for listed in by_id.values()]
         owned.sort(key=lambda pair: (pair[0] is None, pair[1].count("SlotNumber") or 0))
-        counts, drives = Counter[NodeId](), list[Drive]()
+        counts = Counter[NodeId]()
+        drives = list[Drive]()
         for owner, entry in owned:
             node = min(self._members, key=counts.__getitem__) if owner is None else owner
             if owner is None:
@@ -218,7 +231,8 @@ class _PoolReader:
         state = DriveState.RETIRED if usage == "retired" else self._state(entry, node, name)
         if "maintenance" in map(enumerations.DRIVE_STATUS.get, _status_words(entry)):
             self._in_maintenance.add(node)
-        model, serial = entry.text("Model", "FriendlyName"), entry.text("SerialNumber")
+        model = entry.text("Model", "FriendlyName")
+        serial = entry.text("SerialNumber")
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
             self._findings.fault("pool", f"The state of {name} is '{warning}'.")
@@ -226,13 +240,13 @@ class _PoolReader:
 
     def _state(self, entry: PsObject, node: NodeId, name: str) -> DriveState:
         """Return whether a drive works. The drives of a node that is down are expected to return with it."""
-        found = {enumerations.DRIVE_STATUS.get(word, "failed") for word in _status_words(entry)}
+        states = {enumerations.DRIVE_STATUS.get(word, "failed") for word in _status_words(entry)}
         is_healthy = entry.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus")
-        if not found and is_healthy is None:
+        if not states and is_healthy is None:
             self._doubt("The state of some drives isn't known. They were assumed to work.")
             return DriveState.OK
-        is_explained = found - {"works"} and "failed" not in found and ("lost" not in found or node in self._away)
-        if is_explained or (found <= {"works"} and is_healthy is not False):
+        is_explained = states - {"works"} and "failed" not in states and ("lost" not in states or node in self._away)
+        if is_explained or (states <= {"works"} and is_healthy is not False):
             return DriveState.OK
         return DriveState.FAILED
 
@@ -241,11 +255,12 @@ class _PoolReader:
 
     def _with_assumed_drives(self, pool: StoragePool, *, is_described: bool) -> StoragePool:
         """Return the pool with drives that hold its volumes and its reserve."""
-        nodes, footprint = len(self._members), sum(volume.footprint_bytes for volume in pool.volumes)
-        room = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - min(
-            nodes, pool_capacity.MAX_RESERVE_DRIVES
-        )
-        size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * max(1, math.ceil(footprint / room / USUAL_DRIVE_BYTES)))
+        nodes = len(self._members)
+        footprint = sum(volume.footprint_bytes for volume in pool.volumes)
+        reserve_drives = min(nodes, pool_capacity.MAX_RESERVE_DRIVES)
+        usable_drives = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - reserve_drives
+        multiple = max(1, math.ceil(footprint / usable_drives / USUAL_DRIVE_BYTES))
+        size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * multiple)
         volumes = "" if is_described else f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
         self._doubt(
             f"The inventory doesn't list its drives. {USUAL_DRIVES} working SSDs of {size / 1e12:g} TB per node were "
@@ -260,18 +275,19 @@ class _PoolReader:
         """Return the virtual disks by their LUNs. One that the cluster doesn't list gets a LUN, since it takes room."""
         by_name = {lun.name.lower(): lun.id for lun in reversed(self._luns.values())}
         by_folder = {volume.name.lower(): volume.lun for volume in self._record.volumes if not volume.share}
-        found: dict[LunId, PsObject] = {}
+        by_lun: dict[LunId, PsObject] = {}
         for entry in self._listed("virtualDisks"):
             name = entry.text("FriendlyName") or entry.where
             known = (by_name.get(entry.text("ClusterDisk").lower()), by_name.get(lun_name_of(name).lower()))
             lun = next((lun for lun in (*known, by_folder.get(name.lower())) if lun is not None), None)
-            if lun in found:
+            if lun in by_lun:
                 self._doubt(f"Two virtual disks claim to be {self._luns[lun].name}. The first one was used.")
-            if lun is None or lun in found:
-                lun, size = LunId(len(self._luns)), min(entry.size("Size") or GIB, _MAX_BYTES)
+            if lun is None or lun in by_lun:
+                lun = LunId(len(self._luns))
+                size = min(entry.size("Size") or GIB, _MAX_BYTES)
                 self._luns[lun] = Lun(lun, entry.text("ClusterDisk") or lun_name_of(name), _POOL, size)
-            found[lun] = entry
-        return found
+            by_lun[lun] = entry
+        return by_lun
 
     def _undescribed(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> Iterator[PoolVolume]:
         """Return volumes for the cluster's disks that are neither virtual disks nor known to be stored elsewhere."""
@@ -292,32 +308,33 @@ class _PoolReader:
             yield PoolVolume(lun.id, resiliency, _footprint(pool, resiliency, lun.size_bytes))
 
     def _volume(self, pool: StoragePool, lun: LunId, disk: PsObject) -> PoolVolume:
-        name, size = disk.text("FriendlyName") or disk.where, self._luns[lun].size_bytes
+        name = disk.text("FriendlyName") or disk.where
+        size = self._luns[lun].size_bytes
         footprint = min(disk.size("FootprintOnPool") or 0, _MAX_BYTES)
         is_thin = disk.one_of(enumerations.PROVISIONING_IS_THIN, "ProvisioningType")
         try:
             resiliency, share = self._resiliency(pool, disk)
             if footprint and not is_thin and footprint < _TOLERANCE * _MIN_COPIES[resiliency] * size:
-                taken, footprint = format_bytes(footprint), 0
+                taken = format_bytes(footprint)
+                footprint = 0
                 raise _UnknownResiliencyError(f"takes {taken} of the pool, too little for a {resiliency.value}.")
         except _UnprotectedError as why:
-            shown = "In the lab it's listed as a two-way mirror, but goes offline with any node or drive."
-            self._doubt(f"The virtual disk {name} {why} {shown}", is_first=True)
+            effect = "In the lab it's listed as a two-way mirror, but goes offline with any node or drive."
+            self._doubt(f"The virtual disk {name} {why} {effect}", is_first=True)
             volume = PoolVolume(lun, Resiliency.TWO_WAY, footprint or min(size, _MAX_BYTES), is_unprotected=True)
             return self._thin(volume, 1.0, footprint) if is_thin else volume
         except _UnknownResiliencyError as why:
             self._doubt(f"The virtual disk {name} {why} {_WEAKEST}", is_first=True)
-            resiliency, share = Resiliency.TWO_WAY, USUAL_MIRROR_SHARE
+            resiliency = Resiliency.TWO_WAY
+            share = USUAL_MIRROR_SHARE
         volume = PoolVolume(lun, resiliency, footprint or _footprint(pool, resiliency, size, share), share)
         parts = (disk, *disk.objects("Tiers"))
         volume = replace(
             volume, spans_racks=any(entry.text("FaultDomainAwareness").lower() in _RACK for entry in parts)
         )
-        return (
-            self._thin(volume, 1.0 / pool_capacity.efficiency(pool, resiliency, share), footprint)
-            if is_thin
-            else volume
-        )
+        if is_thin:
+            return self._thin(volume, 1.0 / pool_capacity.efficiency(pool, resiliency, share), footprint)
+        return volume
 
     def _thin(self, volume: PoolVolume, factor: float, footprint_bytes: int) -> PoolVolume:
         used_bytes = next((other.used_bytes for other in self._record.volumes if other.lun == volume.lun), 0)
@@ -335,8 +352,10 @@ class _PoolReader:
         racks = [(node.site, node.rack) for node in self._record.nodes if node.id in pool.nodes]
         if why := pool_capacity.why_not_on(self._record.profile, racks, resiliency):
             raise _UnknownResiliencyError(f"contradicts the cluster. {why}")
-        mirror = sum(size for kind, size in sizes.items() if kind not in _PARITIES)
-        return resiliency, round(mirror / sum(sizes.values()), 4) if resiliency.has_mirror_share else USUAL_MIRROR_SHARE
+        if not resiliency.has_mirror_share:
+            return resiliency, USUAL_MIRROR_SHARE
+        mirror_bytes = sum(size for kind, size in sizes.items() if kind not in _PARITIES)
+        return resiliency, round(mirror_bytes / sum(sizes.values()), 4)
 
     # Repairs
 
@@ -348,11 +367,13 @@ class _PoolReader:
                 continue
             total = min(entry.size("BytesTotal") or 0, _MAX_BYTES)
             done = entry.size("BytesProcessed") or 0
-            node, repair = self._nodes.find(entry.text("Node")), None
+            node = self._nodes.find(entry.text("Node"))
+            repair = None
             if node is not None:
                 repair = Repair(node, entry.count("Drive") or 0, bool(entry.flag("IsRebuild")))
             disk = (entry.text("VirtualDisk") or named[1] or "").lower()
-            yield _Job(disk, state != "waits", total, total - done if done <= total else total, repair)
+            left = total - done if done <= total else total
+            yield _Job(disk, state != "waits", total, left, repair)
 
     def _with_repairs(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> StoragePool:
         names = {lun: disk.text("FriendlyName").lower() for lun, disk in disks.items()}
@@ -362,18 +383,18 @@ class _PoolReader:
         unhealthy = {lun for lun, is_healthy in healthy.items() if is_healthy is False}
         # An administrator who takes a volume offline makes its health unknown, without any loss of copies.
         unhealthy -= {volume.lun for volume in self._record.volumes if volume.state is VolumeState.OFFLINE}
-        own: dict[LunId, list[_Job]] = {volume.lun: [] for volume in pool.volumes}
+        jobs_by_lun: dict[LunId, list[_Job]] = {volume.lun: [] for volume in pool.volumes}
         for job in self._jobs():
-            luns = [lun for lun, name in names.items() if name and name == job.disk] or sorted(unhealthy or own)
+            # A job that doesn't name its virtual disk is spread over those that may need it.
+            luns = [lun for lun, name in names.items() if name and name == job.disk] or sorted(unhealthy or jobs_by_lun)
             for lun in luns:
-                parts = len(luns)
-                own[lun].append(job._replace(total_bytes=job.total_bytes / parts, left_bytes=job.left_bytes / parts))
-        volumes = (
-            replace(volume, repairs=self._repairs(pool, volume, own[volume.lun]))
-            if own[volume.lun] or volume.lun in unhealthy
-            else volume
-            for volume in pool.volumes
-        )
+                part = job._replace(total_bytes=job.total_bytes / len(luns), left_bytes=job.left_bytes / len(luns))
+                jobs_by_lun[lun].append(part)
+        volumes = list(pool.volumes)
+        for index, volume in enumerate(volumes):
+            jobs = jobs_by_lun[volume.lun]
+            if jobs or volume.lun in unhealthy:
+                volumes[index] = replace(volume, repairs=self._repairs(pool, volume, jobs))
         return replace(pool, volumes=tuple(volumes))
 
     def _repairs(self, pool: StoragePool, volume: PoolVolume, jobs: list[_Job]) -> tuple[Repair, ...]:
@@ -388,21 +409,27 @@ class _PoolReader:
             return tuple(given.values())
         away = [node for node in pool.nodes if node in self._away or node in self._in_maintenance]
         lost = [drive for drive in pool.drives if drive.state is not DriveState.OK]
-        found = [Repair(node) for node in away]
-        found += (Repair(drive.node, drive.number, drive.state is DriveState.RETIRED) for drive in lost)
+        repairs = [Repair(node) for node in away]
+        repairs += (Repair(drive.node, drive.number, drive.state is DriveState.RETIRED) for drive in lost)
         present = [node for node in pool.nodes if node not in away]
-        is_copying = any(job.is_running for job in jobs) and not any(repair.is_rebuild for repair in found)
-        if present and (is_copying or not found):
-            found.append(Repair(present[0], is_assumed=True))
+        is_copying = any(job.is_running for job in jobs) and not any(repair.is_rebuild for repair in repairs)
+        if present and (is_copying or not repairs):
+            repairs.append(Repair(present[0], is_assumed=True))
             text = f"This volume is being repaired, but Windows doesn't say for which node. {self._names[present[0]]}"
             self._findings.fault(self._luns[volume.lun].name, f"{text} was assumed.")
         # A repair and its regeneration are two jobs for the same bytes.
         job = max(jobs, key=lambda job: job.left_bytes, default=None)
         if job is not None and job.total_bytes:
-            return tuple(_sized(repair, job.total_bytes / len(found), job.left_bytes / len(found)) for repair in found)
+            return tuple(
+                _sized(repair, job.total_bytes / len(repairs), job.left_bytes / len(repairs)) for repair in repairs
+            )
         # Without a job to say how much, all of it is assumed to be missing from whatever isn't simply away.
-        whole = (repair for repair in found if repair.is_rebuild or repair.is_assumed)
-        return tuple(_sized(repair, size, size) for repair in whole for size in [_bytes_on(pool, volume, repair)])
+        complete_repairs = []
+        for repair in repairs:
+            if repair.is_rebuild or repair.is_assumed:
+                size = _bytes_on(pool, volume, repair)
+                complete_repairs.append(_sized(repair, size, size))
+        return tuple(complete_repairs)
 
     # Contradictions
 
@@ -418,7 +445,8 @@ class _PoolReader:
             return
         for node in (node for node in self._members if node not in pool.nodes):
             self._doubt(f"No drives are listed for {self._names[node]}. It was assumed to have none.")
-        size, listed = self._about.size("Size") or 0, sum(drive.size_bytes for drive in pool.drives)
+        size = self._about.size("Size") or 0
+        listed = sum(drive.size_bytes for drive in pool.drives)
         if size - listed >= _TOLERANCE * min(drive.size_bytes for drive in pool.drives):
             pool_text, listed_text = format_compared_bytes(size, listed)
             self._doubt(f"The pool has {pool_text}, but the listed drives only {listed_text}.")
@@ -428,7 +456,8 @@ class _PoolReader:
             self._doubt(f"The volumes take {footprint_text}, but the drives have only {listed_text}.")
         states = health(cluster)
         for lun, disk in disks.items():
-            name, is_offline = pool_volume_name(cluster, lun), states[lun] is Health.OFFLINE
+            name = pool_volume_name(cluster, lun)
+            is_offline = states[lun] is Health.OFFLINE
             is_lost = disk.text("HealthStatus").lower() in ("unhealthy", "2")
             if is_lost and not is_offline:
                 self._doubt(f"Windows reports {name} as unhealthy, which its drives don't explain.", is_first=True)
@@ -446,14 +475,20 @@ def _status_words(drive: PsObject) -> list[str]:
 def _resiliency_of(part: PsObject, nodes: int) -> Resiliency:
     """Return the resiliency of a tier, or of a virtual disk without tiers. Raises _UnknownResiliencyError."""
     setting = part.one_of(enumerations.RESILIENCY_SETTINGS, "ResiliencySettingName")
-    copies, redundancy = part.count("NumberOfDataCopies"), part.count("PhysicalDiskRedundancy")
+    copies = part.count("NumberOfDataCopies")
+    redundancy = part.count("PhysicalDiskRedundancy")
     is_on_one_node = part.one_of(enumerations.SPREAD_OVER_NODES, "FaultDomainAwareness") is False
-    if setting == "simple" or redundancy == 0 or (setting == "mirror" and copies == 1) or is_on_one_node:
+    has_no_copy = setting == "simple" or redundancy == 0 or (setting == "mirror" and copies == 1)
+    if has_no_copy or is_on_one_node:
         raise _UnprotectedError("doesn't survive the loss of a node.")
     if setting == "mirror":
-        counts = {count for count in (copies, None if redundancy is None else redundancy + 1) if count is not None}
+        # Both properties give the number of copies, and they have to agree.
+        by_redundancy = None if redundancy is None else redundancy + 1
+        counts = {count for count in (copies, by_redundancy) if count is not None}
         if len(counts) == 1 and (kind := _MIRRORS.get(counts.pop())) is not None:
-            return Resiliency.NESTED_MIRROR if kind is Resiliency.FOUR_COPIES and nodes == 2 else kind
+            if kind is Resiliency.FOUR_COPIES and nodes == 2:
+                return Resiliency.NESTED_MIRROR
+            return kind
     elif setting == "parity" and copies == 2:
         return Resiliency.NESTED_PARITY
     elif setting == "parity" and redundancy == 2:
@@ -472,8 +507,10 @@ def _sized(repair: Repair, total_bytes: float, left_bytes: float) -> Repair:
 def _bytes_on(pool: StoragePool, volume: PoolVolume, repair: Repair) -> float:
     """Return how much of a volume is stored on the node or drive of a repair."""
     drives = [drive for drive in pool.drives if not drive.is_cache]
-    there = (drive for drive in drives if drive.node == repair.node and repair.drive in (0, drive.number))
-    return volume.footprint_bytes * sum(drive.size_bytes for drive in there) / sum(drive.size_bytes for drive in drives)
+    affected = (drive for drive in drives if drive.node == repair.node and repair.drive in (0, drive.number))
+    return (
+        volume.footprint_bytes * sum(drive.size_bytes for drive in affected) / sum(drive.size_bytes for drive in drives)
+    )
 
 
 # Writing
@@ -501,7 +538,8 @@ def pool_sections(cluster: Cluster) -> dict[str, Value]:
     pool = cluster.pool
     if not pool.exists:
         return {}
-    states, away = health(cluster), present_outage(cluster).nodes
+    states = health(cluster)
+    away = present_outage(cluster).nodes
     return {
         "storagePool": {
             "FriendlyName": cluster.sans[pool.san].name,
@@ -521,7 +559,11 @@ def _physical_disk(cluster: Cluster, drive: Drive, *, is_away: bool) -> dict[str
         status.append("IO Error" if is_away else "Lost Communication")
     elif is_away and not status:
         status.append("Lost Communication")
-    status += drive.warning.split(", ") if drive.warning else ()
+    if drive.warning:
+        status += drive.warning.split(", ")
+    usage = "Journal" if drive.is_cache else "Auto-Select"
+    if drive.state is DriveState.RETIRED:
+        usage = "Retired"
     return {
         "Node": cluster.nodes[drive.node].name,
         "SlotNumber": drive.number,
@@ -529,7 +571,7 @@ def _physical_disk(cluster: Cluster, drive: Drive, *, is_away: bool) -> dict[str
         "SerialNumber": drive.serial,
         "MediaType": "HDD" if drive.media is Media.HDD else "SSD",
         "BusType": "NVMe" if drive.media is Media.NVME else "SAS",
-        "Usage": "Retired" if drive.state is DriveState.RETIRED else "Journal" if drive.is_cache else "Auto-Select",
+        "Usage": usage,
         "Size": drive.size_bytes,
         "HealthStatus": "Warning" if status else "Healthy",
         "OperationalStatus": status or ["OK"],

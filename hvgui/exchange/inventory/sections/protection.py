@@ -64,12 +64,15 @@ class InventoryProtection:
                     self._failures[guid] = max(moment, self._failures.get(guid, moment))
         self._certificates: dict[str, list[CertificateCopy]] = {}
         for entry in root.objects("replicaCertificates"):
-            node, is_present = nodes.find(entry.text("ComputerName")), entry.flag("IsPresent")
+            node = nodes.find(entry.text("ComputerName"))
+            is_present = entry.flag("IsPresent")
             if node is not None and is_present is not None:
                 expires = entry.moment("NotAfter")
-                left = round((expires - self._collected).total_seconds()) if expires and self._collected else None
+                valid_seconds = None
+                if expires and self._collected:
+                    valid_seconds = round((expires - self._collected).total_seconds())
                 copies = self._certificates.setdefault(entry.text("Thumbprint").lower(), [])
-                copies.append(CertificateCopy(nodes.records[node].name, is_present, left))
+                copies.append(CertificateCopy(nodes.records[node].name, is_present, valid_seconds))
         queries = (
             query for problem in root.quiet_objects("problems") for query in failed_queries(problem.text("where"))
         )
@@ -167,7 +170,9 @@ def _without_contradiction(replication: Replication) -> Replication:
 
 
 def _unless_off(entry: PsObject, name: str, meanings: Mapping[int | str, _Meaning]) -> _Meaning | None:
-    return None if is_among(entry, name, NO_REPLICATION) else entry.one_of(meanings, name)
+    if is_among(entry, name, NO_REPLICATION):
+        return None
+    return entry.one_of(meanings, name)
 
 
 def _slot_of(drive: PsObject) -> Slot:
@@ -206,18 +211,21 @@ def _chains(
         hidden = drive.count("HiddenLinks") or max(unlisted, len(files) - 1 - listed)
         missing = drive.text("MissingParent", longest=LONGEST_PATH)
         if hidden or missing:
-            own = {file.path.lower() for file in disk_files(vm)}
-            others = tuple(path for path in files if path.lower() not in own)
+            own_files = {file.path.lower() for file in disk_files(vm)}
+            others = tuple(path for path in files if path.lower() not in own_files)
             yield DiskChain(disk.slot, hidden, unlisted, missing, others)
 
 
 def _before(collected: datetime, seconds: int | None) -> str | None:
-    return None if seconds is None else (collected - timedelta(seconds=seconds)).isoformat(timespec="seconds")
+    if seconds is None:
+        return None
+    return (collected - timedelta(seconds=seconds)).isoformat(timespec="seconds")
 
 
 def protection_table(vm: VirtualMachine, collected: datetime) -> dict[str, Value]:
     """Return a VM's replication and last backup in inventory format, as old as they were when they were read."""
-    protection, replication = vm.protection, vm.protection.replication
+    protection = vm.protection
+    replication = vm.protection.replication
     table: dict[str, Value] = {"ReplicationMode": "None"} if protection.is_unreplicated else {}
     if protection.backup_age_seconds is not None:
         table["LastSuccessfulBackupTime"] = _before(collected, protection.backup_age_seconds)
@@ -267,7 +275,9 @@ def chain_table(vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
 def protection_sections(vms: Sequence[VirtualMachine], collected: datetime) -> dict[str, Value]:
     """Return the sections `replicaCertificates` and `checkpointEvents`, as far as the VMs have any entries."""
     replications = (vm.protection.replication for vm in vms if vm.protection.replication is not None)
-    copies = dict.fromkeys((each.thumbprint, copy) for each in replications for copy in each.certificates)
+    copies = dict.fromkeys(
+        (replication.thumbprint, copy) for replication in replications for copy in replication.certificates
+    )
     certificates: list[Value] = [
         {
             "ComputerName": copy.node_name,

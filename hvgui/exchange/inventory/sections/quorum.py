@@ -64,10 +64,10 @@ def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findi
         )
     if model is QuorumModel.NODE_AND_SHARE and not share:
         findings.note(about.where, f"The path of the witness '{witness}' isn't specified.")
+    if model.needs_disk:
+        return QuorumSettings(model, disk, "")
     account = about.text("AccountName", longest=100) if model is QuorumModel.NODE_AND_CLOUD else ""
-    return QuorumSettings(
-        model, disk if model.needs_disk else None, share if not model.needs_disk else "", cloud_account=account
-    )
+    return QuorumSettings(model, None, share, cloud_account=account)
 
 
 def with_preferred_site(settings: QuorumSettings, about: PsObject) -> QuorumSettings:
@@ -116,7 +116,8 @@ def _by_witness(about: PsObject, witness: str, is_cluster_disk: bool, findings: 
 
 def witness_state(record: ClusterRecord, root: PsObject) -> WitnessState:
     """Return what an inventory tells of its witness. Collectors before 3.1 only wrote the state of a disk."""
-    about, disks = root.child("quorum"), root.quiet_objects("disks")
+    about = root.child("quorum")
+    disks = root.quiet_objects("disks")
     name = next((lun.name for lun in record.luns if lun.id == record.quorum.witness_lun), None)
     stated = [entry for entry in (about, *(disk for disk in disks if disk.text("Name") == name)) if entry.text("State")]
     if any(bad_states(entry, "quorum.State") for entry in stated):
@@ -147,7 +148,8 @@ def _state_from_signs(record: ClusterRecord, root: PsObject) -> WitnessState:
 
 def with_failed_witness(record: ClusterRecord, root: PsObject) -> ClusterRecord:
     """Return the cluster with a witness that no node can access, and without its vote if that was taken away."""
-    quorum, luns = record.quorum, record.luns
+    quorum = record.quorum
+    luns = record.luns
     if quorum.model is not None and quorum.model.needs_disk:
         luns = tuple(replace(lun, up=False) if lun.id == quorum.witness_lun else lun for lun in luns)
     else:
@@ -167,7 +169,9 @@ def with_dynamic_quorum(profile: Profile, about: PsObject, findings: Findings) -
 
 def with_votes(nodes: list[Node], root: PsObject, profile: Profile) -> list[Node]:
     """Return the nodes with their votes. Dynamic quorum or an administrator may have removed some."""
-    listed = {one.text("Name", "NodeName").split(".", maxsplit=1)[0].lower(): one for one in root.objects("nodes")}
+    listed = {
+        entry.text("Name", "NodeName").split(".", maxsplit=1)[0].lower(): entry for entry in root.objects("nodes")
+    }
     return [_with_vote(node, listed.get(node.name.lower()), profile) for node in nodes]
 
 
@@ -193,13 +197,16 @@ def with_yielded_vote(record: ClusterRecord) -> ClusterRecord:
     site = record.quorum.preferred_site
     preferred = [node.id for node in able if site and node.site == site]
     voting, _ = dynamic_votes((node.id for node in able), has_witness=False, preferred=preferred)
-    return replace(record, quorum=replace(record.quorum, yields_vote=without[0])) if without[0] in voting else record
+    if without[0] in voting:
+        return replace(record, quorum=replace(record.quorum, yields_vote=without[0]))
+    return record
 
 
-def _with_vote(node: Node, one: PsObject | None, profile: Profile) -> Node:
-    if one is None:
+def _with_vote(node: Node, entry: PsObject | None, profile: Profile) -> Node:
+    if entry is None:
         return node
-    weight, dynamic = one.count("NodeWeight", most=1), one.count("DynamicWeight", most=1)
+    weight = entry.count("NodeWeight", most=1)
+    dynamic = entry.count("DynamicWeight", most=1)
     if not profile.features.dynamic_quorum:
         return replace(node, has_vote=False) if weight == 0 else node
     if weight == 0:

@@ -58,7 +58,9 @@ def volume_accesses(
 
 def _has_flag(row: PsObject, name: str, flag: str, bit: int) -> bool:
     number = as_number(row.raw(name))
-    return flag.lower() in row.text(name).lower() if number is None else bool(int(number) & bit)
+    if number is None:
+        return flag.lower() in row.text(name).lower()
+    return bool(int(number) & bit)
 
 
 def with_san_paths(
@@ -78,7 +80,8 @@ def with_san_paths(
             cut_off.setdefault(lun_of[access.volume], set()).add(access.node)
     by_name = {volume.name: volume.lun for volume in record.volumes}
     for fault in root.quiet_objects("faults"):
-        lun, node = by_name.get(fault.text("Part")), nodes.find(fault.text("Name"))
+        lun = by_name.get(fault.text("Part"))
+        node = nodes.find(fault.text("Name"))
         if fault.text("Kind") == BadState.VOLUME_NOT_CONNECTED.value and lun is not None and node is not None:
             cut_off.setdefault(lun, set()).add(node)
     pools = {san.id for san in record.sans if san.is_pool or record.pool.is_san(san.id)}
@@ -88,10 +91,9 @@ def with_san_paths(
             cut_off[volume.lun].discard(volume.coordinator)
             text = "Its owner node has no connection to its disk. A connection was assumed."
             findings.unsure(Topic.VOLUME_ACCESS, volume.name, text)
-    luns = tuple(
-        replace(lun, paths=tuple(node.id for node in record.nodes if node.id not in cut_off[lun.id]))
-        if cut_off.get(lun.id) and lun.san not in pools
-        else lun
-        for lun in record.luns
-    )
-    return replace(record, nodes=servers, luns=luns)
+    luns = list(record.luns)
+    for index, lun in enumerate(luns):
+        if cut_off.get(lun.id) and lun.san not in pools:
+            connected = tuple(node.id for node in record.nodes if node.id not in cut_off[lun.id])
+            luns[index] = replace(lun, paths=connected)
+    return replace(record, nodes=servers, luns=tuple(luns))

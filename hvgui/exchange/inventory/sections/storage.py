@@ -59,13 +59,13 @@ class InventoryStorage:
         self._lun_at: dict[str, LunId] = {}
         """LUNs without a shared volume by the start of a path on them."""
         self._core_groups = core_groups(root)
-        resources = (one for one in root.objects("resources") if one.text("ResourceType") == "Physical Disk")
+        resources = (entry for entry in root.objects("resources") if entry.text("ResourceType") == "Physical Disk")
         self.roles_with_disks = {one.text("OwnerGroup").lower() for one in (*root.objects("disks"), *resources)}
         """The names of the roles that have a cluster disk, in lower case."""
         for one in root.objects("sharedVolumes"):
-            self._shared_volume(one)
+            self._add_shared_volume(one)
         for one in root.objects("disks"):
-            self._cluster_disk(one)
+            self._add_cluster_disk(one)
 
     def placed(self, root: PsObject) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
         """Return the SANs and LUNs. All LUNs are on one SAN unless storage systems were added to the inventory, and no
@@ -80,15 +80,16 @@ class InventoryStorage:
         key = path.lower().replace("/", "\\")
         parts = key.split("\\")
         if _SHARED_FOLDER in parts[1:3] and len(parts) > 3:
-            return FileLocation(
-                volume=self._shared_folder(path.replace("/", "\\").split("\\")[parts.index(_SHARED_FOLDER) + 1], where)
-            )
+            folder = path.replace("/", "\\").split("\\")[parts.index(_SHARED_FOLDER) + 1]
+            return FileLocation(volume=self._shared_folder(folder, where))
         if key.startswith("\\\\?\\volume{"):
             return self._by_volume_path("\\".join(parts[:4]), owner, where, clustered)
         if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):
             return FileLocation(volume=self._share(parts[2], parts[3], where))
         lun = self._mounted_lun(parts)
-        return self._local(path, owner, where, clustered) if lun is None else FileLocation(lun=lun)
+        if lun is None:
+            return self._local(path, owner, where, clustered)
+        return FileLocation(lun=lun)
 
     def is_local(self, path: str) -> bool:
         """Return whether a file is on a node's own disk. Unlike `place_of`, this adds no volume and no finding."""
@@ -126,20 +127,21 @@ class InventoryStorage:
         if self.luns[lun].use is LunUse.AVAILABLE:
             self.luns[lun] = msgspec.structs.replace(self.luns[lun], use=LunUse.VM)
 
-    def _shared_volume(self, one: PsObject) -> None:
-        owner = self._owner(one)
-        online = one.one_of(RESOURCE_ONLINE, "State") if one.has("State") else True
-        parts = list(one.objects("SharedVolumeInfo")) or [one]
+    def _add_shared_volume(self, entry: PsObject) -> None:
+        owner = self._owner(entry)
+        online = entry.one_of(RESOURCE_ONLINE, "State") if entry.has("State") else True
+        parts = list(entry.objects("SharedVolumeInfo")) or [entry]
         for part in parts:
-            self._partition(one, part, owner, online is not False)
+            self._add_partition(entry, part, owner, online is not False)
 
-    def _partition(self, one: PsObject, part: PsObject, owner: NodeId, online: bool) -> None:
+    def _add_partition(self, entry: PsObject, part: PsObject, owner: NodeId, online: bool) -> None:
         folder = volume_folder(part)
-        name = folder or one.text("Name") or f"Volume{len(self.volumes) + 1}"
+        name = folder or entry.text("Name") or f"Volume{len(self.volumes) + 1}"
         if not folder:
-            self._findings.note(one.where, f"The folder of this volume isn't specified. '{name}' was assumed.")
+            self._findings.note(entry.where, f"The folder of this volume isn't specified. '{name}' was assumed.")
         partition = part.child("Partition")
-        size, free = partition.size("Size"), partition.size("FreeSpace")
+        size = partition.size("Size")
+        free = partition.size("FreeSpace")
         used = partition.size("UsedSpace")
         if not size or (used is None and (free is None or free > size)):
             self.without_space.append(VolumeId(len(self.volumes)))
@@ -149,33 +151,33 @@ class InventoryStorage:
             size = TIB
         if used is None:
             used = 0 if free is None else size - free
-        volume = self._add_volume(name, size, used, owner, _volume_state(part, online), one.text("Name"))
-        self.listed[volume] = one
+        volume = self._add_volume(name, size, used, owner, _volume_state(part, online), entry.text("Name"))
+        self.listed[volume] = entry
         file_system = _file_system(partition.text("FileSystem"))
         self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], file_system=file_system)
         for path in (partition.text("Name"), part.text("VolumeName")):
             if path.lower().startswith("\\\\?\\volume{"):
                 self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
 
-    def _cluster_disk(self, one: PsObject) -> None:
+    def _add_cluster_disk(self, entry: PsObject) -> None:
         """Add a cluster disk that isn't a shared volume: a witness, available storage or a VM's dedicated LUN."""
-        name = one.text("Name") or f"Disk {len(self.luns) + 1}"
-        group = one.text("OwnerGroup")
-        size = one.size("Size") or 0
+        name = entry.text("Name") or f"Disk {len(self.luns) + 1}"
+        group = entry.text("OwnerGroup")
+        size = entry.size("Size") or 0
         if not size:
             self._findings.missing(
                 name, "The size of this cluster disk isn't specified. 100 GB was assumed.", Topic.DISK_SIZES
             )
             size = 100 * GIB
-        use = LunUse.WITNESS if one.flag("IsWitness") or name.lower() == self._witness else LunUse.AVAILABLE
+        use = LunUse.WITNESS if entry.flag("IsWitness") or name.lower() == self._witness else LunUse.AVAILABLE
         if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
             use = LunUse.VM
-        lun = self._add_lun(name, size, use, self._owner(one))
-        if one.one_of(RESOURCE_ONLINE, "State") is False:
+        lun = self._add_lun(name, size, use, self._owner(entry))
+        if entry.one_of(RESOURCE_ONLINE, "State") is False:
             is_unused = use is LunUse.AVAILABLE or (use is LunUse.VM and group.lower() in self._offline_roles)
-            if not is_unused or bad_states(one, "disks.State") != ["Offline"]:
+            if not is_unused or bad_states(entry, "disks.State") != ["Offline"]:
                 self.luns[lun] = msgspec.structs.replace(self.luns[lun], up=False)
-        for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in one.names("Paths")):
+        for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in entry.names("Paths")):
             if start in self._lun_at:
                 self._findings.unsure(
                     Topic.CLUSTER_DISKS, name, f"{start} is on two cluster disks. The first one is used."
@@ -183,12 +185,12 @@ class InventoryStorage:
             elif len(start) >= 2:
                 self._lun_at[start] = lun
 
-    def _owner(self, one: PsObject) -> NodeId:
-        name = one.text("OwnerNode")
+    def _owner(self, entry: PsObject) -> NodeId:
+        name = entry.text("OwnerNode")
         owner = self._nodes.find(name)
         if owner is None:
             first = self._nodes.records[0].name
-            where = one.text("Name") or one.where
+            where = entry.text("Name") or entry.where
             if name:
                 self._findings.unsure(Topic.NODES, where, f"Its owner node '{name}' isn't listed. {first} was assumed.")
             else:
@@ -276,8 +278,11 @@ def with_storage_speed(record: ClusterRecord, findings: Findings) -> ClusterReco
             origin = Origin(Source.ESTIMATED, "from the kind and number of its drives")
         elif rate > san.bytes_per_second or iops > san.iops:
             origin = Origin(Source.ESTIMATED, "twice the measured peak of the VMs")
-            faster = float(round(max(rate, san.bytes_per_second))), float(round(max(iops, san.iops)))
-            sans[san.id] = msgspec.structs.replace(san, bytes_per_second=faster[0], iops=faster[1])
+            sans[san.id] = msgspec.structs.replace(
+                san,
+                bytes_per_second=float(round(max(rate, san.bytes_per_second))),
+                iops=float(round(max(iops, san.iops))),
+            )
         else:
             origin = Origin(Source.ASSUMED, "Windows doesn't report it")
         findings.came_from(Input.STORAGE_SPEED, san.id, origin)
@@ -304,4 +309,6 @@ def _volume_state(part: PsObject, online: bool) -> VolumeState:
     if part.flag("MaintenanceMode"):
         return VolumeState.MAINTENANCE
     state = part.one_of(VOLUME_FAULTS, "FaultState") or VolumeState.DIRECT
-    return VolumeState.REDIRECTED if state is VolumeState.DIRECT and part.flag("RedirectedAccess") else state
+    if state is VolumeState.DIRECT and part.flag("RedirectedAccess"):
+        return VolumeState.REDIRECTED
+    return state

@@ -93,7 +93,8 @@ _SERVICES: dict[str, IntegrationService | None] = {
 }
 """By their English and German names, for inventories without IDs. None: it isn't simulated."""
 
-_ACTION, _TIMEOUT = "AutomaticCriticalErrorAction", "AutomaticCriticalErrorActionTimeout"
+_ACTION = "AutomaticCriticalErrorAction"
+_TIMEOUT = "AutomaticCriticalErrorActionTimeout"
 
 
 class InventoryVms:
@@ -133,7 +134,7 @@ class InventoryVms:
         """Return every VM once, in the order of the file, then VMs that only the cluster lists."""
         if len(listed) > MAX_VMS:
             raise InventoryError(f"The inventory contains {len(listed):,} VMs, but the maximum is {MAX_VMS:,}.")
-        chosen = self._each_once(listed)
+        chosen = self._without_duplicates(listed)
         vms = [self._vm(VmId(row), guid, entry) for row, (guid, entry) in enumerate(chosen.items())]
         self.listed = {vm.id: chosen[vm.guid] for vm in vms}
         guids = set(chosen)
@@ -142,7 +143,7 @@ class InventoryVms:
             guids.add(vms[-1].guid)
         return vms
 
-    def _each_once(self, listed: list[PsObject]) -> dict[str, PsObject]:
+    def _without_duplicates(self, listed: list[PsObject]) -> dict[str, PsObject]:
         """Return VMs by ID. If two have the same ID (during a migration), the one on the owner node is used."""
         chosen: dict[str, PsObject] = {}
         for entry in listed:
@@ -156,7 +157,7 @@ class InventoryVms:
             if other is None:
                 chosen[guid] = entry
                 continue
-            keep, drop = (entry, other) if self._is_righter(guid, entry, other) else (other, entry)
+            keep, drop = (entry, other) if self._is_better_entry(guid, entry, other) else (other, entry)
             chosen[guid] = keep
             kept_on = keep.text("ComputerName") or "the other node"
             text = f"The VM {drop.text('Name')} ({guid}) is listed twice. The one on {kept_on} was used."
@@ -166,12 +167,13 @@ class InventoryVms:
                 self._findings.unsure(Topic.VMS, drop.where, text, Level.ERROR)
         return chosen
 
-    def _is_righter(self, guid: str, entry: PsObject, other: PsObject) -> bool:
+    def _is_better_entry(self, guid: str, entry: PsObject, other: PsObject) -> bool:
         role = self._roles.peek(guid)
         owner = self._nodes.find(role.owner) if role is not None else None
-        ours, theirs = (self._nodes.find(vm.text("ComputerName", "PSComputerName")) for vm in (entry, other))
-        if owner is not None and (ours == owner) != (theirs == owner):
-            return ours == owner
+        entry_node = self._nodes.find(entry.text("ComputerName", "PSComputerName"))
+        other_node = self._nodes.find(other.text("ComputerName", "PSComputerName"))
+        if owner is not None and (entry_node == owner) != (other_node == owner):
+            return entry_node == owner
         return bool(entry.number("MemoryAssigned")) and not other.number("MemoryAssigned")
 
     def _vm(self, vm: VmId, guid: str, entry: PsObject) -> VirtualMachine:
@@ -181,12 +183,14 @@ class InventoryVms:
         clustered = self._is_clustered(entry, name, role)
         state = self._state(vm, entry, name, owner, role)
         settings = self._memory(vm, entry, name)
-        assigned = (entry.memory("MemoryAssigned") or settings.startup_bytes) if state.holds_memory else 0
+        assigned = 0
+        if state.holds_memory:
+            assigned = entry.memory("MemoryAssigned") or settings.startup_bytes
         processor = self._nodes.records[owner].processor
         booted = state not in (VmState.OFF, VmState.CRITICAL)
         may_be_running = state is VmState.RUNNING or self.assumed_off[-1:] == [vm]
         assumed_sizes = self._devices.assumed_sizes
-        made = VirtualMachine(
+        machine = VirtualMachine(
             id=vm,
             name=name,
             guid=guid,
@@ -224,14 +228,15 @@ class InventoryVms:
             is_replica=self._is_replica(entry, name, state),
         )
         if role is not None:
-            made, self.roles[vm] = _with_policies(made, role), role
-        if not made.disks or self._devices.assumed_sizes > assumed_sizes:
+            machine = _with_policies(machine, role)
+            self.roles[vm] = role
+        if not machine.disks or self._devices.assumed_sizes > assumed_sizes:
             self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
-        made = with_host_needs(made, entry, self._nodes.records[owner], self._devices.storage)
-        self._note_differences(made, entry)
+        machine = with_host_needs(machine, entry, self._nodes.records[owner], self._devices.storage)
+        self._note_differences(machine, entry)
         if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
-            made = self._left_failed(made)
-        return with_checkpoints(with_coded_doubt(made), entry, self._devices, self._findings)
+            machine = self._left_failed(machine)
+        return with_checkpoints(with_coded_doubt(machine), entry, self._devices, self._findings)
 
     def _generation(self, entry: PsObject) -> int:
         """Generation 1 only starts from IDE, so a VM with nothing but SCSI disks is of generation 2."""
@@ -260,11 +265,9 @@ class InventoryVms:
 
     def _is_replica(self, entry: PsObject, name: str, state: VmState) -> bool:
         """A replica that isn't off has been failed over, and is what clients use."""
-        if (
-            not entry.has("ReplicationMode")
-            or not entry.one_of(IS_REPLICA, "ReplicationMode")
-            or state is not VmState.OFF
-        ):
+        if not entry.has("ReplicationMode") or not entry.one_of(IS_REPLICA, "ReplicationMode"):
+            return False
+        if state is not VmState.OFF:
             return False
         self._findings.assumed("The VM is a replica. It stays off, because Hyper-V Replica isn't simulated.", name)
         return True
@@ -283,18 +286,17 @@ class InventoryVms:
     def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
         """Create a VM that only the cluster lists, because its node didn't respond."""
         owner = self._nodes.find(role.owner) or NodeId(0)
-        up = self._nodes.records[owner].is_up
+        running = role.online and self._nodes.records[owner].is_up
+        state_word = "running" if running else "off"
         self.roles[vm] = role
         self._findings.missing(
             role.name,
             "The cluster has a role for this VM, but no node reported the VM. One processor, 2 GB of "
-            f"memory and no disks were assumed, {'running' if role.online and up else 'off'} on "
-            f"{self._nodes.records[owner].name}.",
+            f"memory and no disks were assumed, {state_word} on {self._nodes.records[owner].name}.",
         )
         guid = role.vm_guid if role.vm_guid and role.vm_guid not in taken else ""
-        running = role.online and up
-        for what in (Input.VM_MEMORY, Input.VM_PROCESSORS, Input.DISK_SIZES):
-            self._findings.came_from(what, vm, _UNSPECIFIED)
+        for guessed in (Input.VM_MEMORY, Input.VM_PROCESSORS, Input.DISK_SIZES):
+            self._findings.came_from(guessed, vm, _UNSPECIFIED)
         processor = self._nodes.records[owner].processor
         return VirtualMachine(
             id=vm,
@@ -334,9 +336,9 @@ class InventoryVms:
     def _owner(self, entry: PsObject, name: str, role: Role | None) -> NodeId:
         computer = entry.text("ComputerName", "PSComputerName")
         owner = self._nodes.find(computer)
-        cluster_says = self._nodes.find(role.owner) if role is not None else None
+        role_owner = self._nodes.find(role.owner) if role is not None else None
         if owner is not None:
-            if cluster_says is not None and cluster_says != owner and role is not None:
+            if role_owner is not None and role_owner != owner and role is not None:
                 text = f"The VM is on {computer}, but according to the cluster its owner is {role.owner}."
                 text += f" {computer} was assumed."
                 if role.online and not entry.number("MemoryAssigned"):
@@ -344,24 +346,24 @@ class InventoryVms:
                 else:
                     self._findings.note(name, text)  # It has moved while the cluster was read.
             return owner
-        chosen = cluster_says if cluster_says is not None else NodeId(0)
+        chosen = role_owner if role_owner is not None else NodeId(0)
         assumed = f"{self._nodes.records[chosen].name} was assumed."
         if computer:
             self._findings.unsure(Topic.NODES, name, f"Its host '{computer}' isn't a node of the cluster. {assumed}")
-        elif cluster_says is None and len(self._nodes.records) > 1:
+        elif role_owner is None and len(self._nodes.records) > 1:
             self._findings.unsure(Topic.VMS, name, f"Its host isn't specified. {assumed}")
         else:
             self._findings.note(name, f"Its host isn't specified. {assumed}")
         return chosen
 
     def _is_clustered(self, entry: PsObject, name: str, role: Role | None) -> bool:
-        said = entry.flag("IsClustered")
+        is_marked = entry.flag("IsClustered")
         if role is not None:
-            if said is False:
+            if is_marked is False:
                 text = f"Hyper-V says that it isn't clustered, but the cluster has the role {role.name}."
                 self._findings.unsure(Topic.ROLES, name, f"{text} It was imported as a clustered VM.")
             return True
-        if said is None:
+        if is_marked is None:
             if self._roles.known:
                 self._findings.assumed(
                     "The VM has no role in the cluster. It was imported as a VM that isn't clustered.", name
@@ -371,14 +373,14 @@ class InventoryVms:
                     "The inventory doesn't say whether the VM is clustered. It was imported as a clustered VM.", name
                 )
             return not self._roles.known
-        if not said:
+        if not is_marked:
             self._findings.assumed("The VM isn't clustered, so the cluster can't move it.", name)
         elif self._roles.known:
             self._findings.missing(
                 name,
                 "The VM is marked as clustered, but has no role in the cluster. It was imported as a clustered VM.",
             )
-        return said
+        return is_marked
 
     def _state(self, vm: VmId, entry: PsObject, name: str, owner: NodeId, role: Role | None) -> VmState:
         state = entry.one_of(VM_STATES, "State", "EnabledState")
@@ -391,7 +393,7 @@ class InventoryVms:
             else:
                 self._findings.missing(name, text)
                 self.assumed_off.append(vm)
-        elif _passing(entry):
+        elif _is_in_transition(entry):
             self._findings.note(name, f"Its state was changing. It was assumed to be {label(state)}.")
         if state.holds_memory and self._nodes.records[owner].state is NodeState.DOWN:
             self._findings.fault(
@@ -452,7 +454,7 @@ class InventoryVms:
         return allowed or (self._nodes.find(role.owner) or NodeId(0),)
 
 
-def _passing(entry: PsObject) -> bool:
+def _is_in_transition(entry: PsObject) -> bool:
     value = as_scalar(entry.raw("State", "EnabledState"))
     number = as_number(value)
     return (int(number) if number is not None else str(value).lower()) in PASSING_STATES
@@ -461,7 +463,9 @@ def _passing(entry: PsObject) -> bool:
 def _heartbeat(vm: PsObject) -> int | str:
     heartbeat = as_scalar(vm.raw("Heartbeat"))
     number = as_number(heartbeat)
-    return int(number) if number is not None else str(heartbeat).replace(" ", "").lower()
+    if number is not None:
+        return int(number)
+    return str(heartbeat).replace(" ", "").lower()
 
 
 def _startup_bytes(entry: PsObject) -> int | None:
@@ -517,13 +521,13 @@ class InventoryDevices:
 
     def disks(self, vm: PsObject, name: str, owner: NodeId, *, clustered: bool) -> tuple[VirtualDisk, ...]:
         """Return the VM's disks, each at a unique location."""
-        found = list(vm.objects("HardDrives", "HardDiskDrives"))
-        if len(found) > MAX_DISKS_PER_VM:
-            raise InventoryError(f"The VM {name} has {len(found):,} disks, but the maximum is {MAX_DISKS_PER_VM:,}.")
-        if not found:
+        drives = list(vm.objects("HardDrives", "HardDiskDrives"))
+        if len(drives) > MAX_DISKS_PER_VM:
+            raise InventoryError(f"The VM {name} has {len(drives):,} disks, but the maximum is {MAX_DISKS_PER_VM:,}.")
+        if not drives:
             self._findings.assumed("The inventory lists no disks for this VM. It was imported without disks.", name)
         taken: set[tuple[Controller, int, int]] = set()
-        return tuple(self._disk(drive, name, owner, clustered, taken) for drive in found)
+        return tuple(self._disk(drive, name, owner, clustered, taken) for drive in drives)
 
     def adapters(self, vm: PsObject, name: str) -> tuple[NetworkAdapter, ...]:
         """The VM's network adapters."""
@@ -531,14 +535,14 @@ class InventoryDevices:
 
     def _adapter(self, adapter: PsObject, vm: str) -> NetworkAdapter:
         if self._switches is None:
-            network, switch = self._networks.of_switch(adapter.text("SwitchName"), vm), ""
+            network = self._networks.of_switch(adapter.text("SwitchName"), vm)
+            switch = ""
         else:
             network, switch = self._switches.connection(adapter, vm)
-        name, vlan = adapter.text("Name") or "Network Adapter", adapter.count("VlanId", most=HIGHEST_VLAN) or 0
-        protected, static = (
-            adapter.flag("ClusterMonitored") is not False,
-            adapter.flag("DynamicMacAddressEnabled") is False,
-        )
+        name = adapter.text("Name") or "Network Adapter"
+        vlan = adapter.count("VlanId", most=HIGHEST_VLAN) or 0
+        protected = adapter.flag("ClusterMonitored") is not False
+        static = adapter.flag("DynamicMacAddressEnabled") is False
         legacy = bool(adapter.flag("IsLegacy"))
         return NetworkAdapter(name, self._mac(adapter, vm), network, legacy, switch, vlan, protected, static)
 
@@ -552,12 +556,12 @@ class InventoryDevices:
         path = drive.text("Path", longest=LONGEST_PATH)
         controller, number, location = self._position(drive, vm, taken)
         size = drive.size("Size")
-        passed = drive.has("DiskNumber") or path.lower().startswith("disk ")
+        is_passed_through = drive.has("DiskNumber") or path.lower().startswith("disk ")
         if not size:
             self._findings.assumed("The size of a disk isn't specified. 60 GB was assumed.", vm)
             size = _ASSUMED_DISK
             self.assumed_sizes += 1
-        if passed:
+        if is_passed_through:
             name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"
             self._findings.note(vm, f"{name} is a pass-through disk. A dedicated LUN was assumed.")
             lun = self.storage.own_lun(name, size, owner)
@@ -589,11 +593,15 @@ class InventoryDevices:
     def _name_without_path(self, vm: str) -> str:
         """Number a VM's files whose paths are missing, because their names are all that tells them apart."""
         self._without_path[vm] += 1
-        return "disk" if self._without_path[vm] == 1 else f"disk {self._without_path[vm]}"
+        if self._without_path[vm] == 1:
+            return "disk"
+        return f"disk {self._without_path[vm]}"
 
     @staticmethod
     def _kind_of(path: str) -> DiskKind:
-        return DiskKind.DIFFERENCING if path.lower().endswith((".avhd", ".avhdx")) else DiskKind.DYNAMIC
+        if path.lower().endswith((".avhd", ".avhdx")):
+            return DiskKind.DIFFERENCING
+        return DiskKind.DYNAMIC
 
     def _own_path(self, path: str, place: FileLocation, vm: str) -> str:
         if not path:
@@ -634,7 +642,7 @@ class InventoryDevices:
         if not _MAC.fullmatch(text):
             self._findings.note(vm, f"'{text[:40]}' isn't a valid MAC address and was left out.")
             return ""
-        mac = "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+        mac = "-".join(digits[start : start + 2] for start in range(0, 12, 2))
         other = self._macs.setdefault(mac, adapter.where)
         if other != adapter.where:
             self._findings.note(vm, f"Its MAC address {mac} is already used by another adapter and was left out.")
@@ -672,36 +680,40 @@ def with_checkpoints(
             "It has too many checkpoints, or they don't form a tree. Some were left out.",
             Level.ERROR,
         )
-    made: dict[str, Snapshot] = {}
-    for guid, held in ordered.items():
-        parent = made.get(guid_in(held.text("ParentSnapshotId")))
-        disks = devices.disks(held, vm.name, vm.owner, clustered=vm.highly_available) if held.has("HardDrives") else ()
-        has_memory = held.one_of(VM_STATES, "State") not in (None, VmState.OFF)
-        made[guid] = Snapshot(
-            len(made) + 1,
-            held.text("Name") or f"Checkpoint {len(made) + 1}",
+    snapshots: dict[str, Snapshot] = {}
+    for guid, checkpoint in ordered.items():
+        parent = snapshots.get(guid_in(checkpoint.text("ParentSnapshotId")))
+        disks = (
+            devices.disks(checkpoint, vm.name, vm.owner, clustered=vm.highly_available)
+            if checkpoint.has("HardDrives")
+            else ()
+        )
+        has_memory = checkpoint.one_of(VM_STATES, "State") not in (None, VmState.OFF)
+        snapshots[guid] = Snapshot(
+            len(snapshots) + 1,
+            checkpoint.text("Name") or f"Checkpoint {len(snapshots) + 1}",
             0,
-            _above(disks, parent, made),
-            held.count("ProcessorCount", most=10_000) or vm.vcpus,
+            _based_on(disks, parent, snapshots),
+            checkpoint.count("ProcessorCount", most=10_000) or vm.vcpus,
             vm.memory,
             parent.id if parent else 0,
             vm.memory.settings.startup_bytes if has_memory else 0,
             vm.seen_features if has_memory else (),
             vm.processor_compatibility,
             taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
-            created=moment.isoformat() if (moment := held.moment("CreationTime")) else "",
-            purpose=held.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
+            created=moment.isoformat() if (moment := checkpoint.moment("CreationTime")) else "",
+            purpose=checkpoint.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
         )
     findings.assumed(
         "Only processor settings are read from checkpoints. The VM's current settings were used for the rest.", vm.name
     )
-    base = made.get(guid_in(entry.text("ParentSnapshotId")))
+    base = snapshots.get(guid_in(entry.text("ParentSnapshotId")))
     return replace(
         vm,
-        disks=_above(vm.disks, base, made),
-        snapshots=tuple(made.values()),
+        disks=_based_on(vm.disks, base, snapshots),
+        snapshots=tuple(snapshots.values()),
         current_snapshot=base.id if base else 0,
-        last_snapshot=len(made),
+        last_snapshot=len(snapshots),
     )
 
 
@@ -711,19 +723,27 @@ def _is_of_checkpoint(disk: VirtualDisk) -> bool:
 
 def _parents_first(listed: list[PsObject]) -> dict[str, PsObject]:
     """Return checkpoints by ID, oldest first, but never before their parent. Checkpoints in a cycle are left out."""
-    by_age = sorted(
-        listed, key=lambda checkpoint: moment.timestamp() if (moment := checkpoint.moment("CreationTime")) else 0.0
-    )
+    by_age = sorted(listed, key=_creation_timestamp)
     waiting = {guid_in(checkpoint.text("Id")) or checkpoint.where: checkpoint for checkpoint in by_age}
-    found: dict[str, PsObject] = {}
-    while guid := next(
-        (key for key, checkpoint in waiting.items() if guid_in(checkpoint.text("ParentSnapshotId")) not in waiting), ""
-    ):
-        found[guid] = waiting.pop(guid)
-    return found
+    ordered: dict[str, PsObject] = {}
+    while guid := _first_without_waiting_parent(waiting):
+        ordered[guid] = waiting.pop(guid)
+    return ordered
 
 
-def _above(
+def _creation_timestamp(checkpoint: PsObject) -> float:
+    created = checkpoint.moment("CreationTime")
+    return created.timestamp() if created else 0.0
+
+
+def _first_without_waiting_parent(waiting: dict[str, PsObject]) -> str:
+    for guid, checkpoint in waiting.items():
+        if guid_in(checkpoint.text("ParentSnapshotId")) not in waiting:
+            return guid
+    return ""
+
+
+def _based_on(
     disks: tuple[VirtualDisk, ...], parent: Snapshot | None, tree: dict[str, Snapshot]
 ) -> tuple[VirtualDisk, ...]:
     """Return the disks with their checkpoint files based on the snapshot's disks at the same locations."""
@@ -761,7 +781,9 @@ def storage_pause_of(vm: PsObject, profile: Profile) -> float | None:
         return None
     minutes = vm.count(_TIMEOUT, most=LONGEST_PAUSE_SECONDS // 60) if pauses else 0
     seconds = None if minutes is None else minutes * 60.0
-    return None if seconds == profile.failures.storage_pause_seconds else seconds
+    if seconds == profile.failures.storage_pause_seconds:
+        return None
+    return seconds
 
 
 def storage_pause_table(vm: VirtualMachine) -> dict[str, Value]:
@@ -769,14 +791,17 @@ def storage_pause_table(vm: VirtualMachine) -> dict[str, Value]:
     seconds = vm.storage_pause_seconds
     if seconds is None:
         return {}
-    return {_ACTION: 1, _TIMEOUT: round(seconds / 60.0)} if seconds else {_ACTION: 0}
+    if seconds:
+        return {_ACTION: 1, _TIMEOUT: round(seconds / 60.0)}
+    return {_ACTION: 0}
 
 
 def disabled_integration_services(vm: PsObject, findings: Findings | None = None) -> tuple[IntegrationService, ...]:
     """Return the integration services that are turned off. They are known by their IDs, or else by their names."""
     off = []
     for service in (entry for entry in vm.objects("IntegrationServices") if entry.flag("Enabled") is False):
-        guid, name = service.text("Component", "Id").rpartition("\\")[2].upper(), service.text("Name")
+        guid = service.text("Component", "Id").rpartition("\\")[2].upper()
+        name = service.text("Name")
         off.append(_BY_GUID.get(guid) if guid else _SERVICES.get(name.casefold()))
         if not guid and name.casefold() not in _SERVICES and findings is not None:
             text = (
