@@ -115,13 +115,15 @@ def names_for(root: PsObject, key: NameKey | None) -> ReplacedNames:
 
 def replaced_name(names: ReplacedNames, section: str, text: str) -> str:
     """Return the name that the `cluster`, or one of the `nodes`, `vms` or `volumes`, gets in an inventory."""
-    return _folder(names, text) if section == "volumes" else _NAMES[section](names, text) or ""
+    if section == "volumes":
+        return _folder(names, text)
+    return _NAMES[section](names, text) or ""
 
 
 def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
     """Return an inventory as JSON with its names replaced. With a negative `indent`, it has no spaces at all."""
-    _name_first(names, root)
-    told: dict[str, Value] = {
+    _replace_main_names(names, root)
+    inventory: dict[str, Value] = {
         "format": "hvgui-inventory",
         "version": 1,
         "collector": _collector(root),
@@ -129,18 +131,18 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         "problems": [],
     }
     if root.flag(IS_PARTIAL):
-        told[IS_PARTIAL] = True
+        inventory[IS_PARTIAL] = True
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
-        told["utcOffsetMinutes"] = round(offset)
+        inventory["utcOffsetMinutes"] = round(offset)
     sections = (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_CONDITIONS, INCIDENT_LOGS, *_MEASUREMENTS)
     for section in (*sections, "gaps", "faults"):
         value = root.raw(section)
         if value is not None:
-            told[section] = _section(names, section, value)
-    told["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
-    _add_lost_doubts(names, root, told)
-    return msgspec.json.format(msgspec.json.encode(told), indent=indent)
+            inventory[section] = _section(names, section, value)
+    inventory["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
+    _add_lost_doubts(names, root, inventory)
+    return msgspec.json.format(msgspec.json.encode(inventory), indent=indent)
 
 
 def _add_lost_doubts(names: ReplacedNames, root: PsObject, sections: dict[str, Value]) -> None:
@@ -179,12 +181,12 @@ def _incident_log(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Va
     return excerpt_table(anonymous_excerpt(excerpt, event_names(names)))
 
 
-def _name_first(names: ReplacedNames, root: PsObject) -> None:
+def _replace_main_names(names: ReplacedNames, root: PsObject) -> None:
     """Take names of roles, folders, files and switches from the VM or network that they are usually named after."""
     for section in ("nodes", "vms", "networks"):
         rule = rule_for(section, "name")
-        for one in root.objects(section):
-            name = one.text("Name", "NodeName", "VMName")
+        for entry in root.objects(section):
+            name = entry.text("Name", "NodeName", "VMName")
             if rule is not None and name:
                 rule(names, name)
 
@@ -208,16 +210,18 @@ def _problem(names: ReplacedNames, problem: PsObject) -> Value:
             new = {kind: rules.get(kind, _named("name"))(names, text) for kind, text in query.names.items()}
             where = query.pattern.format_map(new)
             break
-    told: dict[str, Value] = {"where": where, "message": REMOVED_MESSAGE}
+    entry: dict[str, Value] = {"where": where, "message": REMOVED_MESSAGE}
     if last_read := problem.moment("LastRead"):
-        told["LastRead"] = last_read.isoformat()
-    return told
+        entry["LastRead"] = last_read.isoformat()
+    return entry
 
 
 def _section(names: ReplacedNames, section: str, value: Value) -> Value:
     if section in ("cluster", "quorum", "storagePool"):
-        return _object(names, section.lower(), value) if isinstance(value, dict) else {}
-    objects = [one for one in as_list(value) if isinstance(one, dict)]
+        if isinstance(value, dict):
+            return _object(names, section.lower(), value)
+        return {}
+    objects = [item for item in as_list(value) if isinstance(item, dict)]
     special_rules = {
         "history": _series,
         "migrationEvents": _event,
@@ -233,26 +237,28 @@ def _section(names: ReplacedNames, section: str, value: Value) -> Value:
 def _series(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
     """Return a series of the performance history, or an empty table for one that Windows doesn't have."""
     entry = PsObject(table, "history", Findings())
-    series, name, values = entry.text("Series"), entry.text("Name"), entry.raw("Values")
+    series = entry.text("Series")
+    name = entry.text("Name")
+    values = entry.raw("Values")
     match = _SERIES.fullmatch(series)
     if match is None:
         return {}
-    found: dict[str, Value] = {"Series": series}
+    result: dict[str, Value] = {"Series": series}
     if name:
         replace = {"clusternode": _computer, "volume": _folder}.get(match[1].lower(), _named("name"))
-        found["Name"] = replace(names, name)
-    found |= _object(names, "history", table)
+        result["Name"] = replace(names, name)
+    result |= _object(names, "history", table)
     if isinstance(values, str):
-        found["Values"] = "" if _NOT_IN_NUMBERS.search(values) else values
+        result["Values"] = "" if _NOT_IN_NUMBERS.search(values) else values
     elif values is not None:
-        found["Values"] = _replaced(names, keep_windows_word, values)
-    return found
+        result["Values"] = _replaced(names, keep_windows_word, values)
+    return result
 
 
 def _event(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
     """Return an event. Its Id is its kind, and its properties keep their places."""
     entry = PsObject(table, "migrationEvents", Findings())
-    texts = [clean_text(one) for one in as_list(entry.raw("Properties"))]
+    texts = [clean_text(value) for value in as_list(entry.raw("Properties"))]
     replaced: list[Value] = [_event_property(names, text, is_first=place == 0) for place, text in enumerate(texts)]
     return {
         "Id": entry.count("Id"),
@@ -267,15 +273,18 @@ def _maintenance_event(names: ReplacedNames, table: dict[str, Value]) -> dict[st
     entry = PsObject(table, "maintenanceEvents", Findings())
     if (provider := entry.text("ProviderName")).lower() not in map(str.lower, MEANINGS):
         return {}
-    texts = [clean_text(one) for one in as_list(entry.raw("Properties"))]
-    # They are names of roles and of nodes. Those of nodes are known by now, and may come with their domain.
-    replaced: list[Value] = [
-        _computer(names, text) if "." in text and names.knows(text.partition(".")[0]) else _named("role")(names, text)
-        for text in texts
-    ]
+    texts = [clean_text(value) for value in as_list(entry.raw("Properties"))]
+    replaced: list[Value] = [_role_or_node(names, text) for text in texts]
     offset = entry.number("UtcOffsetMinutes")
-    told = _event(names, {key: value for key, value in table.items() if key.lower() != "properties"})
-    return told | {"ProviderName": provider, "Properties": replaced, "UtcOffsetMinutes": offset and round(offset)}
+    event = _event(names, {key: value for key, value in table.items() if key.lower() != "properties"})
+    return event | {"ProviderName": provider, "Properties": replaced, "UtcOffsetMinutes": offset and round(offset)}
+
+
+def _role_or_node(names: ReplacedNames, text: str) -> str | None:
+    """Replace the name of a role or of a node. Those of nodes are known by now, and may come with their domain."""
+    if "." in text and names.knows(text.partition(".")[0]):
+        return _computer(names, text)
+    return _named("role")(names, text)
 
 
 def _event_log(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
@@ -294,37 +303,41 @@ def _event_property(names: ReplacedNames, text: str, *, is_first: bool) -> str:
         return names.name(text, "name")
     if _SECONDS.fullmatch(text):
         return text
-    return _computer(names, text) if names.knows(text.partition(".")[0]) else names.name(text, "name")
+    if names.knows(text.partition(".")[0]):
+        return _computer(names, text)
+    return names.name(text, "name")
 
 
 def _object(names: ReplacedNames, within: str, table: dict[str, Value]) -> dict[str, Value]:
-    found: dict[str, Value] = {}
+    result: dict[str, Value] = {}
     for name, value in table.items():
         key = name.lower()
         if key in INNER:
-            found[name] = _inner(names, key, value)
+            result[name] = _inner(names, key, value)
             continue
         rule = rule_for(within, key)
         if rule is not None:
-            found[name] = _replaced(names, rule, value)
-    return found
+            result[name] = _replaced(names, rule, value)
+    return result
 
 
 def _inner(names: ReplacedNames, key: str, value: Value) -> Value:
     if isinstance(value, dict):
         return _object(names, key, value)
-    return [_object(names, key, one) for one in as_list(value) if isinstance(one, dict)]
+    return [_object(names, key, item) for item in as_list(value) if isinstance(item, dict)]
 
 
 def _replaced(names: ReplacedNames, rule: Rule, value: Value) -> Value:
     """Replace every text, except numbers where a rule expects words."""
     if isinstance(value, list):
-        return [_replaced(names, rule, one) for one in value]
+        return [_replaced(names, rule, item) for item in value]
     plain = as_scalar(value)
     if plain is None or isinstance(plain, bool):
         return plain
     if isinstance(plain, int | float):
-        return plain if rule in (keep_windows_word, _quorum_type) else rule(names, f"{plain:g}")
+        if rule in (keep_windows_word, _quorum_type):
+            return plain
+        return rule(names, f"{plain:g}")
     return rule(names, plain[:_LONGEST])
 
 
@@ -338,7 +351,7 @@ def _texts(root: PsObject) -> Iterator[str]:
             waiting.extend(inner for key, inner in value.items() if key.lower() != "values")
         elif isinstance(value, list):
             waiting.extend(value)
-        elif isinstance(value, str) and keep_windows_word(_NOBODY, value) is None:
+        elif isinstance(value, str) and keep_windows_word(_NO_NAMES, value) is None:
             yield value[:_LONGEST]
 
 
@@ -362,7 +375,7 @@ class ReplacedNames:
 
     def name(self, text: str, kind: str) -> str:
         """Return the new name: `SQL01` of the kind `vm` becomes `vm001`, or the next free one."""
-        return self._kept(text, lambda: self._fresh_name(kind))
+        return self._replacement(text, lambda: self._fresh_name(kind))
 
     def knows(self, text: str) -> bool:
         """Return whether the text has a replacement already."""
@@ -370,29 +383,32 @@ class ReplacedNames:
 
     def guid(self, text: str) -> str:
         """Return the new ID."""
-        return self._kept(text.strip("{}"), lambda: str(uuid.uuid4()))
+        return self._replacement(text.strip("{}"), lambda: str(uuid.uuid4()))
 
     def mac(self, text: str) -> str:
         """Return a replacement MAC address that no manufacturer assigns."""
         digits = re.sub(r"[^0-9A-Fa-f]", "", text)
-        return self._kept(digits, self._fresh_mac) if digits.strip("0") else ""
+        return self._replacement(digits, self._fresh_mac) if digits.strip("0") else ""
 
     def address(self, text: str) -> str:
         """Return a replacement address from a test range. Addresses in one network stay together."""
-        return self._kept(text, lambda: self._fresh_address(text))
+        return self._replacement(text, lambda: self._fresh_address(text))
 
     def subnet(self, text: str) -> str:
         """Return a replacement subnet that contains the replacements of its addresses."""
         address, _, bits = text.partition("/")
-        return f"{self.address(address)}/{bits}" if bits.isdigit() else self.address(address)
+        if bits.isdigit():
+            return f"{self.address(address)}/{bits}"
+        return self.address(address)
 
-    def _kept(self, text: str, make: Callable[[], str]) -> str:
+    def _replacement(self, text: str, make: Callable[[], str]) -> str:
         original = text.strip()
         if not original:
             return ""
         new = self._by_original.get(original.casefold())
         if new is None:
-            new = self._by_original[original.casefold()] = make()
+            new = make()
+            self._by_original[original.casefold()] = new
             self.key.originals[new] = original
         return new
 
@@ -411,22 +427,27 @@ class ReplacedNames:
                 return new
 
     def _fresh_address(self, text: str) -> str:
-        is_old = ":" not in text
-        beginning, _, end = text.rpartition("." if is_old else ":")
+        is_ipv4 = ":" not in text
+        prefix, _, last_part = text.rpartition("." if is_ipv4 else ":")
+        host = last_part if is_ipv4 and last_part.isdigit() else str(len(self._by_original) % 65_536)
         while True:
-            network = self._networks.get(beginning)
-            if network is None:
-                self._counts["network"] += 1
-                number = self._counts["network"]
-                network = f"198.{18 + number // 256}.{number % 256}." if is_old else f"2001:db8:{number:x}::"
-                self._networks[beginning] = network
-            new = f"{network}{end if is_old and end.isdigit() else len(self._by_original) % 65_536:}"
+            if prefix not in self._networks:
+                self._networks[prefix] = self._fresh_network(is_ipv4=is_ipv4)
+            new = self._networks[prefix] + host
             if new not in self.key.originals and new.casefold() not in self._addresses:
                 return new
-            del self._networks[beginning]
+            del self._networks[prefix]
+
+    def _fresh_network(self, *, is_ipv4: bool) -> str:
+        """Return the prefix of the next network in the ranges that are reserved for tests and documentation."""
+        self._counts["network"] += 1
+        number = self._counts["network"]
+        if is_ipv4:
+            return f"198.{18 + number // 256}.{number % 256}."
+        return f"2001:db8:{number:x}::"
 
 
-_NOBODY = ReplacedNames(())
+_NO_NAMES = ReplacedNames(())
 
 
 def default_key_path(path: Path) -> Path:
@@ -439,7 +460,7 @@ Rule = Callable[[ReplacedNames, str], str | None]
 
 
 def word_set(text: str) -> frozenset[str]:
-    """A list of words as a set."""
+    """Return the words of a text as a set."""
     return frozenset(text.split())
 
 
@@ -461,7 +482,7 @@ _OTHER_WORDS = word_set(
 _WORDS = frozenset(
     (
         *(key for table in _ENUMS for key in table if isinstance(key, str)),
-        *(one.value.replace(" ", "").lower() for one in IntegrationService),
+        *(service.value.replace(" ", "").lower() for service in IntegrationService),
         *(name.replace(" ", "").lower() for row in properties().values() for name in row.bad_values),
         *_OTHER_WORDS,
     )
@@ -489,31 +510,37 @@ def _memory_status(_names: ReplacedNames, text: str) -> str:
 
 def _named(kind: str) -> Rule:
     def rule(names: ReplacedNames, text: str) -> str:
-        return text if text.strip().lower() in _USUAL_NAMES else names.name(text, kind)
+        if text.strip().lower() in _USUAL_NAMES:
+            return text
+        return names.name(text, kind)
 
     return rule
 
 
 def keep_windows_word(_names: ReplacedNames, text: str) -> str | None:
     """Keep Windows keywords, numbers and dates, and drop all other text."""
-    is_known = text.replace(" ", "").lower() in _WORDS or all(
-        part.strip().lower() in _WORDS for part in text.split(",")
-    )
-    return text if is_known or _PLAIN.fullmatch(text.strip()) else None
+    is_keyword = text.replace(" ", "").lower() in _WORDS
+    if is_keyword or all(part.strip().lower() in _WORDS for part in text.split(",")):
+        return text
+    return text if _PLAIN.fullmatch(text.strip()) else None
 
 
-def _like(pattern: re.Pattern[str]) -> Rule:
+def _keep_matching(pattern: re.Pattern[str]) -> Rule:
     return lambda _names, text: text if pattern.fullmatch(text.strip()) else None
 
 
 def _keep_code(_names: ReplacedNames, text: str) -> str | None:
     """Keep the words that hvgui has written for a gap or a fault."""
-    return text if any(text == code.value for code in (*Topic, *GapCause, *BadState)) else None
+    if any(text == code.value for code in (*Topic, *GapCause, *BadState)):
+        return text
+    return None
 
 
 def _part(names: ReplacedNames, text: str) -> str:
     """Keep a service or a type of fault, and replace any other name."""
-    return text if text.lower() in _OTHER_WORDS or _FAULT_TYPE.fullmatch(text) else names.name(text, "name")
+    if text.lower() in _OTHER_WORDS or _FAULT_TYPE.fullmatch(text):
+        return text
+    return names.name(text, "name")
 
 
 def _kind_of_role(names: ReplacedNames, text: str) -> str:
@@ -530,7 +557,8 @@ def _quorum_type(names: ReplacedNames, text: str) -> str:
 def _computer(names: ReplacedNames, text: str) -> str:
     """Replace a computer name, treating it as the same with or without its domain."""
     short, _, domain = text.strip().partition(".")
-    return names.name(short, "node") + (f".{_domain(names, domain)}" if domain else "")
+    node = names.name(short, "node")
+    return f"{node}.{_domain(names, domain)}" if domain else node
 
 
 def _domain(names: ReplacedNames, text: str) -> str:
@@ -540,11 +568,13 @@ def _domain(names: ReplacedNames, text: str) -> str:
 def _adapter(names: ReplacedNames, text: str) -> str:
     """Replace an adapter name. It contains the name of its virtual switch, which is used to find the network."""
     match = _HOST_ADAPTER.fullmatch(text.strip())
-    return f"vEthernet ({names.name(match[1], 'network')})" if match else names.name(text, "adapter")
+    if match:
+        return f"vEthernet ({names.name(match[1], 'network')})"
+    return names.name(text, "adapter")
 
 
 def _guids(names: ReplacedNames, text: str) -> str:
-    return ";".join(names.guid(one) for one in text.split(";"))
+    return ";".join(names.guid(guid) for guid in text.split(";"))
 
 
 def _node_id(names: ReplacedNames, text: str) -> str:
@@ -584,9 +614,9 @@ def _folder(names: ReplacedNames, part: str) -> str:
     volume = _VOLUME.fullmatch(part)
     if volume:
         return f"Volume{{{names.guid(volume[1])}}}"
-    ending = _ENDINGS.search(part)
-    stem = part[: ending.start()] if ending else part
-    return names.name(stem, "file" if ending else "folder") + (ending[0] if ending else "")
+    if ending := _ENDINGS.search(part):
+        return names.name(part[: ending.start()], "file") + ending[0]
+    return names.name(part, "folder")
 
 
 def _job(names: ReplacedNames, text: str) -> str:
@@ -594,7 +624,9 @@ def _job(names: ReplacedNames, text: str) -> str:
     match = REPAIR_JOB.fullmatch(text.strip())
     if match is None:
         return names.name(text, "job")
-    return f"{names.name(match[1], 'volume')}-{match[2]}" if match[1] else match[2]
+    if match[1]:
+        return f"{names.name(match[1], 'volume')}-{match[2]}"
+    return match[2]
 
 
 def _pci_device(_names: ReplacedNames, text: str) -> str | None:
@@ -603,11 +635,16 @@ def _pci_device(_names: ReplacedNames, text: str) -> str | None:
     return match[0] if match else None
 
 
+def _integration_service(_names: ReplacedNames, text: str) -> str:
+    """Keep the ID of one of Hyper-V's own services. Any other may identify a product."""
+    return text if text.upper() in {service.guid for service in IntegrationService} else "0"
+
+
 _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(
         ("computername", "pscomputername", "ownernode", "node", "nodes", "preferredowners", "possibleowners"), _computer
     ),
-    **dict.fromkeys(("domain",), _domain),
+    "domain": _domain,
     **dict.fromkeys(("path", "parentpath", "friendlyvolumename", "volumename", "paths", "sharepath"), _path),
     **dict.fromkeys(("configurationlocation", "snapshotfilelocation", "smartpagingfilepath"), _path),
     **dict.fromkeys(("encryptioncertificate", "signingcertificate", "tpmcertificates"), _named("certificate")),
@@ -638,19 +675,19 @@ _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(("network", "switchname"), _named("network")),
     **dict.fromkeys(("adapter", "description", "netconnectionid", "netadapterinterfacedescriptions"), _adapter),
     "netadapternames": _adapter,
-    "component": lambda _names, text: text if text.upper() in {one.guid for one in IntegrationService} else "0",
+    "component": _integration_service,
     "grouptype": _kind_of_role,
     "quorumtype": _quorum_type,
-    "version": lambda names, text: _like(_VERSION)(names, text) or keep_windows_word(names, text),
-    "integrationservicesversion": _like(_VERSION),
-    "caption": _like(_SYSTEM),
+    "version": lambda names, text: _keep_matching(_VERSION)(names, text) or keep_windows_word(names, text),
+    "integrationservicesversion": _keep_matching(_VERSION),
+    "caption": _keep_matching(_SYSTEM),
     "guestsystem": _guest_system,
     "memorystatus": _memory_status,
     "instanceid": _pci_device,
-    "locationpath": _like(re.compile(r"PCIROOT\([0-9A-F]{1,4}\)(#PCI\([0-9A-F]{4}\)){1,20}", re.IGNORECASE)),
-    "classcode": _like(re.compile("[0-9A-F]{4}")),
+    "locationpath": _keep_matching(re.compile(r"PCIROOT\([0-9A-F]{1,4}\)(#PCI\([0-9A-F]{4}\)){1,20}", re.IGNORECASE)),
+    "classcode": _keep_matching(re.compile("[0-9A-F]{4}")),
     "videocontroller": _named("gpu"),
-    "systemdrive": _like(re.compile("[A-Za-z]:")),
+    "systemdrive": _keep_matching(re.compile("[A-Za-z]:")),
 }
 """The rule for a text, by lowercase property name."""
 _TECHNICAL = word_set(
@@ -697,7 +734,7 @@ _NAMES: dict[str, Rule] = {
     "cluster": _named("cluster"),
     "nodes": _computer,
     "hosts": _computer,
-    "processors": _like(_PROCESSOR),
+    "processors": _keep_matching(_PROCESSOR),
     "gpus": _named("gpu"),
     "partitionablegpus": _pci_device,
     "switches": _named("network"),
@@ -749,7 +786,7 @@ def rule_for(within: str, key: str) -> Rule | None:
     if key == "friendlyname":
         return _FRIENDLY_NAMES.get(within)
     if key == "manufacturer" and within == "processors":
-        return _like(re.compile("GenuineIntel|AuthenticAMD|Intel|AMD"))
+        return _keep_matching(re.compile("GenuineIntel|AuthenticAMD|Intel|AMD"))
     return keep_windows_word if key in _TECHNICAL else _EVERYWHERE.get(key)
 
 

@@ -30,7 +30,7 @@ LONGEST_SAMPLE_SECONDS = 3_600
 _SILENT_MINUTES = 3
 _FILE_NAME = "inventory.json"
 _PART = re.compile(r"Part (?P<number>\d{1,6}): (?P<kind>cluster|node|configuration)")
-_LOOK_SECONDS = 0.1
+_POLL_SECONDS = 0.1
 _LONGEST_NAME = 255
 _COMPUTER = re.compile(r"[^\W_][\w.-]*|[0-9a-fA-F:]+", re.UNICODE)
 _PROGRESS = re.compile(r"\s*[^\s(][^(]* \((?P<done>\d{1,6}) of (?P<whole>\d{1,6})( [a-z]+)?\)")
@@ -65,7 +65,7 @@ class _Reason(NamedTuple):
 
     obstacle: ReadingObstacle
     exit_code: int
-    """That of the collector. 0: it has none for this."""
+    """The collector's exit code for it, or 0 if it has none."""
     error_ids: str
     """A pattern for PowerShell's output without its spaces, because PowerShell wraps its lines anywhere."""
     cause: str
@@ -197,10 +197,10 @@ def collect(cluster: str, path: Path, told: Told, options: CollectorOptions = US
         written = Path(folder) / _FILE_NAME
         arguments = [*command, "-File", str(shipped_file(f"collector/{SCRIPT_NAME}"))]
         arguments += ["-Cluster", name, "-OutFile", str(written), "-Force", *options.arguments()]
-        code, said = _run(arguments, Path(folder), told)
+        code, output = _run(arguments, Path(folder), told)
         if code or not written.is_file():
             unexplained = "without writing an inventory. Run the collector on a node."
-            raise script_error(name, code, said, unexplained)
+            raise script_error(name, code, output, unexplained)
         try:
             # A moved file would keep the rights of the temporary folder. After elevation, those shut out the user.
             write_files_atomically({path: written.read_bytes()})
@@ -227,22 +227,23 @@ def checked_name(cluster: str) -> str:
     if not name:
         raise InventoryError("Enter the name of the cluster or of one of its nodes.")
     if len(name) > _LONGEST_NAME or not _COMPUTER.fullmatch(name):
-        shown = " ".join(name[:60].split())
-        raise InventoryError(f"'{shown}' isn't a valid cluster name. Use letters, digits, hyphens and periods.")
+        short_name = " ".join(name[:60].split())
+        raise InventoryError(f"'{short_name}' isn't a valid cluster name. Use letters, digits, hyphens and periods.")
     return name
 
 
-def _run(arguments: list[str], folder: Path, told: Told) -> tuple[int, str]:
+def _run(arguments: list[str], folder: Path, on_step: Told) -> tuple[int, str]:
     """Run a command, and return its exit code and error output. Output goes into files, so no pipe can fill up."""
-    output, errors = folder / "output", folder / "errors"
+    output = folder / "output"
+    errors = folder / "errors"
     with output.open("wb") as to_output, errors.open("wb") as to_errors:
         process = start_process(arguments, subprocess.DEVNULL, to_output, to_errors)
         with process:
             try:
-                _follow(process, output, told)
+                _follow(process, output, on_step)
             finally:
                 end_process(process)
-    return process.returncode, f"{_text(errors)}\n{_text(output)}"
+    return process.returncode, f"{_read_console_text(errors)}\n{_read_console_text(output)}"
 
 
 @without_own_dlls()
@@ -266,25 +267,26 @@ def start_process(
         raise ScriptError(message, ReadingObstacle.NO_POWERSHELL) from None
 
 
-def _follow(process: subprocess.Popen[bytes], output: Path, told: Told) -> None:
+def _follow(process: subprocess.Popen[bytes], output: Path, on_step: Told) -> None:
     """Report the progress until the collector has ended."""
-    step, is_over = CollectorStep(0, 0, ""), False
-    told_parts = 0
+    step = CollectorStep(0, 0, "")
+    is_over = False
+    reported_part_count = 0
     while not is_over:
         is_over = process.poll() is not None
-        lines = _text(output).splitlines()
-        step = _latest(lines, step)
+        lines = _read_console_text(output).splitlines()
+        step = _latest_step(lines, step)
         parts = []
-        for announced in list(filter(None, map(_PART.fullmatch, lines)))[told_parts:]:
+        for announced in list(filter(None, map(_PART.fullmatch, lines)))[reported_part_count:]:
             content = output.with_name(f"{_FILE_NAME}.{announced['number']}").read_bytes()
             parts.append((PartKind(announced["kind"]), content))
-        told_parts += len(parts)
-        told(msgspec.structs.replace(step, parts=tuple(parts)))
+        reported_part_count += len(parts)
+        on_step(msgspec.structs.replace(step, parts=tuple(parts)))
         if not is_over:
-            time.sleep(_LOOK_SECONDS)
+            time.sleep(_POLL_SECONDS)
 
 
-def _latest(lines: list[str], step: CollectorStep) -> CollectorStep:
+def _latest_step(lines: list[str], step: CollectorStep) -> CollectorStep:
     for line in lines:
         match = _PROGRESS.match(line)
         if match is not None:
@@ -306,7 +308,7 @@ def end_process(process: subprocess.Popen[bytes]) -> None:
     process.wait()
 
 
-def _text(path: Path) -> str:
+def _read_console_text(path: Path) -> str:
     return console_text(path.read_bytes())
 
 
@@ -329,27 +331,24 @@ def cause_and_remedy(cluster: str, obstacle: ReadingObstacle) -> tuple[str, str]
     return reason.cause.format(cluster=cluster), reason.remedy
 
 
-def script_error(cluster: str, code: int, said: str, unexplained: str) -> ScriptError:
+def script_error(cluster: str, code: int, output: str, unexplained: str) -> ScriptError:
     """Return why a script has ended, from its exit code and output. `unexplained` ends the message if neither tells."""
-    squeezed = re.sub(r"\s+", "", said)
+    squeezed = re.sub(r"\s+", "", output)
     by_code = (reason.obstacle for reason in _REASONS if reason.exit_code and reason.exit_code == code)
     by_signs = (reason.obstacle for reason in _REASONS if re.search(reason.error_ids, squeezed, re.IGNORECASE))
     obstacle = next(by_code, None) or next(by_signs, None)
     if obstacle is not None:
-        return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(said)))
-    line = next(_meaningful(said), "")
+        return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(output)))
+    line = next(_lines_for_people(output), "")
     if not line:
         return ScriptError(f"Can't read {cluster}: PowerShell exited with code {code} {unexplained}")
     return ScriptError(f"Can't read {cluster}: {line.rstrip('.')}.")
 
 
-def _meaningful(said: str) -> Iterator[str]:
-    """Return the lines of PowerShell's error output that are meant for people."""
-    for line in said.splitlines():
+def _lines_for_people(output: str) -> Iterator[str]:
+    """Yield the lines of PowerShell's output that aren't progress or the position of an error."""
+    for line in output.splitlines():
         text = line.strip()
-        if (
-            text
-            and not text.startswith(("At ", "+ ", "#<", "<Objs", "Collecting ", "Part "))
-            and not _PROGRESS.match(line)
-        ):
+        is_technical = text.startswith(("At ", "+ ", "#<", "<Objs", "Collecting ", "Part "))
+        if text and not is_technical and not _PROGRESS.match(line):
             yield text[:300]

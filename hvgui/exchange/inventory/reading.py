@@ -138,13 +138,13 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     measured = Measurements(root, findings, recorded)
     try:
         record, parts = _cluster(root, measured, findings)
-    except InventoryError as wrong:
-        raise InventoryError(f"{path.name}: {wrong}") from None
+    except InventoryError as error:
+        raise InventoryError(f"{path.name}: {error}") from None
     contradictions = inconsistencies(record)
     if contradictions:
         raise InventoryError(f"{path.name} contains contradictory values: {contradictions[0]} Run the collector again.")
-    _name_excesses(record, findings)
-    _name_migration_network(record, findings)
+    _report_exceeded_limits(record, findings)
+    _report_assumed_migration_network(record, findings)
     collected = root.moment("collected")
     if collected is not None:
         record = msgspec.structs.replace(
@@ -152,21 +152,22 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
         )
     first_day = "" if measured.collected is None else measured.collected.date().isoformat()
 
-    def origin(what: Input, subject: Subject) -> Origin:
-        return findings.origin(what, subject_of(subject)) or _USUAL_ORIGINS.get(what, READ)
+    def origin(kind: Input, subject: Subject) -> Origin:
+        return findings.origin(kind, subject_of(subject)) or _USUAL_ORIGINS.get(kind, READ)
 
     record = msgspec.structs.replace(record, first_day=first_day, sources=sources_of(record, origin))
     cluster = Cluster(replace(record, gaps=FactGaps(other_roles=parts.other_roles)))
-    lacking, faults = inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts)
+    lacking = inventory_gaps(cluster, parts, findings)
+    faults = reported_faults(cluster, parts)
     not_known = replace(cluster.gaps, gaps=lacking, faults=faults, is_recorded=True, checks=possible_checks(parts))
     not_known = with_pending(with_last_known(not_known, cluster, parts, findings), root)
-    found = findings.gathered()
+    all_findings = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")
-    readings = readings_of(cluster, moment, gaps, found, (*recorded, *measured.series))
+    readings = readings_of(cluster, moment, gaps, all_findings, (*recorded, *measured.series))
     readings = replace(readings, nights=record.readings.nights, about_nights=record.readings.about_nights)
     readings = replace(readings, packed_logs=packed_excerpts(incident_logs_of(root, parts.nodes)))
-    return ImportedInventory(replace(record, readings=readings, gaps=not_known), found, collected)
+    return ImportedInventory(replace(record, readings=readings, gaps=not_known), all_findings, collected)
 
 
 def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject:
@@ -175,8 +176,8 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
         value = _with_our_names(value)
         keys = {key.lower() for key in value}
         if keys & {"vms", "nodes", "hosts", "format"}:
-            return _checked(PsObject(value, path.name, findings), path, findings)
-    objects = [one for one in flat_list(value) if isinstance(one, dict)]
+            return _with_checked_format(PsObject(value, path.name, findings), path, findings)
+    objects = [entry for entry in flat_list(value) if isinstance(entry, dict)]
     if objects and all(_looks_like_node(one) for one in objects):
         findings.missing(
             path.name,
@@ -217,15 +218,16 @@ def _with_our_names(sections: dict[str, Value]) -> dict[str, Value]:
 
 def _vm_objects(root: PsObject, findings: Findings) -> list[PsObject]:
     """Return all VMs in the file, also those that are listed inside their hosts."""
-    found = list(objects_in(root.raw("vms"), "vms", findings))
+    vms = list(objects_in(root.raw("vms"), "vms", findings))
     for host in root.objects("hosts"):
         name = host.text("ComputerName", "Name", "PSComputerName")
-        found.extend(vm.with_default("ComputerName", name) for vm in host.objects("VMs", "VirtualMachines"))
-    return found
+        vms.extend(vm.with_default("ComputerName", name) for vm in host.objects("VMs", "VirtualMachines"))
+    return vms
 
 
-def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
-    name, version = root.text("format"), root.number("version")
+def _with_checked_format(root: PsObject, path: Path, findings: Findings) -> PsObject:
+    name = root.text("format")
+    version = root.number("version")
     if name.lower() != FORMAT_NAME:
         if name:
             raise InventoryError(
@@ -251,13 +253,13 @@ def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
     return root
 
 
-def _looks_like_node(one: dict[str, Value]) -> bool:
-    keys = {key.lower() for key in one}
+def _looks_like_node(entry: dict[str, Value]) -> bool:
+    keys = {key.lower() for key in entry}
     return any(sign in keys for sign in _SIGNS_OF_A_NODE) and not any(sign in keys for sign in _SIGNS_OF_A_VM[:-1])
 
 
-def _looks_like_vm(one: dict[str, Value]) -> bool:
-    keys = {key.lower() for key in one}
+def _looks_like_vm(entry: dict[str, Value]) -> bool:
+    keys = {key.lower() for key in entry}
     return ("name" in keys or "vmname" in keys) and any(sign in keys for sign in _SIGNS_OF_A_VM)
 
 
@@ -286,7 +288,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         host = nodes.hosts.get(short_name(node.name))
         nodes.records[row] = with_host_hardware(with_host_offers(node, host), host)
     about = root.child("cluster")
-    profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings, _newest_version(vm_objects))
+    profile = profile_of(about, nodes.versions(), _has_modern_files(vm_objects), findings, _newest_version(vm_objects))
     profile = with_dynamic_quorum(profile, about, findings)
     networks = InventoryNetworks(root, nodes, findings)
     storage = InventoryStorage(root, nodes, findings)
@@ -295,7 +297,8 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     roles = InventoryRoles(root, findings)
     # Up to 2008 R2 each VM has its own order of networks for live migration, later the cluster has one for all.
     order = networks.migration_order
-    of_each_vm, of_cluster = ((), order) if profile.functional_level else (order, ())
+    of_each_vm = () if profile.functional_level else order
+    of_cluster = order if profile.functional_level else ()
     is_of_lab = root.text("collector") == WRITTEN_BY_HVGUI
     machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings, is_of_lab=is_of_lab)
     vms = machines.build(vm_objects)
@@ -310,7 +313,9 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         name=about.text("Name") or "Imported cluster",
         domain=about.text("Domain"),
         profile=profile,
-        nodes=with_fault_domains(with_votes(fit_node_memory(servers, _assigned(vms), findings), root, profile), root),
+        nodes=with_fault_domains(
+            with_votes(fit_node_memory(servers, _assigned_bytes_by_node(vms), findings), root, profile), root
+        ),
         vms=tuple(vms),
         sans=sans,
         luns=luns,
@@ -347,14 +352,14 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness, measured)
 
 
-def _assigned(vms: list[VirtualMachine]) -> dict[NodeId, int]:
-    given: Counter[NodeId] = Counter()
+def _assigned_bytes_by_node(vms: list[VirtualMachine]) -> dict[NodeId, int]:
+    assigned_bytes: Counter[NodeId] = Counter()
     for vm in vms:
-        given[vm.owner] += vm.assigned_bytes
-    return given
+        assigned_bytes[vm.owner] += vm.assigned_bytes
+    return assigned_bytes
 
 
-def _modern_files(vms: list[PsObject]) -> bool:
+def _has_modern_files(vms: list[PsObject]) -> bool:
     """Return whether a VM uses VHDX files or generation 2, which require Windows Server 2012 or later."""
     return any(
         vm.text("Generation") == "2"
@@ -363,7 +368,7 @@ def _modern_files(vms: list[PsObject]) -> bool:
     )
 
 
-def _name_migration_network(record: ClusterRecord, findings: Findings) -> None:
+def _report_assumed_migration_network(record: ClusterRecord, findings: Findings) -> None:
     """Say which network live migrations use, if the inventory doesn't, and there is a faster one."""
     if record.migration.networks or any(vm.migration_networks for vm in record.vms):
         return
@@ -384,7 +389,7 @@ def _name_migration_network(record: ClusterRecord, findings: Findings) -> None:
         )
 
 
-def _name_excesses(record: ClusterRecord, findings: Findings) -> None:
+def _report_exceeded_limits(record: ClusterRecord, findings: Findings) -> None:
     excesses = beyond_limits(record)
     for sentence in excesses[:_MAX_LIMITS_NAMED]:
         findings.note("limits", sentence)

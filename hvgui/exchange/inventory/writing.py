@@ -115,10 +115,12 @@ def inventory_of(
 ) -> dict[str, Value]:
     """Return the cluster as the JSON value of an inventory file. `collected` defaults to now."""
     moment = collected or datetime.now(UTC)
-    names, cluster = _role_names(record), Cluster(record)
+    names = _role_names(record)
+    cluster = Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
     members = [node for node in record.nodes if node.is_member]
-    old_hosts, old_vms = last_known_marks(record.gaps, Topic.NODE), last_known_marks(record.gaps, Topic.VMS)
+    old_hosts = last_known_marks(record.gaps, Topic.NODE)
+    old_vms = last_known_marks(record.gaps, Topic.VMS)
     inventory: dict[str, Value] = {
         "format": FORMAT_NAME,
         "version": FORMAT_VERSION,
@@ -209,7 +211,9 @@ def _quorum(cluster: Cluster) -> dict[str, Value]:
     """Return the output of Get-ClusterQuorum, which is empty if the lab has only assumed its model."""
     if any(gap.topic is Topic.QUORUM for gap in open_gaps(cluster)):
         return {}
-    settings, model, lun = cluster.quorum, model_of(cluster), witness_lun(cluster)
+    settings = cluster.quorum
+    model = model_of(cluster)
+    lun = witness_lun(cluster)
     witness: dict[str, Value] = {"QuorumResource": None}
     state = _ONLINE if settings.share_up else _FAILED
     if model.needs_disk and lun is not None:
@@ -405,7 +409,8 @@ def _paths_on(record: ClusterRecord, lun: int) -> list[Value]:
 
 
 def _interface(record: ClusterRecord, link: Link) -> dict[str, Value]:
-    node, network = _name(record, link.node), record.networks[link.network].name
+    node = _name(record, link.node)
+    network = record.networks[link.network].name
     return {
         "Name": f"{node} - {link.adapter}",
         "Node": node,
@@ -417,7 +422,8 @@ def _interface(record: ClusterRecord, link: Link) -> dict[str, Value]:
 
 
 def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
-    settings, percent = vm.memory.settings, 100 * min(1.0, vm.load.cpu.usual)
+    settings = vm.memory.settings
+    percent = 100 * min(1.0, vm.load.cpu.usual)
     return {
         "ComputerName": _name(record, vm.owner),
         "Name": vm.name,
@@ -471,7 +477,9 @@ def _heartbeat(vm: VirtualMachine) -> str:
 def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
     def guid(snapshot: int) -> str | None:
         found = shown_parent(vm.snapshots, snapshot)
-        return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid} {found}")) if found else None
+        if found:
+            return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid} {found}"))
+        return None
 
     listed: list[Value] = [
         {
@@ -486,11 +494,9 @@ def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
         }
         for one in shown(vm.snapshots)
     ]
-    return (
-        {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed}
-        if listed or vm.protection.chains or vm.reported.are_checkpoints_read
-        else {}
-    )
+    if listed or vm.protection.chains or vm.reported.are_checkpoints_read:
+        return {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed}
+    return {}
 
 
 def _of_2016(vm: VirtualMachine) -> dict[str, Value]:
@@ -529,7 +535,9 @@ def _switches(cluster: Cluster, node: NodeId) -> list[Value]:
 
 
 def _demand_bytes(vm: VirtualMachine, demand: LoadCurve) -> int:
-    return round(demand.usual * vm.memory.settings.startup_bytes) if vm.state.holds_memory else 0
+    if vm.state.holds_memory:
+        return round(demand.usual * vm.memory.settings.startup_bytes)
+    return 0
 
 
 def _drive(disk: VirtualDisk) -> dict[str, Value]:
