@@ -50,31 +50,31 @@ class ConfigurationContext(msgspec.Struct, frozen=True):
     """hvgui's own part, for the VM's own configuration."""
 
 
-def configuration_xml(vm: VirtualMachine, context: ConfigurationContext) -> bytes:
+def configuration_xml(vm: VirtualMachine, around: ConfigurationContext) -> bytes:
     """Return the configuration file of a VM."""
     properties: dict[str, str | int | bool] = {
         "type_id": "Virtual Machines",
         "highly_available": vm.highly_available,
     }
-    return _xml(vm, vm.guid, vm.name, properties, context)
+    return _xml(vm, vm.guid, vm.name, properties, around)
 
 
-def snapshot_xml(vm: VirtualMachine, snapshot: Snapshot, context: ConfigurationContext) -> bytes:
+def snapshot_xml(vm: VirtualMachine, one: Snapshot, around: ConfigurationContext) -> bytes:
     """Return the configuration file of a snapshot, with the settings that the VM had at that time."""
     before = msgspec.structs.replace(
         vm,
-        disks=snapshot.disks,
-        vcpus=snapshot.vcpus,
-        memory=snapshot.memory,
-        processor_compatibility=snapshot.processor_compatibility,
+        disks=one.disks,
+        vcpus=one.vcpus,
+        memory=one.memory,
+        processor_compatibility=one.processor_compatibility,
     )
     properties: dict[str, str | int | bool] = {
         "type_id": "Snapshots",
-        "parent_instance_guid": snapshot_guid(vm, snapshot.parent) if snapshot.parent else "",
+        "parent_instance_guid": snapshot_guid(vm, one.parent) if one.parent else "",
         "virtual_system": vm.guid.upper(),
-        "snapshot_number": snapshot.id,
+        "snapshot_number": one.id,
     }
-    return _xml(before, snapshot_guid(vm, snapshot.id), snapshot.name, properties, context)
+    return _xml(before, snapshot_guid(vm, one.id), one.name, properties, around)
 
 
 def snapshot_guid(vm: VirtualMachine, number: int) -> str:
@@ -342,9 +342,9 @@ def _unbound_disks(disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
     return tuple(replace(disk, volume=None, lun=None, local_node=None) for disk in disks)
 
 
-def encode_exported_vm(exported: ExportedVm) -> str:
+def encode_exported_vm(kept: ExportedVm) -> str:
     """Return the record as ASCII text, because XML doesn't allow all characters that JSON can contain."""
-    return json.dumps(msgspec.to_builtins(exported), separators=(",", ":"), ensure_ascii=True)
+    return json.dumps(msgspec.to_builtins(kept), separators=(",", ":"), ensure_ascii=True)
 
 
 def decode_exported_vm(text: str) -> ExportedVm:

@@ -98,19 +98,19 @@ class _DiskSet(msgspec.Struct, frozen=True):
         return max((len(disk.parents) for disk in self.real.values()), default=0)
 
 
-def read_hyper_v_vm(files: ConfigurationFiles) -> FoundVm:
+def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
     """Read a VM from Hyper-V's configuration and its files."""
     notes = ImportNotes()
-    name = vm_name_of(files.root, notes, files.file.stem)
-    guid = vm_guid_of(files.root, notes, name, f"{name} {files.file.stem}")
-    vm = configured_vm(files.root, notes, name, guid)
-    collector = _DiskCollector(files, notes, name)
-    current = collector.disks_of(files.root)
-    snapshots = [(path, root, collector.disks_of(root)) for path, root in files.snapshots]
+    name = vm_name_of(given.root, notes, given.file.stem)
+    guid = vm_guid_of(given.root, notes, name, f"{name} {given.file.stem}")
+    vm = configured_vm(given.root, notes, name, guid)
+    collector = _DiskCollector(given, notes, name)
+    current = collector.disks_of(given.root)
+    snapshots = [(path, root, collector.disks_of(root)) for path, root in given.snapshots]
     # Parents first: their disk chains are shorter.
     snapshots.sort(key=lambda entry: (entry[2].depth, entry[0].name))
     tree, disks = _snapshot_tree(vm, snapshots, current, collector)
-    memory_bytes = saved_bytes(files.file, files.folder, vm.memory.settings.most_bytes)
+    memory_bytes = saved_bytes(given.file, given.folder, vm.memory.settings.most_bytes)
     vm = replace(
         vm,
         disks=disks,
@@ -120,13 +120,13 @@ def read_hyper_v_vm(files: ConfigurationFiles) -> FoundVm:
         state=VmState.SAVED if memory_bytes else VmState.OFF,
         saved_bytes=memory_bytes,
     )
-    with_value_blockers(vm, notes, files.file.name)
+    with_value_blockers(vm, notes, given.file.name)
     return FoundVm(
         machine=vm,
-        source=files.source,
-        file=str(files.file),
+        source=given.source,
+        file=str(given.file),
         disks=tuple(collector.found_disks.values()),
-        networks=adapters_of(files.root)[1],
+        networks=adapters_of(given.root)[1],
         problems=notes.problems,
         assumed=notes.assumed,
     )
@@ -284,13 +284,13 @@ class AttachedDrive(msgspec.Struct, frozen=True):
     """`vhd`, `physical`, `iso` ..."""
 
 
-def vm_name_of(root: Element, notes: ImportNotes, fallback: str) -> str:
+def vm_name_of(root: Element, notes: ImportNotes, otherwise: str) -> str:
     """Return the name of the VM, shortened if necessary."""
     written = element_text(root, "properties", "name") or ""
     name = one_line(written)[:LONGEST_NAME].strip()
     if not name:
-        name = one_line(fallback)[:LONGEST_NAME].strip() or "unnamed"
-        notes.doubt("no-name", f"The configuration {fallback} doesn't contain a VM name.", f"The VM was named {name}.")
+        name = one_line(otherwise)[:LONGEST_NAME].strip() or "unnamed"
+        notes.doubt("no-name", f"The configuration {otherwise} doesn't contain a VM name.", f"The VM was named {name}.")
     elif name != written:
         notes.doubt(
             "name", f"The name of {name} is too long or contains invalid characters.", "The name was shortened."
@@ -298,7 +298,7 @@ def vm_name_of(root: Element, notes: ImportNotes, fallback: str) -> str:
     return name
 
 
-def vm_guid_of(root: Element, notes: ImportNotes, name: str, seed_text: str) -> str:
+def vm_guid_of(root: Element, notes: ImportNotes, name: str, drawn_from: str) -> str:
     """Return the ID of the VM. If it is invalid, a new one is derived from the file."""
     written = (
         element_text(root, "properties", "global_id") or element_text(root, "settings", "global", "logical_id") or ""
@@ -308,7 +308,7 @@ def vm_guid_of(root: Element, notes: ImportNotes, name: str, seed_text: str) -> 
     except ValueError:
         text = f"{name} has no valid unique ID."
         notes.doubt("no-id", text, "A new ID was generated from the file.")
-        return str(uuid.uuid5(uuid.NAMESPACE_OID, seed_text))
+        return str(uuid.uuid5(uuid.NAMESPACE_OID, drawn_from))
 
 
 def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> VirtualMachine:
@@ -359,13 +359,13 @@ def _version(root: Element) -> float:
     return 0.0
 
 
-def with_snapshot_settings(root: Element, vm: VirtualMachine) -> VirtualMachine:
+def with_snapshot_settings(root: Element, before: VirtualMachine) -> VirtualMachine:
     """Return a VM with the processors and the memory that a snapshot's configuration names."""
     notes = ImportNotes()
     return msgspec.structs.replace(
-        vm,
-        vcpus=element_integer(root, "settings", "processors", "count") or vm.vcpus,
-        memory=msgspec.structs.replace(vm.memory, settings=_memory(root, notes, vm.name)),
+        before,
+        vcpus=element_integer(root, "settings", "processors", "count") or before.vcpus,
+        memory=msgspec.structs.replace(before.memory, settings=_memory(root, notes, before.name)),
         processor_compatibility=element_boolean(root, "settings", "processors", "features", "limit") or False,
     )
 

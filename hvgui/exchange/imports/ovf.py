@@ -277,8 +277,8 @@ class _SystemReader:
             is_drive = kind in (*DISKS, 14, 15, 16)  # Also floppy, CD and DVD drives.
             if is_drive or not element_text(item, "HostResource"):
                 continue
-            referenced = self._disks.referenced_by(item)
-            if referenced.entry is not None:
+            referenced = self._disks.meant(item)
+            if referenced.told is not None:
                 name = one_line(element_text(item, "ElementName", longest=LONGEST_NAME) or referenced.key)
                 text = f"{name} of {self._name} isn't a disk drive. Hyper-V doesn't support this device."
                 self._notes.doubt("device", text, "The device was left out.")
@@ -287,7 +287,7 @@ class _SystemReader:
         """Return the drives with their disks, each disk once."""
         attached_keys: set[str] = set()
         drives: list[tuple[Element | None, ReferencedDisk]] = [
-            (item, self._disks.referenced_by(item)) for item in self._items_of_type(*DISKS)
+            (item, self._disks.meant(item)) for item in self._items_of_type(*DISKS)
         ]
         if not drives and len(self._envelope.systems()) == 1 and self._envelope.disks:
             text = f"The file doesn't attach any of its disks to {self._name}."
@@ -406,7 +406,7 @@ class Envelope:
         items = [child for child in hardware if local_name(child) in _ITEMS][:_MAX_ITEMS]
         # An item with a bound only gives the range of another one.
         items = [item for item in items if attribute_text(item, "bound").lower() not in ("min", "max")]
-        items = [item for item in items if self.applies(item)]
+        items = [item for item in items if self.counts(item)]
         specific = [item for item in items if attribute_text(item, "configuration")]
         replaced_ids = {element_text(item, "InstanceID") for item in specific} - {None, ""}
         return [
@@ -415,20 +415,20 @@ class Envelope:
             if attribute_text(item, "configuration") or element_text(item, "InstanceID") not in replaced_ids
         ]
 
-    def applies(self, element: Element) -> bool:
+    def counts(self, element: Element) -> bool:
         """Return whether an element applies to the selected deployment option."""
         wanted = attribute_text(element, "configuration").split()
         return not wanted or not self.option or self.option in wanted
 
-    def text(self, written: str) -> str:
+    def text(self, told: str) -> str:
         """Return a text with the values of the properties in it. Properties without a value stay as they are."""
-        if "$" in written:
-            return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), written)
-        return written
+        if "$" in told:
+            return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), told)
+        return told
 
-    def integer(self, written: str | None) -> int | None:
+    def integer(self, told: str | None) -> int | None:
         """Parse a whole number, resolving a reference to a property if there is one."""
-        match = _INTEGER.fullmatch(self.text(written or ""))
+        match = _INTEGER.fullmatch(self.text(told or ""))
         return int(match[1]) if match else None
 
     def _chosen_option(self) -> str:
@@ -450,7 +450,7 @@ class Envelope:
                 key = attribute_text(definition, "key")
                 value = attribute_text(definition, "value")
                 for other in find_children(definition, "Value"):
-                    if attribute_text(other, "configuration") and self.applies(other):
+                    if attribute_text(other, "configuration") and self.counts(other):
                         value = attribute_text(other, "value")
                 yield key, value
                 if kind and instance:
@@ -481,7 +481,7 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
 
     key: str
     """The ID of the disk or its file, or empty if the OVF file gives none."""
-    entry: Element | None
+    told: Element | None
     """Its entry in the DiskSection."""
     reference: Element | None
     """Its file's entry."""
@@ -491,7 +491,7 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
     @property
     def is_empty(self) -> bool:
         """Return whether the disk has only a size, and no file."""
-        return self.entry is not None and not attribute_text(self.entry, "fileRef")
+        return self.told is not None and not attribute_text(self.told, "fileRef")
 
     @property
     def href(self) -> str:
@@ -512,7 +512,7 @@ class OvfDisks:
         self.owners: dict[str, str] = {}
         """The owner of each disk, by key."""
 
-    def referenced_by(self, drive: Element) -> ReferencedDisk:
+    def meant(self, drive: Element) -> ReferencedDisk:
         """Return the disk that a drive refers to: `ovf:/disk/<id>`, `/disk/<id>`, `ovf:/file/<id>` or an image's path.
 
         XenServer uses the disk's ID as the drive's ID.
@@ -536,41 +536,39 @@ class OvfDisks:
             reference = reference.rsplit("/", 1)[-1]
         return ReferencedDisk(key, entry, files.get(reference))
 
-    def disk(
-        self, referenced: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes
-    ) -> tuple[VirtualDisk, FoundDisk]:
+    def disk(self, meant: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes) -> tuple[VirtualDisk, FoundDisk]:
         """Return the disk as it will be imported, and add warnings about its file."""
-        if referenced.href:
-            label = one_line(short_file_name(referenced.href))
+        if meant.href:
+            label = one_line(short_file_name(meant.href))
             stem = Path(label).stem
         else:
-            label = one_line(f"disk {referenced.key or slot[2]}")
-            stem = Path(one_line(referenced.key)).stem
+            label = one_line(f"disk {meant.key or slot[2]}")
+            stem = Path(one_line(meant.key)).stem
         stem = stem[:100].strip() or f"disk{slot[2]}"
-        if referenced.drive is None:
-            size, why = self._capacity(referenced.entry)
+        if meant.drive is None:
+            size, why = self._capacity(meant.told)
         else:
-            size = self._size_from_drive(referenced.drive)
+            size = self._size_from_drive(meant.drive)
             why = ""
         disk = VirtualDisk(
             name=f"{stem}.vhd",
             size_bytes=DEFAULT_BYTES if size is None else size,
             kind=DiskKind.DYNAMIC,
             file_bytes=0,
-            path=(referenced.href or f"{referenced.key or slot[2]}.vhd")[: LONGEST_PATH + 1],
+            path=(meant.href or f"{meant.key or slot[2]}.vhd")[: LONGEST_PATH + 1],
             controller=slot[0],
             controller_number=slot[1],
             controller_location=slot[2],
         )
-        real = self._read_file(referenced.href, f"{label} of {name}", notes) if referenced.href else None
+        real = self._read_file(meant.href, f"{label} of {name}", notes) if meant.href else None
         if real is not None:
             return _with_real_file(disk, real), _found_disk(disk, real)
         if size is None:
             notes.doubt(
                 "no-size", f"The size of {label} of {name} isn't specified{why}.", "A size of 127 GB was assumed."
             )
-        kind = DiskKind.DYNAMIC if referenced.is_empty else None
-        populated = min(disk.size_bytes, self._populated_bytes(referenced))
+        kind = DiskKind.DYNAMIC if meant.is_empty else None
+        populated = min(disk.size_bytes, self._populated_bytes(meant))
         return replace(disk, file_bytes=populated), FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes)
 
     def _capacity(self, entry: Element | None) -> tuple[int | None, str]:
@@ -600,7 +598,7 @@ class OvfDisks:
 
     def _populated_bytes(self, referenced: ReferencedDisk) -> int:
         """Return the size of the data that the guest has written, if the file contains it."""
-        for element, name in ((referenced.entry, "populatedSize"), (referenced.reference, "size")):
+        for element, name in ((referenced.told, "populatedSize"), (referenced.reference, "size")):
             if element is None:
                 continue
             size = self._envelope.integer(attribute_text(element, name))

@@ -84,17 +84,17 @@ class ImportPlan(msgspec.Struct, frozen=True):
     """Those of `changed` that only repeat a choice, or a warning of the request's check."""
 
 
-def plan_import(found_vm: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
+def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
     """Return the import request for a VM. The request's `check` says whether it is allowed.
 
     Raises ImportRefusedError if the VM can't be imported at all, or if a choice refers to something that doesn't exist.
     """
-    problems = blockers(found_vm.problems)
+    problems = blockers(found.problems)
     if problems:
-        raise ImportRefusedError(f"Can't import {found_vm.machine.name}: {problems[0]}{_and_more(problems)}")
+        raise ImportRefusedError(f"Can't import {found.machine.name}: {problems[0]}{_and_more(problems)}")
     if choices.node not in cluster.nodes:
         raise ImportRefusedError(f"Node number {choices.node} wasn't found in this cluster. Select another node.")
-    return _ImportPlanner(found_vm, choices, cluster).plan()
+    return _ImportPlanner(found, choices, cluster).plan()
 
 
 def _and_more(items: Sequence[object]) -> str:
@@ -465,7 +465,7 @@ def numbered_names(pattern: str, count: int) -> tuple[str, ...]:
 
 
 def plan_import_series(
-    found_vm: FoundVm,
+    found: FoundVm,
     choices: ImportChoices,
     beside: Cluster,
     names: Sequence[str],
@@ -483,7 +483,7 @@ def plan_import_series(
     plans = []
     ranking = _NodeRanking(beside, nodes or (choices.node,))
     for name, guid in zip(names, guids, strict=True):
-        plan = _first_that_fits(found_vm, replace(choices, name=name, guid=guid), beside, ranking)
+        plan = _first_that_fits(found, replace(choices, name=name, guid=guid), beside, ranking)
         plans.append(plan)
         ranking.record(plan.request.machine)
         _add_to_cluster(beside, plan.request.machine)

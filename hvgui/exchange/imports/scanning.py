@@ -60,10 +60,10 @@ _CONFIGURATIONS = (".xml", ".exp")
 _WHAT_TO_SELECT = "Select the folder of an export, a configuration file (.xml), or an OVF or OVA file."
 
 
-def scan_for_vms(path: Path, cluster: Cluster | None = None, on_progress: ScanProgress = lambda _: None) -> ScanResult:
+def scan_for_vms(path: Path, cluster: Cluster | None = None, told: ScanProgress = lambda _: None) -> ScanResult:
     """Read what is at a path: an export folder, a folder of exports, a single configuration or an OVF file.
 
-    With `cluster`, VMs that already exist in it are reported too. `on_progress` is called before each file with the
+    With `cluster`, VMs that already exist in it are reported too. `told` is called before each file with the
     number of VMs found so far, and can stop the reading by raising an exception.
 
     Raises ImportRefusedError if nothing can be imported. Problems with individual parts are in the result.
@@ -73,7 +73,7 @@ def scan_for_vms(path: Path, cluster: Cluster | None = None, on_progress: ScanPr
     if other:
         raise ImportRefusedError(one_line(other))
     try:
-        result = _scan_folder(path, on_progress) if path.is_dir() else _scan_file(path)
+        result = _scan_folder(path, told) if path.is_dir() else _scan_file(path)
     except OSError as error:
         reason = (error.strerror or str(error)).lower()
         raise ImportRefusedError(f"Can't read {one_line(str(path))[:300]}: {reason}.") from None

@@ -175,7 +175,7 @@ def _megabytes(size_bytes: int) -> int:
     return -(-size_bytes // MIB)
 
 
-def value_is(subject: str, reading: str, expected: Expected, how: str = "") -> str:
+def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
     """Return a check that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
     if isinstance(expected, list):
         value = f"@({', '.join(map(quoted, expected))})"
@@ -185,7 +185,7 @@ def value_is(subject: str, reading: str, expected: Expected, how: str = "") -> s
         value = quoted(expected)
     else:
         value = str(expected)
-    return f"Assert-Value {quoted(subject)} {reading} {value} {how}".rstrip()
+    return f"Assert-Value {quoted(what)} {reading} {value} {how}".rstrip()
 
 
 def is_listed(subject: str, names: str, name: str, expected: bool) -> str:

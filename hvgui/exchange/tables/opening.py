@@ -150,20 +150,20 @@ class OpenedTable(msgspec.Struct):
             return SheetReader(self.title, questions, known).read(self.table, columns, sheets)
 
 
-def open_table(path: Path, on_sheet: ReadingProgress = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
+def open_table(path: Path, told: ReadingProgress = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
     """Open a table. Raises TableError.
 
-    `on_sheet` is called with the name of each sheet as it is read. `limit` refuses too many VMs early.
+    `told` is called with the name of each sheet as it is read. `limit` refuses too many VMs early.
     """
-    on_sheet(path.name)
+    told(path.name)
     with out_of_memory_as_sentence(path.name):
         tables, vinfo = _tables(path)
         if is_rvtools(tables):
-            return _opened_export(path, tables, on_sheet, read_rvtools(tables, on_sheet, vinfo, limit))
-        sheets = _sheets(tables, tables.names, on_sheet)
+            return _opened_export(path, tables, told, read_rvtools(tables, told, vinfo, limit))
+        sheets = _sheets(tables, tables.names, told)
         table = best_of(tables.title, sheets)
         if is_vinfo(table.headings):
-            return _opened_export(path, tables, on_sheet, read_rvtools(tables, on_sheet, table.name, limit))
+            return _opened_export(path, tables, told, read_rvtools(tables, told, table.name, limit))
         if is_export_of_hosts(table):
             raise hosts_instead_of_vms(path.name)
         host_sheets = [sheet.name for sheet in sheets if sheet is not table and is_sheet_of_hosts(sheet)]

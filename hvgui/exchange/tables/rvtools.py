@@ -119,7 +119,7 @@ def is_rvtools(tables: Tables) -> bool:
 
 
 def read_rvtools(
-    tables: Tables, on_sheet: ReadingProgress = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
+    tables: Tables, told: ReadingProgress = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
 ) -> ListedInventory:
     """Return the VMs and hosts of all exports, or of the one whose vInfo has that name. Raises TableError."""
     exports = exports_in(tables)
@@ -131,7 +131,7 @@ def read_rvtools(
             findings.doubt(", ".join(others[:5]), "This is another export. To read it too, open the folder.")
     elif len(exports) > 1:
         findings.note(tables.title, f"There are {len(exports)} exports. They were read together.")
-    parts = [_ExportReader(tables, on_sheet, sheets, findings, limit).read() for sheets in exports]
+    parts = [_ExportReader(tables, told, sheets, findings, limit).read() for sheets in exports]
     # An export that is present twice, or was made on two days, must not duplicate anything.
     vms: list[ListedVm] = []
     custom_cells: list[dict[str, object]] = []

@@ -46,7 +46,7 @@ _VHDX_TABLE_AT = 3 * MIB
 _CREATOR = "hvgui"
 
 
-def ignore_progress(_done: int, _total: int) -> None:
+def ignore_progress(_done: int, _whole: int) -> None:
     """Ignore the progress."""
 
 
