@@ -72,7 +72,8 @@ _VERSIONS = {
     "2022": "10.0.20348",
     "2025": "10.0.26100",
 }
-_FULL_SKU, _CORE_SKU = 8, 12
+_FULL_SKU = 8
+_CORE_SKU = 12
 """Datacenter, installed in full and as Server Core."""
 _NODE_STATES = {NodeState.UP: 0, NodeState.DOWN: 1, NodeState.PAUSED: 2, NodeState.JOINING: 3}
 _VM_STATES: dict[VmState, int | str] = {
@@ -89,7 +90,9 @@ _VM_STATES: dict[VmState, int | str] = {
 }
 _DISK_KINDS = {DiskKind.FIXED: 2, DiskKind.DYNAMIC: 3, DiskKind.DIFFERENCING: 4}
 _VM_GROUP_TYPE = 111
-_ONLINE, _FAILED = 2, 4
+_ONLINE = 2
+_OFFLINE = 3
+_FAILED = 4
 """States of a resource."""
 _UNSET = 4_294_967_295
 """The value that the cluster reports for a number that isn't set."""
@@ -181,28 +184,28 @@ def inventory_of(
 
 
 def _node(record: ClusterRecord, node: NodeId) -> Node:
-    return record.nodes[bisect_left(record.nodes, node, key=lambda one: one.id)]
+    return record.nodes[bisect_left(record.nodes, node, key=lambda other: other.id)]
 
 
-def _name(record: ClusterRecord, node: NodeId) -> str:
+def _node_name(record: ClusterRecord, node: NodeId) -> str:
     return _node(record, node).name
 
 
 def _across_sites(record: ClusterRecord) -> dict[str, Value]:
-    beat = record.heartbeat
+    heartbeat = record.heartbeat
     if not record.profile.failures.preferred_site:
         return {}
-    return {"CrossSiteDelay": beat.cross_site_delay_ms, "CrossSiteThreshold": beat.cross_site_threshold}
+    return {"CrossSiteDelay": heartbeat.cross_site_delay_ms, "CrossSiteThreshold": heartbeat.cross_site_threshold}
 
 
 def _cluster_settings(record: ClusterRecord) -> dict[str, Value]:
-    beat = record.heartbeat
+    heartbeat = record.heartbeat
     return {
         "DynamicQuorum": int(record.profile.features.dynamic_quorum),
-        "SameSubnetDelay": beat.same_subnet_delay_ms,
-        "SameSubnetThreshold": beat.same_subnet_threshold,
-        "CrossSubnetDelay": beat.cross_subnet_delay_ms,
-        "CrossSubnetThreshold": beat.cross_subnet_threshold,
+        "SameSubnetDelay": heartbeat.same_subnet_delay_ms,
+        "SameSubnetThreshold": heartbeat.same_subnet_threshold,
+        "CrossSubnetDelay": heartbeat.cross_subnet_delay_ms,
+        "CrossSubnetThreshold": heartbeat.cross_subnet_threshold,
         **_across_sites(record),
     }
 
@@ -301,15 +304,22 @@ def _group(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str, Va
     return {
         "Name": role,
         "GroupType": _VM_GROUP_TYPE,
-        "OwnerNode": _name(record, vm.owner),
-        "State": 0 if vm.state.holds_memory else 2 if vm.is_failed else 1,
+        "OwnerNode": _node_name(record, vm.owner),
+        "State": _group_state(vm),
         "Priority": int(vm.priority),
-        "PreferredOwners": [_name(record, node) for node in vm.preferred_owners],
+        "PreferredOwners": [_node_name(record, node) for node in vm.preferred_owners],
         "AntiAffinityClassNames": list(vm.anti_affinity),
         "ResiliencyPeriod": round(vm.resiliency_seconds),
         "PreferredSite": vm.preferred_site,
         **_failover(vm.failover),
     }
+
+
+def _group_state(vm: VirtualMachine) -> int:
+    """Return the number of Online, Failed or Offline. Groups have other numbers than resources."""
+    if vm.state.holds_memory:
+        return 0
+    return 2 if vm.is_failed else 1
 
 
 def _failover(policy: FailoverPolicy) -> dict[str, Value]:
@@ -324,18 +334,18 @@ def _failover(policy: FailoverPolicy) -> dict[str, Value]:
 
 
 def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str, Value]:
-    possible = (
-        tuple(node.id for node in record.nodes if node.is_member) if vm.possible_owners is None else vm.possible_owners
-    )
+    possible = vm.possible_owners
+    if possible is None:
+        possible = tuple(node.id for node in record.nodes if node.is_member)
     return {
         "Name": f"Virtual Machine {vm.name}",
         "ResourceType": "Virtual Machine",
         "OwnerGroup": role,
-        "OwnerNode": _name(record, vm.owner),
-        "State": 2 if vm.state.holds_memory else 3,
+        "OwnerNode": _node_name(record, vm.owner),
+        "State": _ONLINE if vm.state.holds_memory else _OFFLINE,
         "VmId": vm.guid,
-        "PossibleOwners": [_name(record, node) for node in possible],
-        "ConfigurationOwners": [_name(record, node) for node in possible],
+        "PossibleOwners": [_node_name(record, node) for node in possible],
+        "ConfigurationOwners": [_node_name(record, node) for node in possible],
         **({} if vm.move_type is MoveType.LIVE else {"DefaultMoveType": MOVE_TYPES[vm.move_type]}),
     }
 
@@ -375,8 +385,8 @@ def _shared_volume(record: ClusterRecord, volume: Volume) -> dict[str, Value]:
     }
     return {
         "Name": next(lun.name for lun in record.luns if lun.id == volume.lun),
-        "OwnerNode": _name(record, volume.coordinator),
-        "State": 3 if volume.state is VolumeState.OFFLINE else 2,
+        "OwnerNode": _node_name(record, volume.coordinator),
+        "State": _OFFLINE if volume.state is VolumeState.OFFLINE else _ONLINE,
         "SharedVolumeInfo": [part],
     }
 
@@ -388,7 +398,7 @@ def _disks(record: ClusterRecord) -> list[Value]:
         {
             "Name": lun.name,
             "OwnerGroup": "Cluster Group" if lun.use is LunUse.WITNESS else "Available Storage",
-            "OwnerNode": None if lun.owner is None else _name(record, lun.owner),
+            "OwnerNode": None if lun.owner is None else _node_name(record, lun.owner),
             "Size": lun.size_bytes,
             "State": _ONLINE if lun.up else _FAILED,
             "IsWitness": lun.use is LunUse.WITNESS,
@@ -400,16 +410,13 @@ def _disks(record: ClusterRecord) -> list[Value]:
 
 
 def _paths_on(record: ClusterRecord, lun: int) -> list[Value]:
-    """Drive letters of the files on a LUN."""
-    drives: list[Value] = []
-    drives.extend(
-        sorted({disk.path[:2] for vm in record.vms for disk in vm.disks if disk.lun == lun and disk.path[1:2] == ":"})
-    )
-    return drives
+    """Return the drive letters of the files on a LUN."""
+    paths = (disk.path for vm in record.vms for disk in vm.disks if disk.lun == lun)
+    return [*sorted({path[:2] for path in paths if path[1:2] == ":"})]
 
 
 def _interface(record: ClusterRecord, link: Link) -> dict[str, Value]:
-    node = _name(record, link.node)
+    node = _node_name(record, link.node)
     network = record.networks[link.network].name
     return {
         "Name": f"{node} - {link.adapter}",
@@ -424,14 +431,17 @@ def _interface(record: ClusterRecord, link: Link) -> dict[str, Value]:
 def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
     settings = vm.memory.settings
     percent = 100 * min(1.0, vm.load.cpu.usual)
+    percent_of_host = 0
+    if vm.is_running:
+        percent_of_host = round(percent * vm.vcpus / _node(record, vm.owner).processor.logical)
     return {
-        "ComputerName": _name(record, vm.owner),
+        "ComputerName": _node_name(record, vm.owner),
         "Name": vm.name,
         "Id": vm.guid,
         "State": _VM_STATES[vm.state],
         "Generation": vm.generation,
         "ProcessorCount": vm.vcpus,
-        "CPUUsage": round(percent * vm.vcpus / _node(record, vm.owner).processor.logical) if vm.is_running else 0,
+        "CPUUsage": percent_of_host,
         "CpuPercent": round(percent, 2),
         "MemoryStartup": settings.startup_bytes,
         "MemoryMinimum": settings.minimum_bytes,
@@ -455,7 +465,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         "Notes": vm.notes,
         **vm_settings_table(vm),
         **storage_pause_table(vm),
-        **_of_2016(vm),
+        **_version_and_checkpoint_type(vm),
         **devices_table(vm),
         **host_needs_table(vm),
         **vm_hardware_table(vm),
@@ -476,32 +486,36 @@ def _heartbeat(vm: VirtualMachine) -> str:
 
 def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
     def guid(snapshot: int) -> str | None:
-        found = shown_parent(vm.snapshots, snapshot)
-        if found:
-            return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid} {found}"))
+        shown_id = shown_parent(vm.snapshots, snapshot)
+        if shown_id:
+            return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid} {shown_id}"))
         return None
 
     listed: list[Value] = [
         {
-            "Name": one.name,
-            "Id": guid(one.id),
-            "ParentSnapshotId": guid(one.parent),
-            "CreationTime": one.created or None,
-            "State": _VM_STATES[VmState.SAVED if one.memory_bytes else VmState.OFF],
-            "ProcessorCount": one.vcpus,
-            **({} if one.purpose is None else {"SnapshotType": one.purpose.value}),
-            "HardDrives": [_drive(disk) for disk in one.disks],
+            "Name": checkpoint.name,
+            "Id": guid(checkpoint.id),
+            "ParentSnapshotId": guid(checkpoint.parent),
+            "CreationTime": checkpoint.created or None,
+            "State": _VM_STATES[VmState.SAVED if checkpoint.memory_bytes else VmState.OFF],
+            "ProcessorCount": checkpoint.vcpus,
+            **({} if checkpoint.purpose is None else {"SnapshotType": checkpoint.purpose.value}),
+            "HardDrives": [_drive(disk) for disk in checkpoint.disks],
         }
-        for one in shown(vm.snapshots)
+        for checkpoint in shown(vm.snapshots)
     ]
     if listed or vm.protection.chains or vm.reported.are_checkpoints_read:
         return {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed}
     return {}
 
 
-def _of_2016(vm: VirtualMachine) -> dict[str, Value]:
-    told: dict[str, Value] = {"Version": f"{vm.version:.1f}"} if vm.version else {}
-    return told | ({} if vm.checkpoints is None else {"CheckpointType": vm.checkpoints.value.title().replace(" ", "")})
+def _version_and_checkpoint_type(vm: VirtualMachine) -> dict[str, Value]:
+    table: dict[str, Value] = {}
+    if vm.version:
+        table["Version"] = f"{vm.version:.1f}"
+    if vm.checkpoints is not None:
+        table["CheckpointType"] = vm.checkpoints.value.title().replace(" ", "")
+    return table
 
 
 def _vm_adapters(cluster: Cluster, vm: VirtualMachine) -> list[Value]:
