@@ -31,12 +31,12 @@ def check_output(path: Path, *, overwrite: bool) -> None:
 
 def check_outputs(outputs: Sequence[Path], inputs: Iterable[Path | None], *, overwrite: bool) -> None:
     """Check several output files, none of which may be an input or another of them. Raises BadInputError."""
-    read = [path for path in inputs if path is not None and os.path.exists(path)]  # noqa: PTH110  it never raises
+    existing = [path for path in inputs if path is not None and os.path.exists(path)]  # noqa: PTH110  it never raises
     for number, path in enumerate(outputs):
         check_output(path, overwrite=True)
-        if path.exists() and any(path.samefile(one) for one in read):
+        if path.exists() and any(path.samefile(source) for source in existing):
             raise BadInputError(f"Can't write {path} because this command reads it. Enter another name.")
-        if any(path.resolve() == one.resolve() for one in outputs[:number]):
+        if any(path.resolve() == earlier.resolve() for earlier in outputs[:number]):
             raise BadInputError(f"Can't write two different files as {path}. Enter another name for one of them.")
         check_output(path, overwrite=overwrite)
 
@@ -72,7 +72,9 @@ def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> Non
 def print_recording_notes(path: Path, cluster: Cluster) -> None:
     """If a cluster has come from a recording, say on standard error of which moment it is, and about any damage."""
     reading = cluster.readings.own
-    for finding in findings_of(reading) if reading is not None and is_recording(path) else ():
+    if reading is None or not is_recording(path):
+        return
+    for finding in findings_of(reading):
         if finding.where == ABOUT_RECORDING:
             print_error(finding.sentence)
 

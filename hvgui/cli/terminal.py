@@ -111,7 +111,7 @@ def _escaped(text: str, encoding: str) -> str:
     except UnicodeEncodeError:
         import json
 
-        return "".join(one if one < "\x80" else json.dumps(one)[1:-1] for one in text)
+        return "".join(character if character < "\x80" else json.dumps(character)[1:-1] for character in text)
     return text
 
 
@@ -141,33 +141,35 @@ class Progress(Protocol):
 
 
 @contextmanager
-def progress(what: str) -> Iterator[Progress]:
+def progress(title: str) -> Iterator[Progress]:
     """Show progress on standard error: a bar in a terminal, or else a line every few seconds."""
     if not sys.stderr.isatty():
-        yield _Lines(what)
+        yield _Lines(title)
         return
-    with _bar(what) as bar:
+    with _bar(title) as bar:
         yield bar
 
 
 class _Lines:
     """Shows progress as lines, but only if the work takes a while. No line is repeated."""
 
-    def __init__(self, what: str) -> None:
-        self._what, self._line = what, ""
-        self._last = time.monotonic()
+    def __init__(self, title: str) -> None:
+        self._title = title
+        self._last_line = ""
+        self._last_time = time.monotonic()
 
     def reached(self, done: float, total: float, text: str) -> None:
         now = time.monotonic()
-        if now - self._last >= _PROGRESS_INTERVAL_SECONDS and total > 0:
-            line = one_line(f"{self._what}: {100 * done / total:.0f} % ({text})")
-            if line != self._line:
-                self._last, self._line = now, line
+        if now - self._last_time >= _PROGRESS_INTERVAL_SECONDS and total > 0:
+            line = one_line(f"{self._title}: {100 * done / total:.0f} % ({text})")
+            if line != self._last_line:
+                self._last_time = now
+                self._last_line = line
                 sys.stderr.write(line + "\n")
 
 
 @contextmanager
-def _bar(what: str) -> Iterator[Progress]:
+def _bar(title: str) -> Iterator[Progress]:
     from rich.console import Console
     from rich.markup import escape
     from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
@@ -175,7 +177,7 @@ def _bar(what: str) -> Iterator[Progress]:
 
     columns = (TextColumn("{task.description}"), BarColumn(), TimeRemainingColumn(), TextColumn("{task.fields[text]}"))
     with RichProgress(*columns, console=Console(stderr=True), transient=True) as bars:
-        task = bars.add_task(escape(what), total=None, text="")
+        task = bars.add_task(escape(title), total=None, text="")
 
         class TerminalBar:
             """Forwards the progress to rich."""

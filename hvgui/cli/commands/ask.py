@@ -19,7 +19,7 @@ from hvgui.lab.batch.unattended import UnattendedLab, open_unattended
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.toml_tables import TypedTable, suggestion_text
 from hvgui.requests.catalogue import REQUEST_TYPES
-from hvgui.requests.core.problems import Severity, blockers
+from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 from hvgui.simulation.named_requests import requests_named
 
@@ -86,54 +86,62 @@ def run_ask(options: argparse.Namespace) -> int:
     if options.json:
         print_json({"outcomes": outcomes, "at_seconds": in_seconds(moment_ns)})
     else:
-        for one in outcomes:
-            print_line(f"{one.title}: {result_label(one.result)}. {one.message}".rstrip())
-            for warning in one.warnings:
+        for outcome in outcomes:
+            print_line(f"{outcome.title}: {result_label(outcome.result)}. {outcome.message}".rstrip())
+            for warning in outcome.warnings:
                 print_line(f"  {warning}")
         print_line(f"The lab {options.lab} was saved. Its clock is at {format_clock(moment_ns)}.")
-    return SUCCESS if all(one.result == TaskState.SUCCEEDED.value for one in outcomes) else FAILURE
+    if all(one.result == TaskState.SUCCEEDED.value for one in outcomes):
+        return SUCCESS
+    return FAILURE
 
 
 def _parse_values(pairs: Sequence[str]) -> dict[str, str]:
-    found: dict[str, str] = {}
+    values: dict[str, str] = {}
     for pair in pairs:
         key, sign, text = pair.partition("=")
         if not sign or not key.isidentifier():
             raise BadInputError(f"'{one_line(pair)[:60]}' isn't a valid argument. Use KEY=VALUE, such as vm=SQL01.")
-        found[key] = text
-    return found
+        values[key] = text
+    return values
 
 
 def _run_requests(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedOutcome]:
-    outcomes, tasks, operations = [], dict[int, AskedOutcome](), dict[TaskId, AskedOutcome]()
+    outcomes = []
+    tasks = dict[int, AskedOutcome]()
+    operations = dict[TaskId, AskedOutcome]()
     for request in requests:
         outcome = AskedOutcome(request.title(lab.cluster))
         outcomes.append(outcome)
-        before = {one.id for one in lab.cluster.operations.running}
+        running_before = {operation.id for operation in lab.cluster.operations.running}
         receipt = lab.ask(request, undo_step=requests)
-        outcome.warnings = tuple(str(one) for one in receipt.problems if one.severity is Severity.WARNING)
+        outcome.warnings = tuple(str(problem) for problem in receipt.problems if problem.severity is Severity.WARNING)
         if not receipt.accepted:
             outcome.result = "refused"
-            found = blockers(receipt.problems)
-            hint = (
-                _IGNORE_RULES_HINT
-                if any(one.code == "affinity" for one in found) and hasattr(request, _IGNORE_RULES_KEY)
-                else ""
-            )
-            outcome.message = " ".join(str(problem) for problem in found) + hint
+            outcome.message = _refusal_message(request, receipt.problems)
         elif receipt.task is not None:
             tasks[receipt.task] = outcome
-        operations |= {one.id: outcome for one in lab.cluster.operations.running if one.id not in before}
+        for operation in lab.cluster.operations.running:
+            if operation.id not in running_before:
+                operations[operation.id] = outcome
     _wait(lab, tasks, operations)
     return outcomes
+
+
+def _refusal_message(request: Request, problems: tuple[Problem, ...]) -> str:
+    blocking = blockers(problems)
+    message = " ".join(map(str, blocking))
+    if any(problem.code == "affinity" for problem in blocking) and hasattr(request, _IGNORE_RULES_KEY):
+        return message + _IGNORE_RULES_HINT
+    return message
 
 
 def _wait(lab: UnattendedLab, tasks: dict[int, AskedOutcome], operations: dict[TaskId, AskedOutcome]) -> None:
     total = len(tasks) + len(operations)
 
     def ended() -> int:
-        running = {one.id for one in lab.cluster.operations.running}
-        return sum(task in lab.ended for task in tasks) + sum(one not in running for one in operations)
+        running = {operation.id for operation in lab.cluster.operations.running}
+        return sum(task in lab.ended for task in tasks) + len(operations.keys() - running)
 
     def are_operations_over(cluster: Cluster) -> bool:
         return not any(operation.id in operations for operation in cluster.operations.running)
@@ -153,7 +161,7 @@ def _wait(lab: UnattendedLab, tasks: dict[int, AskedOutcome], operations: dict[T
         outcome.result = "unfinished" if end is None else end.state.value
         outcome.message = "" if end is None else end.message
     for operation, outcome in operations.items():
-        found = lab.cluster.operations.found(operation)
-        if found is not None:
-            outcome.result = found.state.value if found.state.has_ended else "unfinished"
-            outcome.message = found.message
+        record = lab.cluster.operations.found(operation)
+        if record is not None:
+            outcome.result = record.state.value if record.state.has_ended else "unfinished"
+            outcome.message = record.message

@@ -121,7 +121,8 @@ def run_balance(options: argparse.Namespace) -> int:
 
 
 def _make_plan(options: argparse.Namespace) -> tuple[Cluster, BalancePlan]:
-    path, loads = Path(options.named), LoadBasis(options.loads)
+    path = Path(options.named)
+    loads = LoadBasis(options.loads)
     if kind_of(path) is FileKind.LAB and path.is_file():
         world = Lab.open(path).world
         return world.cluster, plan_balance(world, _plan_settings(options, world.cluster), loads)
@@ -136,11 +137,11 @@ def _make_plan(options: argparse.Namespace) -> tuple[Cluster, BalancePlan]:
 def _plan_settings(options: argparse.Namespace, cluster: Cluster) -> Wish:
     emptied: set[NodeId] = set()
     for name in options.empty:
-        found = [node.id for node in cluster.nodes.values() if node.name.casefold() == name.casefold()]
-        if not found:
+        named_nodes = [node.id for node in cluster.nodes.values() if node.name.casefold() == name.casefold()]
+        if not named_nodes:
             available = ", ".join(node.name for node in list(cluster.nodes.values())[:8])
             raise BadInputError(f"the node '{one_line(name)[:60]}' to empty wasn't found; available: {available}.")
-        emptied.update(found)
+        emptied.update(named_nodes)
     return Wish(
         policy=Policy(options.policy) if options.policy else cluster.load_watch.placement,
         score_per_second=options.score_per_second,
@@ -194,16 +195,16 @@ def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         ],
         "left_out": [
             {
-                "vm": cluster.vms[one.vm].name,
-                "from": names[one.source],
-                "to": names[one.target],
-                "reason": one.reason,
+                "vm": cluster.vms[move.vm].name,
+                "from": names[move.source],
+                "to": names[move.target],
+                "reason": move.reason,
             }
-            for one in plan.left_out
+            for move in plan.left_out
         ],
         "nodes": [
-            {field: getattr(one, field) for field in one.__struct_fields__} | {"node": names[one.node]}
-            for one in plan.nodes
+            {field: getattr(load, field) for field in load.__struct_fields__} | {"node": names[load.node]}
+            for load in plan.nodes
         ],
         "emptied": [names[node] for node in plan.emptied],
         "saving_power": _powered_off_nodes(cluster),
@@ -212,13 +213,13 @@ def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
     if outcomes:
         result["outcomes"] = [
             {
-                **_move_names(cluster, one.move),
-                "result": one.result,
-                "message": one.message,
-                "seconds": one.seconds,
-                "blackout_seconds": one.blackout_seconds,
+                **_move_names(cluster, outcome.move),
+                "result": outcome.result,
+                "message": outcome.message,
+                "seconds": outcome.seconds,
+                "blackout_seconds": outcome.blackout_seconds,
             }
-            for one in outcomes
+            for outcome in outcomes
         ]
     return result
 
@@ -233,23 +234,21 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
     yield f"{cluster.name}: {scores} ({label(plan.policy)})."
     yield ""
     heads = ("Node", "VMs", "after", "Memory", "after", "Processors", "after", "N-1", "after")
-    yield from format_table(
-        heads,
-        [
-            (
-                names[one.node],
-                str(one.vms_before),
-                str(one.vms_after),
-                f"{one.memory_before:.0%}",
-                f"{one.memory_after:.0%}",
-                f"{one.processor_before:.0%}",
-                f"{one.processor_after:.0%}",
-                "unknown" if plan.doubt else _yes_or_no(one.covered_before),
-                "unknown" if plan.doubt else _yes_or_no(one.covered_after),
-            )
-            for one in plan.nodes
-        ],
-    )
+    node_rows = [
+        (
+            names[load.node],
+            str(load.vms_before),
+            str(load.vms_after),
+            f"{load.memory_before:.0%}",
+            f"{load.memory_after:.0%}",
+            f"{load.processor_before:.0%}",
+            f"{load.processor_after:.0%}",
+            "unknown" if plan.doubt else _yes_or_no(load.covered_before),
+            "unknown" if plan.doubt else _yes_or_no(load.covered_after),
+        )
+        for load in plan.nodes
+    ]
+    yield from format_table(heads, node_rows)
     yield ""
     if not plan.moves and plan.left_out:
         yield "The migrations that would help aren't possible."
@@ -264,11 +263,11 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         moves = "1 migration" if len(plan.moves) == 1 else f"{len(plan.moves)} migrations"
         rounds = "1 round" if plan.rounds == 1 else f"{plan.rounds} rounds"
         yield f"{moves} in {rounds}, expected duration {total}."
-    yield from (one.forecast for one in plan.assessment.troubles)
+    yield from (trouble.forecast for trouble in plan.assessment.troubles)
     yield plan.assessment.basis
-    for one in plan.left_out:
-        way = "stays on" if one.target == one.source else "to"
-        yield f"Not moved: {cluster.vms[one.vm].name} {way} {names[one.target]}: {one.reason}."
+    for left_out in plan.left_out:
+        way = "stays on" if left_out.target == left_out.source else "to"
+        yield f"Not moved: {cluster.vms[left_out.vm].name} {way} {names[left_out.target]}: {left_out.reason}."
     if plan.emptied:
         yield f"Can be turned off: {', '.join(names[node] for node in plan.emptied)}."
     if _powered_off_nodes(cluster):
@@ -278,7 +277,8 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
             yield f"{cluster.vms[outcome.move.vm].name}: {result_label(outcome.result)}. {outcome.message}".rstrip()
     if outcomes:
         done = sum(outcome.result == TaskState.SUCCEEDED.value for outcome in outcomes)
-        yield f"{done} of {len(outcomes)} migrations {'was' if done == 1 else 'were'} completed."
+        verb = "was" if done == 1 else "were"
+        yield f"{done} of {len(outcomes)} migrations {verb} completed."
 
 
 def _yes_or_no(covered: bool) -> str:

@@ -102,5 +102,6 @@ def run_capacity(options: argparse.Namespace) -> int:
         )
     else:
         print_lines([*repr(capacity).splitlines(), "", *capacity.rests_on, *caveat_lines(capacity.caveat)])
-        print_lines([f"The report was saved as {options.html}."] if options.html is not None else [])
+        if options.html is not None:
+            print_lines([f"The report was saved as {options.html}."])
     return SUCCESS

@@ -116,9 +116,9 @@ def _text_lines(comparison: Comparison) -> list[str]:
     ]
 
 
-def _distribution(what: str, errors: RelativeErrors, tolerance: str) -> str:
+def _distribution(quantity: str, errors: RelativeErrors, tolerance: str) -> str:
     if errors.median is None:
-        return f"{what}: no data to compare."
+        return f"{quantity}: no data to compare."
     spread = (
         f"{name} {value:+.1%}"
         for name, value in (
@@ -130,7 +130,7 @@ def _distribution(what: str, errors: RelativeErrors, tolerance: str) -> str:
         )
         if value is not None
     )
-    return f"{what}: {errors.within} of {errors.rows} runs within {tolerance}; error {', '.join(spread)}."
+    return f"{quantity}: {errors.within} of {errors.rows} runs within {tolerance}; error {', '.join(spread)}."
 
 
 def _row(row: ComparedRow) -> tuple[str, ...]:
@@ -159,11 +159,19 @@ def _marks(row: ComparedRow) -> list[str]:
 
 
 def _yes_or_no(verdict: bool | None) -> str:
-    return "?" if verdict is None else "yes" if verdict else "no"
+    if verdict is None:
+        return "?"
+    if verdict:
+        return "yes"
+    return "no"
 
 
 def _seconds(value: float | None) -> str:
-    return "" if value is None else f"{value:.3f} s" if value < 10 else f"{value:.1f} s"
+    if value is None:
+        return ""
+    if value < 10:
+        return f"{value:.3f} s"
+    return f"{value:.1f} s"
 
 
 def _error(row: ComparedRow) -> str:

@@ -162,11 +162,13 @@ class _Following:
 
         self._as_json = as_json
         self._waiting: queue.Queue[list[str] | dict[str, object]] = queue.Queue(_MAX_WAITING_READINGS)
-        self._left_out = self._told_left_out = 0
-        self._has_begun = self._is_partial = False
-        self._told_progress = ""
+        self._left_out = 0
+        self._reported_left_out = 0
+        self._has_begun = False
+        self._is_partial = False
+        self._printed_progress = ""
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
-        self._session = FollowedSession(source, recording, listener=self._take)
+        self._session = FollowedSession(source, recording, listener=self._on_update)
         self._session.on_trouble = self._troubles.put
 
     def run(self, seconds: float, signals: list[int]) -> None:
@@ -206,16 +208,20 @@ class _Following:
         status = self._session.following
         if status.recording is not None and self._is_partial and status.why_settings_unread:
             return FAILURE
-        return SUCCESS if status.is_connected and not status.why_not_recording else FAILURE
+        if status.is_connected and not status.why_not_recording:
+            return SUCCESS
+        return FAILURE
 
-    def _take(self, update: Update) -> None:
+    def _on_update(self, update: Update) -> None:
         from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
 
-        follower, status = self._session.follower, self._session.following
+        follower = self._session.follower
+        status = self._session.following
         first = () if self._has_begun else tuple(first_lines(update, follower, status))
-        self._has_begun, self._is_partial = True, update.record.gaps.is_partial
-        if status.progress_text != self._told_progress:
-            self._told_progress = status.progress_text
+        self._has_begun = True
+        self._is_partial = update.record.gaps.is_partial
+        if status.progress_text != self._printed_progress:
+            self._printed_progress = status.progress_text
             first = (*first, f"{status.progress_text or 'The first full reading has ended'}.")
         try:
             if self._as_json:
@@ -231,8 +237,8 @@ class _Following:
         try:
             output = self._waiting.get(timeout=wait_seconds)
         except queue.Empty:
-            if count := self._left_out - self._told_left_out:
-                self._told_left_out += count
+            if count := self._left_out - self._reported_left_out:
+                self._reported_left_out += count
                 print_error(f"the output wasn't taken for a while. Readings that weren't printed: {count:,}.")
             return False
         if isinstance(output, list):

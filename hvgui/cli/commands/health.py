@@ -86,7 +86,8 @@ def run_health(options: argparse.Namespace) -> int:
         print_json(_for_programs(health, cluster))
     else:
         print_lines(_text_lines(health))
-        print_lines([f"The report was saved as {options.html}."] if options.html is not None else [])
+        if options.html is not None:
+            print_lines([f"The report was saved as {options.html}."])
     return FAILURE if options.strict and health.may_be_critical else SUCCESS
 
 
@@ -120,7 +121,8 @@ def _text_lines(health: LabHealth) -> Iterator[str]:
     yield health.verdict
     width = max((len(card.question) for card in health.cards), default=0)
     for card in health.cards:
-        yield f"  {card.question:<{width}}  {card.answer}" + (f" ({card.detail})" if card.detail else "")
+        line = f"  {card.question:<{width}}  {card.answer}"
+        yield f"{line} ({card.detail})" if card.detail else line
     for finding in health.findings:
         yield ""
         yield from _finding_lines(finding)

@@ -142,27 +142,27 @@ def run_import(options: argparse.Namespace) -> int:
 
 
 def _list_contents(options: argparse.Namespace) -> int:
-    found = scan_for_vms(options.file)
+    scan = scan_for_vms(options.file)
     if options.json:
         print_json(
             {
-                "path": found.path,
-                "problems": found.problems,
-                "machines": [_found_vm_json(one) for one in found.machines],
+                "path": scan.path,
+                "problems": scan.problems,
+                "machines": [_found_vm_json(found_vm) for found_vm in scan.machines],
             }
         )
     else:
-        print_lines(line for one in found.machines for line in _text_lines(one))
-        print_lines(_problem_lines(found.problems, ""))
-    return FAILURE if blockers(found.all_problems) else SUCCESS
+        print_lines(line for one in scan.machines for line in _text_lines(one))
+        print_lines(_problem_lines(scan.problems, ""))
+    return FAILURE if blockers(scan.all_problems) else SUCCESS
 
 
-def _found_vm_json(one: FoundVm) -> dict[str, object]:
-    vm = one.machine
+def _found_vm_json(found_vm: FoundVm) -> dict[str, object]:
+    vm = found_vm.machine
     return {
         "name": vm.name,
         "guid": vm.guid,
-        "source": one.source.value,
+        "source": found_vm.source.value,
         "state": vm.state.value,
         "vcpus": vm.vcpus,
         "memory_bytes": vm.memory.settings.startup_bytes,
@@ -170,7 +170,7 @@ def _found_vm_json(one: FoundVm) -> dict[str, object]:
         "guest": vm.guest.system,
         "integration_components": vm.guest.integration_components,
         "snapshots": [snapshot.name for snapshot in shown(vm.snapshots)],
-        "networks": one.networks,
+        "networks": found_vm.networks,
         "attached": [
             {
                 "name": disk.name,
@@ -185,23 +185,23 @@ def _found_vm_json(one: FoundVm) -> dict[str, object]:
         "disks": [
             {key: value for key, value in msgspec.structs.asdict(disk).items() if key not in ("key", "home")}
             | {"kind": "" if disk.kind is None else disk.kind.value}
-            for disk in one.disks
+            for disk in found_vm.disks
         ],
-        "problems": one.problems,
-        "assumed": one.assumed,
+        "problems": found_vm.problems,
+        "assumed": found_vm.assumed,
     }
 
 
-def _text_lines(one: FoundVm) -> Iterator[str]:
-    vm = one.machine
+def _text_lines(found_vm: FoundVm) -> Iterator[str]:
+    vm = found_vm.machine
     memory = format_bytes(vm.memory.settings.startup_bytes)
     processors = f"{vm.vcpus} processor{'s' if vm.vcpus != 1 else ''}"
-    yield f"{vm.name}: {SOURCES[one.source]}, {processors}, {memory}, {label(vm.state)}"
+    yield f"{vm.name}: {SOURCES[found_vm.source]}, {processors}, {memory}, {label(vm.state)}"
     yield f"  id         {vm.guid}"
     components = "with" if vm.guest.integration_components else "without"
     yield f"  guest      {vm.guest.system}, {components} integration components, generation {vm.generation}"
     places = {file_key(disk): _controller_text(disk) for disk in vm.disks}
-    for disk in one.disks:
+    for disk in found_vm.disks:
         size = format_bytes(disk.size_bytes)
         if disk.kind is not None:
             size = f"{label(disk.kind)}, {size}"
@@ -209,12 +209,12 @@ def _text_lines(one: FoundVm) -> Iterator[str]:
             size = f"{size}, the file is missing" if disk.size_bytes else "the file is missing"
         parents = f", based on {', '.join(disk.parents)}" if disk.parents else ""
         yield f"  disk       {disk.name}: {size}{parents}{places.get(disk.key, '')}"
-    for name in dict.fromkeys(one.networks):
+    for name in dict.fromkeys(found_vm.networks):
         yield f"  network    {name or 'none'}"
     for snapshot in shown(vm.snapshots):
         yield f"  checkpoint {snapshot.name}"
-    yield from _problem_lines(one.problems, "  ")
-    yield from (f"  assumed    {text}" for text in one.assumed)
+    yield from _problem_lines(found_vm.problems, "  ")
+    yield from (f"  assumed    {text}" for text in found_vm.assumed)
 
 
 def _controller_text(disk: VirtualDisk) -> str:
@@ -230,41 +230,41 @@ def _problem_lines(problems: Sequence[Problem], indent: str) -> Iterator[str]:
 
 
 def _import(options: argparse.Namespace, path: Path) -> int:
-    found = scan_for_vms(options.file)
-    if options.count > 1 and (options.restore or len(found.machines) > 1):
+    scan = scan_for_vms(options.file)
+    if options.count > 1 and (options.restore or len(scan.machines) > 1):
         raise BadInputError(
             "--count can't be used with --restore or with several virtual machines, because copies need new unique "
             "IDs and a single source."
         )
-    if options.name and len(found.machines) > 1:
+    if options.name and len(scan.machines) > 1:
         raise BadInputError(
-            f"There are {len(found.machines)} virtual machines in {options.file}, so they can't all have the same name."
+            f"There are {len(scan.machines)} virtual machines in {options.file}, so they can't all have the same name."
         )
     with open_unattended(path) as lab:
-        plans = _plan_imports(options, found, lab.cluster)
+        plans = _plan_imports(options, scan, lab.cluster)
         imported = _run_imports(lab, plans)
         moment = lab.now_ns
     if options.json:
-        print_json({"path": found.path, "problems": found.all_problems, "imported": imported})
+        print_json({"path": scan.path, "problems": scan.all_problems, "imported": imported})
     else:
-        print_lines(line for one in imported for line in _result_lines(one))
-        print_lines(_problem_lines(found.all_problems, ""))
+        print_lines(line for outcome in imported for line in _result_lines(outcome))
+        print_lines(_problem_lines(scan.all_problems, ""))
         print_line(f"The lab {path} was saved. Its clock is at {format_clock(moment)}.")
     succeeded = all(one.result == TaskState.SUCCEEDED.value for one in imported)
     return SUCCESS if succeeded else FAILURE
 
 
-def _result_lines(one: _Imported) -> Iterator[str]:
-    yield f"{one.name} on {one.node} ({one.guid}): {one.message}."
-    yield from (f"  {text}" for text in one.changed)
+def _result_lines(outcome: _Imported) -> Iterator[str]:
+    yield f"{outcome.name} on {outcome.node} ({outcome.guid}): {outcome.message}."
+    yield from (f"  {text}" for text in outcome.changed)
 
 
-def _plan_imports(options: argparse.Namespace, found: ScanResult, cluster: Cluster) -> list[ImportPlan]:
+def _plan_imports(options: argparse.Namespace, scan: ScanResult, cluster: Cluster) -> list[ImportPlan]:
     """Return an import plan for every VM, or for every copy of a single one."""
     choices, nodes = _choices(options, cluster)
     scratch = cluster.fork()
     plans: list[ImportPlan] = []
-    for machine in found.machines:
+    for machine in scan.machines:
         names = numbered_names(options.name, options.count)
         guids = ["" if options.restore else str(uuid.uuid4()) for _ in names]
         plans += plan_import_series(machine, choices, scratch, names, guids, nodes=nodes)
@@ -282,7 +282,10 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
     if options.volume and options.volume.casefold() != _LOCAL:
         locations: list[Volume | Lun] = [*cluster.volumes.values(), *cluster.luns.values()]
         location = _find_by_name("volume or LUN", options.volume, locations)
-        volume, lun = (location.id, None) if isinstance(location, Volume) else (None, location.id)
+        if isinstance(location, Volume):
+            volume = location.id
+        else:
+            lun = location.id
     networks = _parse_networks(options.network, cluster)
     choices = ImportChoices(
         node=nodes[0],
@@ -322,13 +325,11 @@ _N = TypeVar("_N", bound=_HasName)
 
 
 def _find_by_name(kind: str, name: str, records: Sequence[_N]) -> _N:
-    found = next((one for one in records if one.name.casefold() == name.casefold()), None)
-    if found is None:
-        available = ", ".join(one.name for one in records[:8])
-        raise BadInputError(
-            f"The {kind} '{one_line(name)[:60]}' wasn't found in this lab. Available: {available or 'none'}."
-        )
-    return found
+    for record in records:
+        if record.name.casefold() == name.casefold():
+            return record
+    available = ", ".join(record.name for record in records[:8]) or "none"
+    raise BadInputError(f"The {kind} '{one_line(name)[:60]}' wasn't found in this lab. Available: {available}.")
 
 
 def _parse_networks(pairs: Sequence[str], cluster: Cluster) -> dict[str, NetworkId | None]:
@@ -381,11 +382,11 @@ def _ended_count(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> int:
 
 
 def _outcome(plan: ImportPlan, cluster: Cluster, task: Task | None) -> _Imported:
-    one = _refused(plan, cluster, "the import hasn't finished; it continues when the lab is opened")
+    outcome = _refused(plan, cluster, "the import hasn't finished; it continues when the lab is opened")
     if task is None:
-        return msgspec.structs.replace(one, result="unfinished")
+        return msgspec.structs.replace(outcome, result="unfinished")
     message = task.message.rstrip(".") or label(task.state)
-    return msgspec.structs.replace(one, result=task.state.value, message=message)
+    return msgspec.structs.replace(outcome, result=task.state.value, message=message)
 
 
 def _refused(plan: ImportPlan, cluster: Cluster, why: str) -> _Imported:
@@ -432,9 +433,9 @@ def run_export(options: argparse.Namespace) -> int:
         )
         if note := note_on_space(plan, options.into):
             sys.stderr.write(f"hvgui: {note}\n")
-        with progress(f"Exporting {vm.name}") as shown:
+        with progress(f"Exporting {vm.name}") as bar:
             folder = export_vm(
-                plan, options.into, watch=lambda done, total: shown.reached(done, total, format_bytes(done))
+                plan, options.into, watch=lambda done, total: bar.reached(done, total, format_bytes(done))
             )
     except VhdError as error:
         text = str(error)
@@ -450,15 +451,15 @@ def run_export(options: argparse.Namespace) -> int:
 
 def _find_vm(cluster: Cluster, name: str) -> VirtualMachine:
     """Return the VM with this unique ID or name, ignoring case."""
-    found = vms_called(cluster.vms.values(), name)
-    if len(found) > 1:
-        raise BadInputError(ambiguous_name_text(found))
-    if not found:
+    namesakes = vms_called(cluster.vms.values(), name)
+    if len(namesakes) > 1:
+        raise BadInputError(ambiguous_name_text(namesakes))
+    if not namesakes:
         available = ", ".join(sorted(vm.name for vm in cluster.vms.values())[:8])
         raise BadInputError(
             f"The virtual machine '{one_line(name)[:60]}' wasn't found in this lab. Available: {available or 'none'}."
         )
-    return found[0]
+    return namesakes[0]
 
 
 def _export_json(plan: ExportPlan, folder: str) -> dict[str, object]:
@@ -469,12 +470,12 @@ def _export_json(plan: ExportPlan, folder: str) -> dict[str, object]:
         "shown_bytes": plan.shown_bytes,
         "disks": [
             {
-                "file": one.place,
-                "kind": one.disk.kind.value,
-                "size_bytes": one.disk.size_bytes,
-                "file_bytes": one.disk.file_bytes,
-                "parent": one.parent,
+                "file": planned.place,
+                "kind": planned.disk.kind.value,
+                "size_bytes": planned.disk.size_bytes,
+                "file_bytes": planned.disk.file_bytes,
+                "parent": planned.parent,
             }
-            for one in plan.disks
+            for planned in plan.disks
         ],
     }

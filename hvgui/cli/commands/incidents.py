@@ -94,36 +94,36 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def run_incidents(options: argparse.Namespace) -> int:
-    """Tell the incidents of a file. Raises BadInputError."""
-    with _without_collecting():
-        return _tell(options)
+    """Print the incidents of a file. Raises BadInputError."""
+    with _without_garbage_collection():
+        return _print_incidents(options)
 
 
-def _tell(options: argparse.Namespace) -> int:
+def _print_incidents(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (Path(options.file),), overwrite=options.force)
     try:
-        told = _read(options.file)
+        history = _read(options.file)
         if options.since is not None:
-            told = replace(told, happened=_since(told, told.parse_time(options.since)))
+            history = replace(history, happened=_since(history, history.parse_time(options.since)))
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
-    if told.about_damage:
-        print_error(told.about_damage)
+    if history.about_damage:
+        print_error(history.about_damage)
     if options.html is not None:
-        report = incidents_html(told.happened, told.cluster_name, told.clock, is_practice=told.is_practice)
+        report = incidents_html(history.happened, history.cluster_name, history.clock, is_practice=history.is_practice)
         write_outputs({options.html: "".join(report).encode()})
     if options.json:
-        print_json(_for_programs(told))
+        print_json(_for_programs(history))
         return SUCCESS
-    print_lines(_text_lines(told))
+    print_lines(_text_lines(history))
     if options.html is not None:
         print_line(f"The report was saved as {options.html}.")
     return SUCCESS
 
 
 @contextmanager
-def _without_collecting() -> Iterator[None]:
+def _without_garbage_collection() -> Iterator[None]:
     """A flood of events makes millions of objects without cycles. Searching them would take a third of the time."""
     was_enabled = gc.isenabled()
     gc.disable()
@@ -143,19 +143,20 @@ def _read(named: str) -> DatedIncidents:
     return incidents_of_lab(lab.world.cluster, lab.what_happened())
 
 
-def _since(told: DatedIncidents, time_ns: int) -> WhatHappened:
-    happened = told.happened
+def _since(history: DatedIncidents, time_ns: int) -> WhatHappened:
+    happened = history.happened
     if time_ns > happened.ended_ns:
         return WhatHappened(began_ns=time_ns, ended_ns=time_ns)  # The file knows nothing of that time.
-    if told.clock.calendar.first_day is None:
+    if history.clock.calendar.first_day is None:
         time_ns = max(0, time_ns)  # A made-up cluster has no past.
     # The question may reach further back than the file does.
     unread = happened.reaching_back(time_ns).blind_spots
     return msgspec.structs.replace(happened, blind_spots=unread).since(time_ns)
 
 
-def _summary(told: DatedIncidents) -> str:
-    happened, dated = told.happened, told.clock.dated
+def _summary(history: DatedIncidents) -> str:
+    happened = history.happened
+    dated = history.clock.dated
     tally = evidence_text.full_tally_text(happened)
     if happened.is_unread and not tally:
         return evidence_text.quiet_sentence(happened, dated)
@@ -165,13 +166,14 @@ def _summary(told: DatedIncidents) -> str:
     return f"{summary} {evidence_text.quiet_sentence(happened, dated)}"
 
 
-def _text_lines(told: DatedIncidents) -> Iterator[str]:
-    happened, dated = told.happened, told.clock.dated
-    yield f"{told.cluster_name}. {_summary(told)}"
+def _text_lines(history: DatedIncidents) -> Iterator[str]:
+    happened = history.happened
+    dated = history.clock.dated
+    yield f"{history.cluster_name}. {_summary(history)}"
     entries = series_of(happened.incidents)
     for entry in entries:
         yield ""
-        yield from _entry_lines(told, entry)
+        yield from _entry_lines(history, entry)
     if happened.unplaced:
         yield from ("", f"{evidence_text.unplaced_title(happened.unplaced)}:")
         for line in condensed(happened.unplaced, dated):
@@ -183,9 +185,9 @@ def _text_lines(told: DatedIncidents) -> Iterator[str]:
         yield from (f"  {sentence}" for sentence in evidence_text.blind_spot_sentences(spots, dated))
 
 
-def _entry_lines(told: DatedIncidents, entry: IncidentSeries) -> Iterator[str]:
+def _entry_lines(history: DatedIncidents, entry: IncidentSeries) -> Iterator[str]:
     incident = entry.latest
-    sentence = entry.sentence(told.clock.dated)
+    sentence = entry.sentence(history.clock.dated)
     yield sentence
     for about_vm in map(incident_text.vm_sentence, incident.vms):
         if len(incident.vms) > 1 or about_vm not in sentence:
@@ -193,10 +195,10 @@ def _entry_lines(told: DatedIncidents, entry: IncidentSeries) -> Iterator[str]:
     for about_role in map(incident_text.role_sentence, incident.roles):
         if about_role not in sentence:
             yield f"  {about_role}"
-    time_text = told.clock.exact
+    time_text = history.clock.exact
     if entry.spans_days:
-        time_text = told.clock.dated
-    for line in entry.evidence(told.clock.dated):
+        time_text = history.clock.dated
+    for line in entry.evidence(history.clock.dated):
         yield _evidence_line(time_text(line.time_ns), line)
 
 
@@ -204,28 +206,28 @@ def _evidence_line(time: str, line: IncidentEvidence) -> str:
     return f"  {time}  {line.sentence} ({evidence_text.evidence_label(line)})"
 
 
-def _for_programs(told: DatedIncidents) -> dict[str, object]:
-    happened = told.happened
-    values: dict[str, object] = {"cluster": told.cluster_name, "summary": _summary(told)}
+def _for_programs(history: DatedIncidents) -> dict[str, object]:
+    happened = history.happened
+    values: dict[str, object] = {"cluster": history.cluster_name, "summary": _summary(history)}
     for kind, key in _JSON_KEYS.items():
-        values[key] = [_incident(told, incident) for incident in happened.incidents if incident.kind is kind]
+        values[key] = [_incident(history, incident) for incident in happened.incidents if incident.kind is kind]
     values["read"] = {
-        "began": told.iso(happened.began_ns),
-        "ended": told.iso(happened.ended_ns),
+        "began": history.iso(happened.began_ns),
+        "ended": history.iso(happened.ended_ns),
         "sources": happened.sources,
     }
-    values["not_read"] = [_blind_spot(told, spot) for spot in happened.blind_spots]
-    values["uninterpreted"] = [_evidence(told, line) for line in happened.uninterpreted]
-    values["unplaced"] = [_evidence(told, line) for line in happened.unplaced]
-    values["events"] = [_event(told, event) for event in happened.events]
+    values["not_read"] = [_blind_spot(history, spot) for spot in happened.blind_spots]
+    values["uninterpreted"] = [_evidence(history, line) for line in happened.uninterpreted]
+    values["unplaced"] = [_evidence(history, line) for line in happened.unplaced]
+    values["events"] = [_event(history, event) for event in happened.events]
     return values
 
 
-def _incident(told: DatedIncidents, incident: IncidentAccount) -> dict[str, object]:
+def _incident(history: DatedIncidents, incident: IncidentAccount) -> dict[str, object]:
     return {
-        "began": told.iso(incident.began_ns),
+        "began": history.iso(incident.began_ns),
         "began_earlier": incident.began_earlier,
-        "ended": told.iso(incident.known_end_ns),
+        "ended": history.iso(incident.known_end_ns),
         "cause": incident.cause,
         "nodes": list(dict.fromkeys(incident.nodes)),
         "vms": [_vm(vm) for vm in incident.vms],
@@ -235,14 +237,14 @@ def _incident(told: DatedIncidents, incident: IncidentAccount) -> dict[str, obje
         "lost_quorum": incident.lost_quorum,
         "is_simulated": incident.is_simulated,
         "title": incident_text.incident_title(incident),
-        "summary": incident_text.incident_sentence(incident, told.clock.dated),
-        "parts": [_part(told, part) for part in incident.parts],
-        "evidence": [_evidence(told, line) for line in incident.evidence],
-        "not_read": [_blind_spot(told, spot) for spot in incident.blind_spots],
+        "summary": incident_text.incident_sentence(incident, history.clock.dated),
+        "parts": [_part(history, part) for part in incident.parts],
+        "evidence": [_evidence(history, line) for line in incident.evidence],
+        "not_read": [_blind_spot(history, spot) for spot in incident.blind_spots],
     }
 
 
-def _part(told: DatedIncidents, part: IncidentPart) -> dict[str, object]:
+def _part(history: DatedIncidents, part: IncidentPart) -> dict[str, object]:
     return {
         "kind": part.kind,
         "name": incident_text.part_label(part),
@@ -254,24 +256,24 @@ def _part(told: DatedIncidents, part: IncidentPart) -> dict[str, object]:
         "role": part.role or None,
         "error_code": part.error_code or None,
         "error": error_meaning(part.error_code) or None,
-        "quarantine": _quarantine(told, part),
+        "quarantine": _quarantine(history, part),
     }
 
 
-def _quarantine(told: DatedIncidents, part: IncidentPart) -> dict[str, object] | None:
+def _quarantine(history: DatedIncidents, part: IncidentPart) -> dict[str, object] | None:
     span = part.quarantine
     if span is None:
         return None
     return {
-        "began": told.iso(span.began_ns),
-        "ended": told.iso(span.ended_ns),
+        "began": history.iso(span.began_ns),
+        "ended": history.iso(span.ended_ns),
         "planned_seconds": part.planned_quarantine_seconds,
     }
 
 
-def _event(told: DatedIncidents, event: LoggedEvent) -> dict[str, object]:
+def _event(history: DatedIncidents, event: LoggedEvent) -> dict[str, object]:
     return {
-        "time": told.iso(event.time_ns),
+        "time": history.iso(event.time_ns),
         "node": event.node,
         "log": event.log,
         "provider": event.provider,
@@ -294,9 +296,9 @@ def _vm(vm: VmOutage) -> dict[str, object]:
     }
 
 
-def _evidence(told: DatedIncidents, line: IncidentEvidence) -> dict[str, object]:
+def _evidence(history: DatedIncidents, line: IncidentEvidence) -> dict[str, object]:
     return {
-        "time": told.iso(line.time_ns),
+        "time": history.iso(line.time_ns),
         "text": line.sentence,
         "source": line.source,
         "event": line.event_number or None,
@@ -305,11 +307,11 @@ def _evidence(told: DatedIncidents, line: IncidentEvidence) -> dict[str, object]
     }
 
 
-def _blind_spot(told: DatedIncidents, spot: BlindSpot) -> dict[str, object]:
+def _blind_spot(history: DatedIncidents, spot: BlindSpot) -> dict[str, object]:
     return {
         "kind": spot.kind,
         "node": spot.node or None,
         "logs": spot.logs or None,
-        "began": told.iso(spot.began_ns),
-        "ended": told.iso(spot.ended_ns),
+        "began": history.iso(spot.began_ns),
+        "ended": history.iso(spot.ended_ns),
     }

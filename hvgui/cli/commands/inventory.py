@@ -101,16 +101,21 @@ def run_inventory(options: argparse.Namespace) -> int:
     if given:
         print_error(f"{options.file.name} is an inventory, so the options for tables were ignored: {', '.join(given)}.")
     lab = None if options.since is None else record_with_readings(options.since)
+    fate = NodeFate.CUT_OFF if options.cut_off else NodeFate.FAILED
     try:
-        imported = import_inventory(options.file, lab, NodeFate.CUT_OFF if options.cut_off else NodeFate.FAILED)
+        imported = import_inventory(options.file, lab, fate)
     except InventoryError as error:
         raise BadInputError(str(error)) from None
     record = imported.record
-    try:
-        compared = None if lab is None else compare_with_lab(lab.readings, record.readings, options.file.name)
-    except ValueError as error:
-        raise BadInputError(f"Can't compare with {options.since} because {error}.") from None
-    write_lab(record if lab is None else with_lab_settings(record, lab), path, seed=1, name=record.name)
+    compared = None
+    record_to_save = record
+    if lab is not None:
+        try:
+            compared = compare_with_lab(lab.readings, record.readings, options.file.name)
+        except ValueError as error:
+            raise BadInputError(f"Can't compare with {options.since} because {error}.") from None
+        record_to_save = with_lab_settings(record, lab)
+    write_lab(record_to_save, path, seed=1, name=record.name)
     _print_result(options, path, record, imported.findings, {}, (), compared)
     return SUCCESS
 
@@ -152,7 +157,7 @@ def _print_result(
     plan: dict[str, object],
     verdict: tuple[str, ...],
     compared: ReadingComparison | None = None,
-    amended: Callable[[Assessment], Assessment] = lambda found: found,
+    amended: Callable[[Assessment], Assessment] = lambda assessment: assessment,
 ) -> None:
     if not options.json:
         print_lines((*report_lines(record, findings), *source_lines(record), *verdict))
@@ -163,21 +168,29 @@ def _print_result(
             print_lines(f"  {change}" for change in compared.changes)
         print_line(f"The lab was saved as {path}.")
         return
-    found = [
-        {"severity": _SEVERITY_IN_JSON[one.severity], "where": one.where, "sentence": one.sentence} for one in findings
-    ]
-    counts = {"nodes": len(record.nodes), "vms": len(record.vms), "volumes": len(record.volumes)}
-    about: dict[str, object] = {"lab": str(path), "cluster": record.name, "platform": record.profile.name, **counts}
-    since: dict[str, object] = {}
+    result: dict[str, object] = {
+        "lab": str(path),
+        "cluster": record.name,
+        "platform": record.profile.name,
+        "nodes": len(record.nodes),
+        "vms": len(record.vms),
+        "volumes": len(record.volumes),
+        "sources": source_counts(record),
+        "assessment": amended(assess(Cluster(record))).for_programs(),
+        "findings": [
+            {"severity": _SEVERITY_IN_JSON[finding.severity], "where": finding.where, "sentence": finding.sentence}
+            for finding in findings
+        ],
+    }
+    if plan:
+        result["plan"] = plan
     if compared is not None:
-        since = {"changes": compared.changes, "since": compared.since.collected or None, "caveat": compared.caveat}
-    about["sources"] = source_counts(record)
-    about["assessment"] = amended(assess(Cluster(record))).for_programs()
-    print_json({**about, "findings": found, **({"plan": plan} if plan else {}), **since})
+        result |= {"changes": compared.changes, "since": compared.since.collected or None, "caveat": compared.caveat}
+    print_json(result)
 
 
-def _counted(number: int, what: str) -> str:
-    return f"{number:,} {what}" if number == 1 else f"{number:,} {what}s"
+def _counted(number: int, noun: str) -> str:
+    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"
 
 
 def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[str]:
@@ -188,9 +201,11 @@ def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[s
         (len(record.volumes), "Cluster Shared Volume"),
         (len(record.networks), "network"),
     )
-    own, level = releases_title(Cluster(record)), record.profile.title
-    platform = record.profile.name if own == level else f"{own}, functional level of {level}"
-    lines = [f"{record.name} ({platform}): {', '.join(_counted(number, what) for number, what in counted)}."]
+    releases = releases_title(Cluster(record))
+    level = record.profile.title
+    platform = record.profile.name if releases == level else f"{releases}, functional level of {level}"
+    counts = ", ".join(_counted(number, noun) for number, noun in counted)
+    lines = [f"{record.name} ({platform}): {counts}."]
     if not findings:
         return [*lines, "Everything was imported."]
     totals = Counter(finding.severity for finding in findings)
@@ -279,7 +294,7 @@ def run_collect(options: argparse.Namespace) -> int:
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
             collected = options.collected or _read_cluster(options.cluster, Path(folder) / "inventory.json", measured)
-            content = collected.read_bytes() if not options.anonymize else _anonymize(collected, path, options.key)
+            content = _anonymize(collected, path, options.key) if options.anonymize else collected.read_bytes()
             with atomic_write(path) as temporary:
                 temporary.write_bytes(content)
         imported = import_inventory(path)
@@ -347,7 +362,8 @@ def _read_cluster(cluster: str, path: Path, measured: CollectorOptions) -> Path:
 def _anonymize(collected: Path, path: Path, key_path: Path | None) -> bytes:
     """Return the inventory with replaced names. The key file is written first, so that it can't be missing."""
     key_file = key_path or default_key_path(path)
-    content, key = anonymize_inventory(collected, read_key(key_file) if key_file.exists() else None)
+    earlier_key = read_key(key_file) if key_file.exists() else None
+    content, key = anonymize_inventory(collected, earlier_key)
     with atomic_write(key_file) as temporary:
         temporary.write_bytes(key_bytes(key))
     return content

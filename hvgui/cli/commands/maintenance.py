@@ -124,7 +124,7 @@ _NODES: dict[str, Any] = {"type": _parse_nodes, "action": "extend", "metavar": "
 
 
 def _words(option: str) -> list[str]:
-    return [word_of(one) for one in NAMED_VALUES[option]]
+    return [word_of(value) for value in NAMED_VALUES[option]]
 
 
 def _add_choices(parser: argparse.ArgumentParser) -> None:
@@ -179,18 +179,18 @@ def _add_settings(parser: argparse.ArgumentParser) -> None:
 
 def arguments_of(options: MaintenanceOptions) -> list[str]:
     """Return options as the arguments of this command."""
-    found: list[str] = []
+    arguments: list[str] = []
     for key, value in options.items():
         flag = _FLAGS.get(key, f"--{key.replace('_', '-')}")
         if isinstance(value, bool):
-            found.append(flag if value else flag.replace("--", "--no-"))
+            arguments.append(flag if value else flag.replace("--", "--no-"))
             continue
         texts = [f"{value:.10g}" if isinstance(value, float) else str(value)]
         if isinstance(value, tuple):
             texts = list(value) if key in _REPEATED else [",".join(value)]
         for text in texts:
-            found += [f"{flag}={text}"] if text.startswith("-") else [flag, text]
-    return found
+            arguments += [f"{flag}={text}"] if text.startswith("-") else [flag, text]
+    return arguments
 
 
 def run_maintenance(options: argparse.Namespace) -> int:
@@ -208,7 +208,8 @@ def run_maintenance(options: argparse.Namespace) -> int:
             )
         outputs.append(steps)
     check_outputs(outputs, (Path(options.named), *(options.transcript or ())), overwrite=options.force)
-    plan, name = _plan(options), Path(options.named).name
+    plan = _plan(options)
+    name = Path(options.named).name
 
     files: dict[Path, bytes] = {}
     refusal = ""
@@ -278,7 +279,11 @@ def _last_night_value(comparison: NightComparison) -> dict[str, object]:
 
 
 def _kind(path: Path, options: argparse.Namespace) -> str:
-    return "report" if path == options.html else "runbook" if path == options.runbook else "list of its steps"
+    if path == options.html:
+        return "report"
+    if path == options.runbook:
+        return "runbook"
+    return "list of its steps"
 
 
 def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
@@ -309,14 +314,16 @@ def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
 
 
 def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:
-    forecast, choices = plan.forecast, plan.forecast.choices
+    forecast = plan.forecast
+    choices = plan.forecast.choices
     if plan.real_night is not None:
         yield f"The real night of {plan.real_night.began}".removesuffix(" of ")
         yield from (*night_lines(plan.real_night), "")
     yield f"{forecast.title}, {forecast.window}"
     if forecast.calendar.reading:
         yield from _wrapped(f"The cluster was read on {forecast.calendar.reading}. {plan.last_night.sentence}")
-    install, restart = (format_minutes(one or 0.0) for one in (choices.install_seconds, choices.restart_seconds))
+    install = format_minutes(choices.install_seconds or 0.0)
+    restart = format_minutes(choices.restart_seconds or 0.0)
     yield f"A node takes about {install} to install and {restart} to restart."
     yield from ("", *_wrapped(forecast.verdict), "")
     if any(node.steps for node in forecast.night.nodes):
@@ -342,12 +349,13 @@ def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:
 
 def _can_lose_lines(plan: LabMaintenancePlan) -> Iterator[str]:
     """Say for how long of the maintenance the cluster can lose what."""
-    seconds: dict[str, float] = {}
-    for one in plan.forecast.can_lose:
-        if (span_ns := min(one.end_ns, plan.forecast.night.end_ns) - one.start_ns) > 0:
-            seconds[one.label] = seconds.get(one.label, 0.0) + in_seconds(span_ns)
-    if seconds:
-        yield f"Can lose meanwhile: {', '.join(f'{label} ({format_minutes(one)})' for label, one in seconds.items())}."
+    seconds_by_label: dict[str, float] = {}
+    for span in plan.forecast.can_lose:
+        if (span_ns := min(span.end_ns, plan.forecast.night.end_ns) - span.start_ns) > 0:
+            seconds_by_label[span.label] = seconds_by_label.get(span.label, 0.0) + in_seconds(span_ns)
+    if seconds_by_label:
+        spans = ", ".join(f"{label} ({format_minutes(seconds)})" for label, seconds in seconds_by_label.items())
+        yield f"Can lose meanwhile: {spans}."
 
 
 def _way_lines(way: LabWayOut, indent: str) -> Iterator[str]:
@@ -362,9 +370,10 @@ def _wrapped(text: str, head: str = "") -> list[str]:
 
 
 def _json_value(plan: LabMaintenancePlan) -> dict[str, object]:
-    forecast, night = plan.forecast, plan.forecast.night
+    forecast = plan.forecast
+    night = plan.forecast.night
     shortest, longest = plan.range_seconds or (plan.duration_seconds,) * 2
-    risks = {one.node: one for one in forecast.risks}
+    risks = {risk.node: risk for risk in forecast.risks}
     start = forecast.calendar.moment(forecast.start_ns)
     return {
         "cluster": forecast.cluster,
@@ -396,21 +405,22 @@ def _json_value(plan: LabMaintenancePlan) -> dict[str, object]:
             for named, row in zip(plan.nodes, night.nodes, strict=True)
         ],
         "findings": [
-            msgspec.structs.asdict(one) | {"ways_out": [_way_value(way) for way in one.ways_out]}
-            for one in plan.findings
+            msgspec.structs.asdict(finding) | {"ways_out": [_way_value(way) for way in finding.ways_out]}
+            for finding in plan.findings
         ],
         "shortcuts": [
-            {"text": one.text, "saved_seconds": one.saved_seconds, **_way_value(one.way)} for one in plan.shortcuts
+            {"text": shortcut.text, "saved_seconds": shortcut.saved_seconds, **_way_value(shortcut.way)}
+            for shortcut in plan.shortcuts
         ],
         "tried_in_vain": forecast.tried_in_vain,
         "can_lose": [
             {
-                "start_seconds": in_seconds(one.start_ns - forecast.start_ns),
-                "seconds": in_seconds(one.end_ns - one.start_ns),
-                "nodes": one.nodes,
-                "why": one.why,
+                "start_seconds": in_seconds(span.start_ns - forecast.start_ns),
+                "seconds": in_seconds(span.end_ns - span.start_ns),
+                "nodes": span.nodes,
+                "why": span.why,
             }
-            for one in forecast.can_lose
+            for span in forecast.can_lose
         ],
         "fullest_share": night.fullest_share,
         "final_nodes": plan.final_nodes,

@@ -37,7 +37,7 @@ from hvgui.exchange.building.new_lab import build_lab_cluster
 
 
 def _parse_choice(kind: type[Enum], text: str) -> Enum:
-    choices = {str(one.value).lower(): one for one in kind}
+    choices = {str(member.value).lower(): member for member in kind}
     if text.lower() not in choices:
         raise ValueError(f"'{text[:60]}' isn't valid. Available: {', '.join(str(one.value) for one in kind)}")
     return choices[text.lower()]
@@ -191,8 +191,7 @@ def run_new(options: argparse.Namespace) -> int:
 
 def plan_of(options: argparse.Namespace) -> LabPlan:
     """Return the plan of the lab that the options describe. Raises ValueError."""
-    usual, larger = (DIRECT, HYPERCONVERGED) if options.storage == "direct" else (ARTICLE, LARGER)
-    plan = larger if options.larger else usual
+    plan = _starting_plan(options)
     changes: dict[str, Any] = {}
     for name, (field, read) in _VALUE_FIELDS.items():
         text = getattr(options, name)
@@ -221,6 +220,12 @@ def plan_of(options: argparse.Namespace) -> LabPlan:
     if plan.storage_per_site and plan.sites == 1:
         raise ValueError("--storage-per-site needs at least two sites. Enter their number with --sites")
     return plan
+
+
+def _starting_plan(options: argparse.Namespace) -> LabPlan:
+    if options.storage == "direct":
+        return HYPERCONVERGED if options.larger else DIRECT
+    return LARGER if options.larger else ARTICLE
 
 
 def _check_storage_options(plan: LabPlan, changes: dict[str, Any]) -> None:
@@ -253,14 +258,14 @@ def _parse_processor(text: str, *, sockets: bool) -> dict[str, Any]:
 def _parse_network(text: str) -> NetworkPlan:
     """Read a network: `Cluster=10 Gbit/s:cluster only`. The role is optional."""
     name, equals, rest = text.partition("=")
-    speed, colon, role = rest.partition(":")
-    found: NetworkRole | None = ROLES.get(role.strip().lower()) if colon else NetworkRole.CLUSTER_ONLY
-    if not equals or found is None:
+    speed, colon, role_name = rest.partition(":")
+    role = ROLES.get(role_name.strip().lower()) if colon else NetworkRole.CLUSTER_ONLY
+    if not equals or role is None:
         raise ValueError(
             f"--network: '{text[:60]}' isn't valid. Use 'Cluster=1 Gbit/s:cluster only' with one of the roles "
             f"{', '.join(ROLES)}"
         )
-    return NetworkPlan(name.strip(), _parse_value("network", speed, parse_rate), found)
+    return NetworkPlan(name.strip(), _parse_value("network", speed, parse_rate), role)
 
 
 def _parse_vm_group(text: str) -> VmGroup:

@@ -51,45 +51,49 @@ def add_readings_arguments(parser: argparse.ArgumentParser) -> None:
 def run_readings(options: argparse.Namespace) -> int:
     """Add the files, and print the readings. Raises BadInputError before anything has changed."""
     readings = record_with_readings(options.lab).readings
-    found = _add(readings, options.add, options.lab)
-    if found.request is not None:
-        readings = readings.plus(found.request.readings)
+    new_readings = _add(readings, options.add, options.lab)
+    if new_readings.request is not None:
+        readings = readings.plus(new_readings.request.readings)
     try:
         if options.json:
-            about = {"cluster": readings.cluster, "added": found.added, "notes": found.repeated}
+            about = {"cluster": readings.cluster, "added": new_readings.added, "notes": new_readings.repeated}
             print_json({**about, "readings": [_for_programs(readings, row) for row in range(len(readings.by_date))]})
         else:
-            print_lines(found.repeated)
+            print_lines(new_readings.repeated)
             _print_readings(readings, with_changes=options.changes)
     except ValueError as error:
         raise BadInputError(f"Can't read {options.lab} because {error}.") from None
-    if found.added and not options.json:
-        print_line(f"{found.added:,} {'reading was' if found.added == 1 else 'readings were'} added to {options.lab}.")
+    if new_readings.added and not options.json:
+        subject = "reading was" if new_readings.added == 1 else "readings were"
+        print_line(f"{new_readings.added:,} {subject} added to {options.lab}.")
     return SUCCESS
 
 
 def _add(readings: Readings, files: list[Path], lab: Path) -> FoundReadings:
     with progress("Reading") as bar:
-        found = read_more(readings, files, lambda file: bar.reached(files.index(file), len(files), file.name))
-    if found.refused:
-        raise BadInputError(" ".join(found.refused))
-    if found.request is not None:
+        new_readings = read_more(readings, files, lambda file: bar.reached(files.index(file), len(files), file.name))
+    if new_readings.refused:
+        raise BadInputError(" ".join(new_readings.refused))
+    if new_readings.request is not None:
         try:
             with open_unattended(lab) as opened:
-                receipt = opened.ask(found.request)
+                receipt = opened.ask(new_readings.request)
                 if not receipt.accepted:
                     raise BadInputError(str(receipt.problems[0]))
         except LabError as error:
             raise BadInputError(str(error)) from None
-    return found
+    return new_readings
 
 
 def _print_readings(readings: Readings, *, with_changes: bool) -> None:
-    rows = [[words(reading) for words in TOTALS_COLUMNS.values()] for reading in readings.by_date]
+    rows = [[cell_of(reading) for cell_of in TOTALS_COLUMNS.values()] for reading in readings.by_date]
     print_lines(as_text(tuple(TOTALS_COLUMNS), rows, len(rows)).splitlines())
-    for before, now in pairwise(readings.by_date) if with_changes else ():
+    if not with_changes:
+        return
+    for before, now in pairwise(readings.by_date):
         changes = changes_since(before, now)
-        print_line(f"{before.name} to {now.name}: {len(changes):,} {'change' if len(changes) == 1 else 'changes'}.")
+        noun = "change" if len(changes) == 1 else "changes"
+        print_line(f"{before.name} to {now.name}: {len(changes):,} {noun}.")
         print_lines(f"  {change}" for change in changes)
 
 

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from itertools import groupby
 from pathlib import Path
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from hvgui.cli.files import check_output
 from hvgui.cli.terminal import (
@@ -65,6 +65,14 @@ _MAX_DIFFERENCES = 30
 _RELEASE = re.compile(r"Windows Server 20\d\d( R2)?( SP1)?")
 
 
+class _Difference(NamedTuple):
+    """A failed request or an incident, with the releases on which it has happened."""
+
+    at_seconds: float
+    sentence: str
+    releases: list[str]
+
+
 def add_rehearse_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui rehearse`."""
     parser.description = "Runs the requests of a scenario in a simulated cluster and reports the result of each."
@@ -115,7 +123,9 @@ def _shipped_scenarios() -> str:
     """Return the names of the scenarios that come with hvgui, for the help."""
     folder = shipped_folder() / "scenarios"
     names = "".join(f"  {path.stem}\n" for path in sorted(folder.glob("*.toml")))
-    return f"scenarios included with hvgui, in {folder}:\n{names}\n" if names else ""
+    if names:
+        return f"scenarios included with hvgui, in {folder}:\n{names}\n"
+    return ""
 
 
 def run_rehearse(options: argparse.Namespace) -> int:
@@ -147,7 +157,7 @@ def _compare_platforms(options: argparse.Namespace, started: float) -> int:
     """Run the scenario on every platform and compare the results."""
     runs = run_on_each_platform(_scenario_path(options.file))
     if options.json:
-        print_json(platforms_json(runs, lambda one: _json_value(one, time.perf_counter() - started)))
+        print_json(platforms_json(runs, lambda rehearsal: _json_value(rehearsal, time.perf_counter() - started)))
     else:
         print_lines(platforms_lines(runs, _request_title))
     succeeded = all(outcome.result == DONE for _, rehearsal in runs for outcome in rehearsal.requests)
@@ -156,8 +166,10 @@ def _compare_platforms(options: argparse.Namespace, started: float) -> int:
 
 def _scenario_path(path: Path) -> Path:
     """Return the file itself, or else the scenario of that name that comes with hvgui."""
-    shipped = {one.stem: one for one in (shipped_folder() / "scenarios").glob("*.toml")}
-    return path if str(path) not in shipped or path.exists() else shipped[str(path)]
+    shipped = {file.stem: file for file in (shipped_folder() / "scenarios").glob("*.toml")}
+    if str(path) not in shipped or path.exists():
+        return path
+    return shipped[str(path)]
 
 
 def _run_and_save(scenario: Scenario, lab: Path) -> Rehearsal:
@@ -170,14 +182,14 @@ def _run_and_save(scenario: Scenario, lab: Path) -> Rehearsal:
 
 def _run(scenario: Scenario, lab: Path | None) -> Rehearsal:
     total = len(scenario.requests)
-    with progress(scenario.title) as shown:
+    with progress(scenario.title) as bar:
 
         def watch(now_ns: int, ended: int) -> None:
             text = f"{format_clock(now_ns)}, {ended} of {total} requests completed"
             if scenario.end is End.TIME:
-                shown.reached(in_seconds(now_ns), scenario.end_ns / NANOSECONDS, text)
+                bar.reached(in_seconds(now_ns), scenario.end_ns / NANOSECONDS, text)
             else:
-                shown.reached(ended, total, text)
+                bar.reached(ended, total, text)
 
         return run_rehearsal(scenario, watch, lab=lab)
 
@@ -222,9 +234,9 @@ def _text_lines(rehearsal: Rehearsal) -> list[str]:
     if len(incidents) > _MAX_INCIDENTS:
         more = len(incidents) - _MAX_INCIDENTS
         incidents = [*incidents[:_MAX_INCIDENTS], f"... and {more} more. Use --json for all of them."]
-    for head, found in (("Notes", remarks), ("Incidents", incidents)):
-        if found:
-            lines += [f"{head}:", *(f"  {sentence}" for sentence in found), ""]
+    for head, sentences in (("Notes", remarks), ("Incidents", incidents)):
+        if sentences:
+            lines += [f"{head}:", *(f"  {sentence}" for sentence in sentences), ""]
     lines += _interruption_lines(rehearsal)
     seconds, energy = _power_savings(rehearsal)
     if seconds:
@@ -240,24 +252,29 @@ def _collapse_similar(events: Iterable[Event]) -> list[str]:
     lines: list[str] = []
     for (time_ns, _), similar in groupby(events, key=lambda event: (event.time_ns, event.code)):
         messages = [event.message for event in similar]
-        shown = messages if len(messages) <= _MAX_SIMILAR + 1 else messages[:_MAX_SIMILAR]
-        lines += [f"{format_clock(time_ns)} {message}" for message in shown]
-        if len(messages) > len(shown):
-            lines.append(f"{format_clock(time_ns)} ... and {len(messages) - len(shown)} more like these")
+        listed = messages if len(messages) <= _MAX_SIMILAR + 1 else messages[:_MAX_SIMILAR]
+        lines += [f"{format_clock(time_ns)} {message}" for message in listed]
+        if len(messages) > len(listed):
+            lines.append(f"{format_clock(time_ns)} ... and {len(messages) - len(listed)} more like these")
     return lines
 
 
 def _interruption_lines(rehearsal: Rehearsal) -> list[str]:
-    found = rehearsal.interruptions
-    if not found.count:
+    interruptions = rehearsal.interruptions
+    if not interruptions.count:
         return []
-    subject = "One virtual machine was interrupted" if found.count == 1 else f"{found.count} VMs were interrupted"
-    return [f"{subject}, for up to {format_seconds(found.longest_seconds)}.", ""]
+    subject = (
+        "One virtual machine was interrupted"
+        if interruptions.count == 1
+        else f"{interruptions.count} VMs were interrupted"
+    )
+    return [f"{subject}, for up to {format_seconds(interruptions.longest_seconds)}.", ""]
 
 
 def _power_savings(rehearsal: Rehearsal) -> tuple[float, float]:
     """Return how long nodes were off to save power, in seconds, and about how many kWh this has saved."""
-    cluster, now_ns = rehearsal.world.cluster, rehearsal.world.now_ns
+    cluster = rehearsal.world.cluster
+    now_ns = rehearsal.world.now_ns
     nodes = tuple(cluster.nodes.values())
     seconds = saved_node_seconds(cluster.power, nodes, now_ns)
     return seconds, saved_kilowatt_hours(cluster.load_watch.power, cluster.power, nodes, now_ns)
@@ -270,10 +287,13 @@ def _duration_cell(outcome: RequestOutcome) -> str:
 
 
 def _row(outcome: RequestOutcome) -> tuple[str, ...]:
+    result = result_label(outcome.result)
+    if outcome.converged is False:
+        result += ", didn't converge"
     return (
         format_clock(nanoseconds(outcome.at_seconds)),
         _request_title(outcome),
-        result_label(outcome.result) + ("" if outcome.converged is not False else ", didn't converge"),
+        result,
         _duration_cell(outcome),
         _format_optional(outcome.passes, str),
         _format_optional(outcome.blackout_seconds, format_seconds),
@@ -285,11 +305,11 @@ def _row(outcome: RequestOutcome) -> tuple[str, ...]:
 
 
 def _request_title(outcome: RequestOutcome) -> str:
-    what = " ".join(part for part in (outcome.do, outcome.vm or outcome.node) if part)
+    title = " ".join(part for part in (outcome.do, outcome.vm or outcome.node) if part)
     if not outcome.to:
-        return what
+        return title
     over = f" over {outcome.network}" if outcome.network else ""
-    return f"{what}: {outcome.source} to {outcome.to}{over}"
+    return f"{title}: {outcome.source} to {outcome.to}{over}"
 
 
 def _format_optional(value: T | None, form: Callable[[T], str]) -> str:
@@ -325,12 +345,12 @@ def run_on_each_platform(path: Path) -> list[Run]:
     """
     releases = compared_releases(read_scenario(path, compared_releases()[-1]).record)
     scenarios = [(profile, read_scenario(path, profile)) for profile in releases]
-    found: list[Run] = []
-    with progress(scenarios[0][1].title) as shown:
+    runs: list[Run] = []
+    with progress(scenarios[0][1].title) as bar:
         for profile, scenario in scenarios:
-            shown.reached(len(found), len(scenarios), profile.title)
-            found.append((profile, run_rehearsal(scenario)))
-    return found
+            bar.reached(len(runs), len(scenarios), profile.title)
+            runs.append((profile, run_rehearsal(scenario)))
+    return runs
 
 
 def platforms_json(runs: list[Run], of_one: Callable[[Rehearsal], dict[str, object]]) -> dict[str, object]:
@@ -344,7 +364,7 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
     lines = [
         f"{first.title} (seed {first.seed})",
         "",
-        *format_table(_PLATFORM_HEADINGS, [_platform_row(*one) for one in runs]),
+        *format_table(_PLATFORM_HEADINGS, [_platform_row(*run) for run in runs]),
     ]
     if not first.requests:
         return lines + _differences(runs, title_of)
@@ -365,51 +385,60 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
 def _representative_outcome(runs: list[Run], number: int) -> RequestOutcome:
     """Return the outcome that names a request's objects: that of the newest release that accepted it."""
     outcomes = [rehearsal.requests[number] for _, rehearsal in reversed(runs)]
-    return next((one for one in outcomes if one.result != REFUSED), outcomes[0])
+    return next((outcome for outcome in outcomes if outcome.result != REFUSED), outcomes[0])
 
 
 def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[str]:
-    """Return why requests failed, and the incidents that only some releases have, grouped by those releases.
-
-    Only the first incident of each kind is listed.
-    """
-    found: dict[tuple[int | str, str], tuple[float, str, list[str]]] = {}
-    for profile, rehearsal in runs:
-        for number, outcome in enumerate(rehearsal.requests):
-            if outcome.message and outcome.result != DONE:
-                # Many reasons name the release, and are the same otherwise.
-                reason = _RELEASE.sub("", outcome.message)
-                sentence = f"{title_of(_representative_outcome(runs, number))}: {outcome.message}"
-                found.setdefault((number, reason), (outcome.at_seconds, sentence, []))[2].append(profile.title)
-        reported = {outcome.message for outcome in rehearsal.requests}
-        for code, event in {
-            one.code: one for one in reversed(rehearsal.incidents) if one.message not in reported
-        }.items():
-            found.setdefault((code, _RELEASE.sub("", event.message)), (in_seconds(event.time_ns), event.message, []))[
-                2
-            ].append(profile.title)
-    groups: dict[tuple[str, ...], list[tuple[float, str]]] = {}
-    for key, (at_seconds, sentence, releases) in found.items():
-        if isinstance(key[0], int) or len(releases) < len(runs):
-            groups.setdefault(tuple(releases), []).append((at_seconds, sentence))
+    """Return why requests failed, and the incidents that only some releases have, grouped by those releases."""
+    groups: dict[tuple[str, ...], list[_Difference]] = {}
+    for difference in _find_differences(runs, title_of):
+        groups.setdefault(tuple(difference.releases), []).append(difference)
     lines: list[str] = []
-    for names, entries in groups.items():
-        lines += ["", f"Only on {', '.join(names)}:" if len(names) < len(runs) else "On all releases:"]
-        entries.sort(key=lambda one: one[0])
-        lines += [f"  {format_clock(nanoseconds(at))} {sentence}" for at, sentence in entries[:_MAX_DIFFERENCES]]
-        if len(entries) > _MAX_DIFFERENCES:
-            lines.append(f"  ... and {len(entries) - _MAX_DIFFERENCES} more. Use --json for all of them.")
+    for releases, differences in groups.items():
+        heading = f"Only on {', '.join(releases)}:" if len(releases) < len(runs) else "On all releases:"
+        lines += ["", heading]
+        differences.sort(key=lambda difference: difference.at_seconds)
+        for at_seconds, sentence, _ in differences[:_MAX_DIFFERENCES]:
+            lines.append(f"  {format_clock(nanoseconds(at_seconds))} {sentence}")
+        if len(differences) > _MAX_DIFFERENCES:
+            lines.append(f"  ... and {len(differences) - _MAX_DIFFERENCES} more. Use --json for all of them.")
     return lines
 
 
+def _find_differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[_Difference]:
+    """Return the failed requests, and the first incident of each kind unless all releases have it."""
+    # A request is known by its number, and an incident by its code.
+    differences: dict[tuple[int | str, str], _Difference] = {}
+
+    def add(subject: int | str, message: str, at_seconds: float, sentence: str, release: str) -> None:
+        # Many messages name the release, and are the same otherwise.
+        key = (subject, _RELEASE.sub("", message))
+        differences.setdefault(key, _Difference(at_seconds, sentence, [])).releases.append(release)
+
+    for profile, rehearsal in runs:
+        for number, outcome in enumerate(rehearsal.requests):
+            if outcome.message and outcome.result != DONE:
+                sentence = f"{title_of(_representative_outcome(runs, number))}: {outcome.message}"
+                add(number, outcome.message, outcome.at_seconds, sentence, profile.title)
+        reported = {outcome.message for outcome in rehearsal.requests}
+        first_by_code = {event.code: event for event in reversed(rehearsal.incidents) if event.message not in reported}
+        for code, event in first_by_code.items():
+            add(code, event.message, in_seconds(event.time_ns), event.message, profile.title)
+    return [
+        difference
+        for (subject, _), difference in differences.items()
+        if isinstance(subject, int) or len(difference.releases) < len(runs)
+    ]
+
+
 def _platform_row(profile: Profile, rehearsal: Rehearsal) -> tuple[str, ...]:
-    found = rehearsal.interruptions
-    longest = format_seconds(found.longest_seconds) if found.count else ""
+    interruptions = rehearsal.interruptions
+    longest = format_seconds(interruptions.longest_seconds) if interruptions.count else ""
     return (
         f"Windows Server {profile.title}",
-        str(found.count),
+        str(interruptions.count),
         longest,
-        list_names(found.still_down, commas_only=True),
+        list_names(interruptions.still_down, commas_only=True),
     )
 
 

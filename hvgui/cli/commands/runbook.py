@@ -107,13 +107,13 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
 
 def _parse_steps(text: str) -> frozenset[int]:
     """Read step numbers such as `1-3,7`."""
-    found: set[int] = set()
+    numbers: set[int] = set()
     for part in text.split(","):
         first, _, last = part.partition("-")
         if not first.strip().isdecimal() or (last and not last.strip().isdecimal()) or len(part) > 12:
             raise argparse.ArgumentTypeError(f"'{part[:20]}' isn't a step. Enter numbers such as 1-3,7.")
-        found.update(range(int(first), min(int(last or first), int(first) + 10_000) + 1))
-    return frozenset(found)
+        numbers.update(range(int(first), min(int(last or first), int(first) + 10_000) + 1))
+    return frozenset(numbers)
 
 
 def run_runbook(options: argparse.Namespace) -> int:
@@ -125,31 +125,35 @@ def run_runbook(options: argparse.Namespace) -> int:
     check_outputs(outputs, (options.file, *(options.compare or ())), overwrite=options.force)
     try:
         transcript = read_transcripts(options.compare or ())
-        whole = _read_runbook(options)
-        rows = compare_transcript(whole, transcript) if transcript else ()
+        full_runbook = _read_runbook(options)
+        rows = compare_transcript(full_runbook, transcript) if transcript else ()
         night = night_of(transcript) if transcript else None
     except (LabError, TranscriptError) as error:
         raise BadInputError(str(error)) from None
-    found = whole.only(options.steps) if whole is not None and options.steps else whole
+    runbook = full_runbook.only(options.steps) if full_runbook is not None and options.steps else full_runbook
     rows = tuple(row for row in rows if not options.steps or row.number in options.steps or row.title == FINAL_TITLE)
     is_needed = script is not None or not transcript
-    listed = found.steps if found is not None and is_needed else rows
+    listed = runbook.steps if runbook is not None and is_needed else rows
     if options.steps and options.steps.isdisjoint(step.number for step in listed):
         named = options.file if is_needed else options.compare[0]
         raise BadInputError(f"{named} doesn't contain this step. To list all steps, leave out --steps.")
-    if script is not None and found is not None:
-        write_outputs(runbook_files(found, script))
-    if found is not None and is_needed:
-        for warning in found.missing_steps:
+    if script is not None and runbook is not None:
+        write_outputs(runbook_files(runbook, script))
+    if runbook is not None and is_needed:
+        for warning in runbook.missing_steps:
             print_error(warning)
     if options.json:
-        print_json(_json_value(found, rows, night))
+        print_json(_json_value(runbook, rows, night))
     else:
-        shown = None if options.steps else night
-        print_lines(_step_lines(found) if found is not None and not rows else _comparison_lines(rows, shown))
+        if runbook is not None and not rows:
+            print_lines(_step_lines(runbook))
+        else:
+            print_lines(_comparison_lines(rows, None if options.steps else night))
         if outputs:
             print_line(f"The runbook was saved as {outputs[0]}, and the list of its steps as {outputs[1]}.")
-    return FAILURE if any(row.result in ("failed", "not finished") for row in rows) else SUCCESS
+    if any(row.result in ("failed", "not finished") for row in rows):
+        return FAILURE
+    return SUCCESS
 
 
 def _read_runbook(options: argparse.Namespace) -> Runbook | None:
@@ -172,24 +176,25 @@ def night_lines(night: RealNight) -> Iterator[str]:
     yield night.summary
     yield from night.notes
     times = (("install", night.install_seconds), ("restart", night.restart_seconds))
-    known = [f"{format_seconds(seconds)} to {what}" for what, seconds in times if seconds is not None]
+    known = [f"{format_seconds(seconds)} to {step}" for step, seconds in times if seconds is not None]
     if known:
         yield f"Times for the next plan: {' and '.join(known)}."
 
 
-def _step_lines(found: Runbook) -> Iterator[str]:
-    yield f"{found.title}: {found.length} on {found.cluster}, {found.duration} in total"
+def _step_lines(runbook: Runbook) -> Iterator[str]:
+    yield f"{runbook.title}: {runbook.length} on {runbook.cluster}, {runbook.duration} in total"
     yield ""
     yield from format_table(
-        ("Step", "Action", "Duration", "Interruption", "Connections lost"), [_row(found, step) for step in found.steps]
+        ("Step", "Action", "Duration", "Interruption", "Connections lost"),
+        [_row(runbook, step) for step in runbook.steps],
     )
     yield ""
-    yield from remark_sentences(found)
-    for step in found.steps:
-        yield from interruption_sentences(found, step)
-    yield from (f"By hand: {sentence}" for sentence in by_hand_sentences(found))
-    yield from dependency_sentences(found)
-    yield from (f"Left out: {sentence}" for sentence in found.left_out)
+    yield from remark_sentences(runbook)
+    for step in runbook.steps:
+        yield from interruption_sentences(runbook, step)
+    yield from (f"By hand: {sentence}" for sentence in by_hand_sentences(runbook))
+    yield from dependency_sentences(runbook)
+    yield from (f"Left out: {sentence}" for sentence in runbook.left_out)
 
 
 def _row(runbook: Runbook, step: RunbookStep) -> tuple[str, ...]:
@@ -225,9 +230,9 @@ def _comparison_lines(rows: Iterable[ComparedStep], night: RealNight | None) -> 
     yield f"Forecast for the completed steps: {format_seconds(forecast)}. They took {format_seconds(took)}."
 
 
-def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: RealNight | None) -> dict[str, object]:
+def _json_value(runbook: Runbook | None, rows: tuple[ComparedStep, ...], night: RealNight | None) -> dict[str, object]:
     names = ("title", "cluster", "platform", "lab", "rehearsed", "inventory")
-    if found is None:
+    if runbook is None:
         known = {"cluster": night.cluster if night else "", "seconds": sum(row.forecast_seconds for row in rows)}
         return {
             **dict.fromkeys(names, ""),
@@ -237,7 +242,9 @@ def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: Re
             "steps": rows,
             "night": night,
         }
-    summary: dict[str, object] = {key: getattr(found, key) for key in (*names, "seconds", "range_seconds", "left_out")}
+    summary: dict[str, object] = {
+        key: getattr(runbook, key) for key in (*names, "seconds", "range_seconds", "left_out")
+    }
     steps = [
         {key: getattr(step, key) for key in ("number", "title", "run", "before", "after", "remarks")}
         | {key: getattr(step.forecast, key) for key in _FORECAST_KEYS}
@@ -246,6 +253,8 @@ def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: Re
             "interrupted_vms": [interruption.name for interruption in step.interruptions],
             "by_hand": step.instructions,
         }
-        for step in found.steps
+        for step in runbook.steps
     ]
-    return {**summary, "steps": rows, "night": night} if rows else {**summary, "steps": steps}
+    if rows:
+        return {**summary, "steps": rows, "night": night}
+    return {**summary, "steps": steps}

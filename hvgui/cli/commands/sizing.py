@@ -170,8 +170,8 @@ def planned_lab(options: argparse.Namespace) -> TablePlan:
     if plan.new_nodes is not None and (options.memory is None or options.processor is None):
         nodes = f"{len(sizing.nodes)} new nodes with {_hardware(proposal)}"
         text = f"The plan assumes {nodes}. Describe yours with --nodes, --memory, --processor and --sockets."
-        lab = replace(lab, findings=(Finding(Level.WARNING, "nodes", text), *lab.findings))
-        lab = replace(lab, findings=tuple(sorted(lab.findings, key=lambda one: -one.severity)))
+        findings = (Finding(Level.WARNING, "nodes", text), *lab.findings)
+        lab = replace(lab, findings=tuple(sorted(findings, key=lambda finding: -finding.severity)))
     off = sorted({*chosen_vms(listed, replace(plan, with_off=True))} - {*chosen_vms(listed, plan)})
     are_nodes_assumed = plan.new_nodes is not None and options.memory is None
     return TablePlan(listed, sizing, proposal, lab, are_nodes_assumed, tuple(listed.vms[vm].name for vm in off))
@@ -179,18 +179,38 @@ def planned_lab(options: argparse.Namespace) -> TablePlan:
 
 def _read_table(options: argparse.Namespace) -> ListedInventory:
     with progress("Reading") as bar:
-        opened = open_table(Path(options.file), lambda what: bar.reached(0, 1, what), _limit(options))
-    columns, disks = dict(opened.columns), []
-    for text in options.columns or ():
+        opened = open_table(Path(options.file), lambda sheet: bar.reached(0, 1, sheet), _limit(options))
+    columns, disk_headings = _chosen_columns(opened, options.columns or ())
+    answers = {}
+    for text in options.answers or ():
+        subject, _, answer = text.rpartition("=")
+        answers[subject.strip()] = answer.strip()
+    further_disks = dict.fromkeys(_headings_in(opened.table, disk_headings)[1:], "disk")
+    listed = opened.read(columns, _selected_sheets(opened, options.sheets) | answers | further_disks)
+    subjects = [question.subject for question in listed.questions]
+    for subject in answers:
+        if subject.casefold() not in map(str.casefold, subjects):
+            raise ValueError(
+                f"--answer: there is no question about '{subject[:60]}'. Questions: {', '.join(subjects) or 'none'}"
+            )
+    return listed
+
+
+def _chosen_columns(opened: OpenedTable, assignments: Sequence[str]) -> tuple[dict[ColumnMeaning, str], list[str]]:
+    """Return the heading for each meaning after `--column`, and all that it names as disks. Raises ValueError."""
+    meanings = {meaning.value: meaning for meaning in ColumnMeaning}
+    columns = dict(opened.columns)
+    disk_headings = []
+    for text in assignments:
         name, equals, heading = text.partition("=")
-        field = next((one for one in ColumnMeaning if one.value == name.strip().lower()), None)
+        field = meanings.get(name.strip().lower())
         if field is None or not equals:
-            fields = ", ".join(one.value for one in ColumnMeaning)
+            fields = ", ".join(meanings)
             raise ValueError(f"--column: '{text[:60]}' isn't valid. Use memory='RAM GB', with one of {fields}")
-        columns = {one: chosen for one, chosen in columns.items() if chosen != heading}
+        columns = {meaning: chosen for meaning, chosen in columns.items() if chosen != heading}
         if field is ColumnMeaning.DISK and heading:
-            disks.append(heading)
-            heading = disks[0]
+            disk_headings.append(heading)
+            heading = disk_headings[0]
         columns[field] = heading
     columns = {meaning: heading for meaning, heading in columns.items() if heading}
     if opened.table is not None and ColumnMeaning.NAME not in columns:
@@ -199,18 +219,7 @@ def _read_table(options: argparse.Namespace) -> ListedInventory:
             f"{opened.title}: no column with the names of the VMs was found. Select it with --column name=HEADING; "
             f"the headings are: {headings or 'none'}"
         )
-    answers = {
-        subject.strip(): answer.strip() for subject, _, answer in (one.rpartition("=") for one in options.answers or ())
-    }
-    further = dict.fromkeys(_headings_in(opened.table, disks)[1:], "disk")
-    listed = opened.read(columns, _selected_sheets(opened, options.sheets) | answers | further)
-    asked = [one.subject for one in listed.questions]
-    for subject in answers:
-        if subject.casefold() not in map(str.casefold, asked):
-            raise ValueError(
-                f"--answer: there is no question about '{subject[:60]}'. Questions: {', '.join(asked) or 'none'}"
-            )
-    return listed
+    return columns, disk_headings
 
 
 def _selected_sheets(opened: OpenedTable, patterns: Sequence[str] | None) -> dict[str, str]:
@@ -222,31 +231,35 @@ def _selected_sheets(opened: OpenedTable, patterns: Sequence[str] | None) -> dic
         if not any(_matches(name, pattern) for name in names):
             available = _name_list(names, _MAX_UNUSED)
             raise ValueError(f"The sheet '{pattern[:60]}' wasn't found in {opened.title}. Available: {available}.")
-    return {sheet_subject(name): READ if any(_matches(name, one) for one in patterns) else UNUSED for name in names}
+    selected = {name for name in names if any(_matches(name, pattern) for pattern in patterns)}
+    return {sheet_subject(name): READ if name in selected else UNUSED for name in names}
 
 
 def _headings_in(table: SourceTable | None, names: Sequence[str]) -> list[str]:
     """Return headings as the table spells them. Raises ValueError for one that it doesn't have."""
     if table is None:
         return []
-    found = []
+    spellings = []
     for name in names:
         place = table.headings.index(name) if name in table.headings else table.place(name)
         if place is None:
             headings = ", ".join(heading for heading in table.headings if heading)[:300]
             raise ValueError(f"--column: the table has no column '{name[:60]}'. Its columns are: {headings}")
-        found.append(table.headings[place])
-    return found
+        spellings.append(table.headings[place])
+    return spellings
 
 
 def _limit(options: argparse.Namespace) -> VmLimit | None:
     """Return the limit on the VMs that the options select. None: the release is unknown, which the plan reports."""
-    profile, patterns = PROFILES.get(options.profile or SizingPlan().profile), options.clusters
+    profile = PROFILES.get(options.profile or SizingPlan().profile)
+    patterns = options.clusters
 
     def is_chosen(cluster: str) -> bool:
         return any(_matches(cluster, pattern) for pattern in patterns or ())
 
-    return None if profile is None else VmLimit(profile, is_chosen if patterns else None, with_off=options.include_off)
+    if profile is None:
+        return None
+    return VmLimit(profile, is_chosen if patterns else None, with_off=options.include_off)
 
 
 def _matches(name: str, pattern: str) -> bool:
@@ -258,29 +271,34 @@ def _how_to_answer(question: TableQuestion) -> str:
 
 
 def _plan(options: argparse.Namespace, listed: ListedInventory) -> SizingPlan:
-    default, new = SizingPlan(), NewNodes()
-    given = (options.node_count, options.processor, options.sockets, options.memory)
-    wants_new = any(one is not None for one in given) or not listed.hosts
+    default = SizingPlan()
     return SizingPlan(
         cluster=options.cluster_name or default.cluster,
         profile=options.profile or default.profile,
         clusters=_clusters(options.clusters, listed),
         with_off=options.include_off,
         with_templates=options.include_templates,
-        new_nodes=NewNodes(
-            _parse_integer("--nodes", options.node_count, new.count),
-            options.processor or new.processor,
-            _parse_integer("--sockets", options.sockets, new.sockets),
-            parse_bytes(options.memory) if options.memory is not None else new.memory_bytes,
-        )
-        if wants_new
-        else None,
+        new_nodes=_new_nodes(options, listed),
         storage_bytes=0 if options.storage is None or _is_direct(options) else parse_bytes(options.storage),
         pool=_pool(options),
         vcpus_per_core=default.vcpus_per_core if options.vcpus_per_core is None else options.vcpus_per_core,
         growth_percent=options.growth,
         growth_years=options.years,
         host_reserve_bytes=None if options.host_reserve is None else parse_bytes(options.host_reserve),
+    )
+
+
+def _new_nodes(options: argparse.Namespace, listed: ListedInventory) -> NewNodes | None:
+    """Return the nodes to buy. None: the table has hosts, and no option describes others."""
+    given = (options.node_count, options.processor, options.sockets, options.memory)
+    if listed.hosts and all(value is None for value in given):
+        return None
+    usual = NewNodes()
+    return NewNodes(
+        _parse_integer("--nodes", options.node_count, usual.count),
+        options.processor or usual.processor,
+        _parse_integer("--sockets", options.sockets, usual.sockets),
+        usual.memory_bytes if options.memory is None else parse_bytes(options.memory),
     )
 
 
@@ -291,12 +309,13 @@ def _is_direct(options: argparse.Namespace) -> bool:
 def _pool(options: argparse.Namespace) -> NewPool | None:
     """Return the planned pool. Each of its options implies `--storage direct`."""
     given = (options.drives, options.drive_size, options.resiliency)
-    if not _is_direct(options) and not options.no_reserve and all(one is None for one in given):
+    if not _is_direct(options) and not options.no_reserve and all(value is None for value in given):
         return None
-    usual, kinds = NewPool(), {one.value.replace("-", " "): one for one in POOL_RESILIENCIES}
+    usual = NewPool()
+    kinds = {kind.value.replace("-", " "): kind for kind in POOL_RESILIENCIES}
     resiliency = kinds.get(str(options.resiliency).strip().lower().replace("-", " "))
     if options.resiliency is not None and resiliency is None:
-        known = ", ".join(one.value for one in POOL_RESILIENCIES)
+        known = ", ".join(kind.value for kind in POOL_RESILIENCIES)
         raise ValueError(f"--resiliency: '{options.resiliency[:60]}' isn't valid. Use one of: {known}")
     return NewPool(
         _parse_integer("--drives", options.drives, usual.drives),
@@ -310,14 +329,14 @@ def _clusters(patterns: Sequence[str] | None, listed: ListedInventory) -> tuple[
     """Return the clusters in the table that match a pattern, ignoring case."""
     if patterns is None:
         return None
-    found = []
+    clusters = []
     for pattern in patterns:
-        matching = [one for one in listed.clusters if _matches(one, pattern)]
+        matching = [name for name in listed.clusters if _matches(name, pattern)]
         if not matching:
             available = ", ".join(one or "''" for one in listed.clusters[:10])
             raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {available}.")
-        found += matching
-    return tuple(found)
+        clusters += matching
+    return tuple(clusters)
 
 
 def _parse_integer(option: str, text: str | None, default: int) -> int:
@@ -334,22 +353,24 @@ def summary_lines(plan: TablePlan) -> Iterator[str]:
     yield f"{plan.listed.source} lists {summary.totals}. The largest:"
     yield from (f"  {describe_vm(vm)}" for vm in summary.largest)
     if len(plan.listed.sheets) > 1:
-        read = [f"{one.name} ({one.vms:,})" for one in plan.listed.sheets if one.is_read]
+        read = [f"{sheet.name} ({sheet.vms:,})" for sheet in plan.listed.sheets if sheet.is_read]
         yield f"VMs by sheet: {_name_list(read, _MAX_UNUSED)}. To select sheets, add --sheet NAME."
 
 
 def sizing_lines(plan: TablePlan) -> Iterator[str]:
     """Return how the table was read, the verdict and the proposal."""
     yield from _columns(plan.listed.columns)
-    for one in plan.listed.questions:
-        if one in plan.sizing.questions:
-            yield f"Question: {one.sentence} Assumed: {one.answer}. Use {_how_to_answer(one)}."
-        elif not one.is_answered and not one.decides:
-            yield f"Assumed for '{one.subject}': {one.answer}. To change that, use {_how_to_answer(one)}."
+    for question in plan.listed.questions:
+        how = _how_to_answer(question)
+        if question in plan.sizing.questions:
+            yield f"Question: {question.sentence} Assumed: {question.answer}. Use {how}."
+        elif not question.is_answered and not question.decides:
+            yield f"Assumed for '{question.subject}': {question.answer}. To change that, use {how}."
     if plan.left_out_off:
         yield f"VMs that are off aren't counted: {_name_list(plan.left_out_off)}. To count them, add --include-off."
     yield from _verdict(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
-    yield from (one.forecast for one in plan.sizing.overloads[:1])
+    if plan.sizing.overloads:
+        yield plan.sizing.overloads[0].forecast
     if plan.sizing.processor_load is None:
         yield "Not checked: the load of processors, disks and networks."
     else:
@@ -358,17 +379,25 @@ def sizing_lines(plan: TablePlan) -> Iterator[str]:
 
 
 def _columns(columns: Sequence[ColumnUse]) -> Iterator[str]:
-    sheets = list(dict.fromkeys(one.sheet for one in columns if one.heading))
+    sheets = list(dict.fromkeys(column.sheet for column in columns if column.heading))
     for sheet in sheets:
-        own, of = [one for one in columns if one.sheet == sheet], f" of {sheet}" if len(sheets) > 1 else ""
-        used = [one.heading + ("" if one.used_as == "used" else f" ({one.used_as})") for one in own if one.used_as]
-        yield f"Columns{of} used: {', '.join(used) or 'none'}."
-        if unused := [one.heading for one in own if not one.used_as]:
-            yield f"Columns{of} not used: {_name_list(unused, _MAX_UNUSED)}."
-    if unread := [one.sheet for one in columns if not one.heading]:
+        sheet_columns = [column for column in columns if column.sheet == sheet]
+        of_sheet = f" of {sheet}" if len(sheets) > 1 else ""
+        used = [_column_text(column) for column in sheet_columns if column.used_as]
+        yield f"Columns{of_sheet} used: {', '.join(used) or 'none'}."
+        if unused := [column.heading for column in sheet_columns if not column.used_as]:
+            yield f"Columns{of_sheet} not used: {_name_list(unused, _MAX_UNUSED)}."
+    if unread := [column.sheet for column in columns if not column.heading]:
         yield f"Sheets not used: {_name_list(unread, _MAX_UNUSED)}."
-    if any(not one.used_as for one in columns) and any(one.used_as not in ("", "used") for one in columns):
+    uses = {column.used_as for column in columns}
+    if "" in uses and uses - {"", "used"}:
         yield "To use another column, add --column FIELD=HEADING."
+
+
+def _column_text(column: ColumnUse) -> str:
+    if column.used_as == "used":
+        return column.heading
+    return f"{column.heading} ({column.used_as})"
 
 
 def _hardware(proposal: Proposal) -> str:
@@ -387,14 +416,18 @@ def _proposal(plan: TablePlan) -> str:
         return "Proposal: more or larger drives, or another resiliency. No pool with these drives holds the disks."
     if proposal.count is None:
         return f"Proposal: larger nodes, or several clusters. No cluster of nodes with {_hardware(proposal)} is enough."
-    caveats = " This is based on memory sizes that aren't known." if plan.sizing.unknown else ""
-    if not caveats and plan.sizing.question_on("n_minus_1"):
+    caveats = ""
+    if plan.sizing.unknown:
+        caveats = " This is based on memory sizes that aren't known."
+    elif plan.sizing.question_on("n_minus_1"):
         caveats = " This is based on assumed answers."
     nodes = f"{proposal.count} nodes with {_hardware(proposal)}"
     if proposal.pool is not None:
-        caveats += " Not all disk sizes are known." if plan.sizing.without_disks else ""
+        if plan.sizing.without_disks:
+            caveats += " Not all disk sizes are known."
         return f"Proposal: {nodes} are the fewest with N-1 capacity and a pool that holds the disks.{caveats}"
-    caveats += "" if plan.sizing.fits_storage else " They also need more storage."
+    if not plan.sizing.fits_storage:
+        caveats += " They also need more storage."
     return f"Proposal: {nodes} are the fewest with N-1 capacity.{caveats}"
 
 
@@ -407,7 +440,8 @@ def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
         elif sizing.lacks_processors:
             limit = f"{sizing.most_vcpus:,.0f}"
             yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {limit}."
-    needed, available = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
+    needed = format_bytes(sizing.needed_storage_bytes)
+    available = format_bytes(sizing.storage_bytes)
     if sizing.pool is not None:
         yield f"Storage Spaces Direct: {sizing.pool.description}"
     if sizing.storage_doubt:
@@ -423,7 +457,7 @@ def _n_minus_1(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
         yield "N-1 capacity: no. There is no other node that could host the VMs."
     elif sizing.losses:
         yield "N-1 capacity: no. If one of these nodes fails, the others can't host all of its VMs:"
-        yield from (f"  {sizing.nodes[one.node].name}: {_vm_names(sizing, one.vms)}" for one in sizing.losses)
+        yield from (f"  {sizing.nodes[loss.node].name}: {_vm_names(sizing, loss.vms)}" for loss in sizing.losses)
     elif sizing.is_too_busy and not sizing.homeless:
         yield "N-1 capacity: no. If a node fails, the processors of the others can't carry the measured load."
     elif sizing.n_minus_1 == "no":
@@ -436,7 +470,9 @@ def _n_minus_1(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
         answer = "yes. If any one node fails, the others can host all of its VMs."
         if are_nodes_assumed:
             answer = "yes for the assumed nodes, which aren't from the table."
-        yield f"N-1 capacity: {answer}" + ("" if sizing.fits_storage else " But the storage is too small.")
+        if not sizing.fits_storage:
+            answer += " But the storage is too small."
+        yield f"N-1 capacity: {answer}"
 
 
 def _vm_names(sizing: Sizing, vms: Sequence[int]) -> str:
@@ -449,14 +485,15 @@ def _name_list(names: Sequence[str], limit: int = 5) -> str:
 
 def sizing_json(plan: TablePlan) -> dict[str, object]:
     """Return the keys that `--json` prints for the plan."""
-    sizing, pool = plan.sizing, plan.sizing.pool
+    sizing = plan.sizing
+    pool = sizing.pool
     return {
         "fits": sizing.fits,
         "survives_one": sizing.survives_one,
         "without_room": [sizing.vms[vm].name for vm in sizing.homeless],
         "losses": [
-            {"node": sizing.nodes[one.node].name, "without_room": [sizing.vms[vm].name for vm in one.vms]}
-            for one in sizing.losses
+            {"node": sizing.nodes[loss.node].name, "without_room": [sizing.vms[vm].name for vm in loss.vms]}
+            for loss in sizing.losses
         ],
         "storage_bytes": sizing.storage_bytes,
         "needed_storage_bytes": sizing.needed_storage_bytes,
@@ -471,7 +508,8 @@ def sizing_json(plan: TablePlan) -> dict[str, object]:
         "proposed_nodes": plan.proposal.count,
         "columns": plan.listed.columns,
         "questions": [
-            {key: value for key, value in asdict(one).items() if key != "vms"} for one in plan.listed.questions
+            {key: value for key, value in asdict(question).items() if key != "vms"}
+            for question in plan.listed.questions
         ],
         "open_questions": [one.subject for one in sizing.questions],
         "sheets": plan.listed.sheets,

@@ -115,28 +115,31 @@ def run_validate(options: argparse.Namespace) -> int:
         print_lines([*_text_lines(report), *caveat_lines(caveat)])
     if options.html is not None and not options.json:
         print_line(f"The report was saved as {options.html}.")
-    return FAILURE if options.strict and (report.counts[Verdict.FAILED] or report.is_in_doubt) else SUCCESS
+    if options.strict and (report.counts[Verdict.FAILED] or report.is_in_doubt):
+        return FAILURE
+    return SUCCESS
 
 
 class _TerminalProgress(ValidationProgress):
     """Shows the progress in the terminal."""
 
     def __init__(self, bar: Progress, tests: int) -> None:
-        self._bar, self._tests = bar, tests
+        self._bar = bar
+        self._tests = tests
 
     def begins(self, test: ValidationTest, number: int) -> None:
         self._bar.reached(number, self._tests, test.title)
 
 
 def _offline_luns(cluster: Cluster, names: list[str]) -> frozenset[LunId]:
-    found: set[LunId] = set()
+    luns: set[LunId] = set()
     for name in names:
         matching = [lun.id for lun in cluster.luns.values() if fnmatchcase(lun.name.lower(), name.lower())]
         if not matching:
             available = ", ".join(lun.name for lun in list(cluster.luns.values())[:8]) or "none"
             raise BadInputError(f"the disk '{name[:60]}' to take offline wasn't found; available: {available}.")
-        found.update(matching)
-    return frozenset(found)
+        luns.update(matching)
+    return frozenset(luns)
 
 
 def _write_report(report: ValidationReport, options: argparse.Namespace, caveat: str) -> None:

@@ -37,29 +37,29 @@ def run_verify(options: argparse.Namespace) -> int:
     """Replay the lab. Returns 1 if there is a difference. Raises BadInputError if the lab can't be read."""
     try:
         with progress(f"Verifying {options.file}") as bar:
-            found = replay_and_compare(options.file, bar.reached)
+            verification = replay_and_compare(options.file, bar.reached)
     except LabError as error:
         raise BadInputError(str(error)) from None
     if options.json:
-        print_json(found)
+        print_json(verification)
     else:
-        for line in _text_lines(found):
+        for line in _text_lines(verification):
             print_line(line)
-    return SUCCESS if found.agrees else FAILURE
+    return SUCCESS if verification.agrees else FAILURE
 
 
-def _text_lines(found: Verification) -> list[str]:
-    lines = [line for branch in found.branches for line in _branch_lines(branch)]
-    if found.other_numpy is not None:
+def _text_lines(verification: Verification) -> list[str]:
+    lines = [line for branch in verification.branches for line in _branch_lines(branch)]
+    if verification.other_numpy is not None:
         lines.append(
-            f"This lab was also used with another version of numpy ({found.other_numpy}), so times are compared "
+            f"This lab was also used with another version of numpy ({verification.other_numpy}), so times are compared "
             "to the microsecond and values to one billionth."
         )
-    if found.other_engine:
+    if verification.other_engine:
         lines.append("Part of this lab was simulated by another version of hvgui, so it can't be replayed or compared.")
-    if found.difference is not None:
-        return [*lines, found.difference]
-    if not any(branch.is_compared for branch in found.branches):
+    if verification.difference is not None:
+        return [*lines, verification.difference]
+    if not any(branch.is_compared for branch in verification.branches):
         return [*lines, "Everything in the lab can be read."]
     return [*lines, "The lab is consistent."]
 
@@ -80,6 +80,8 @@ def _branch_lines(branch: BranchVerified) -> list[str]:
 
 
 def _counts(commands: int, states: int, events: int) -> str:
-    numbers = ((commands, "command"), (states, "state"), (events, "event"))
-    first, second, third = (f"{count:,} {what}{'' if count == 1 else 's'}" for count, what in numbers)
-    return f"{first}, {second} and {third}"
+    return f"{_counted(commands, 'command')}, {_counted(states, 'state')} and {_counted(events, 'event')}"
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}" if count == 1 else f"{count:,} {noun}s"

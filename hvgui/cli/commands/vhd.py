@@ -87,35 +87,35 @@ def run_vhd(options: argparse.Namespace) -> int:
 
 
 def _info(options: argparse.Namespace) -> int:
-    found = describe_disk(options.file)
+    disk = describe_disk(options.file)
     if options.json:
-        print_json(found)
+        print_json(disk)
     else:
-        for line in _text_lines(found):
+        for line in _text_lines(disk):
             print_line(line)
     return SUCCESS
 
 
-def _text_lines(found: DiskDescription) -> Iterator[str]:
-    yield f"{found.path}"
-    yield f"  type         {found.kind} {found.format}"
-    yield f"  size         {format_bytes(found.size_bytes)} ({found.size_bytes:,} bytes)"
-    yield f"  file         {format_bytes(found.file_bytes)} ({found.file_bytes:,} bytes)"
-    if found.blocks is not None:
-        yield f"  blocks       {found.allocated:,} of {found.blocks:,}, {format_bytes(found.block_bytes or 0)} each"
-    yield f"  unique id    {found.unique_id}"
-    if found.format == "VHD":
-        yield f"  geometry     {found.cylinders:,} cylinders, {found.heads} heads, {found.sectors} sectors per track"
-        yield f"  created      {found.created} by {found.creator!r}"
+def _text_lines(disk: DiskDescription) -> Iterator[str]:
+    yield f"{disk.path}"
+    yield f"  type         {disk.kind} {disk.format}"
+    yield f"  size         {format_bytes(disk.size_bytes)} ({disk.size_bytes:,} bytes)"
+    yield f"  file         {format_bytes(disk.file_bytes)} ({disk.file_bytes:,} bytes)"
+    if disk.blocks is not None:
+        yield f"  blocks       {disk.allocated:,} of {disk.blocks:,}, {format_bytes(disk.block_bytes or 0)} each"
+    yield f"  unique id    {disk.unique_id}"
+    if disk.format == "VHD":
+        yield f"  geometry     {disk.cylinders:,} cylinders, {disk.heads} heads, {disk.sectors} sectors per track"
+        yield f"  created      {disk.created} by {disk.creator!r}"
     else:
-        yield f"  sectors      {found.sector_bytes:,} bytes"
-        yield f"  created      by {found.creator!r}"
-    if found.is_open:
+        yield f"  sectors      {disk.sector_bytes:,} bytes"
+        yield f"  created      by {disk.creator!r}"
+    if disk.is_open:
         yield "  log          contains changes, because the disk is in use or its host lost power. They are included."
-    for number, parent in enumerate(found.parents, start=1):
+    for number, parent in enumerate(disk.parents, start=1):
         yield f"  {'parent' if number == 1 else 'its parent':<12} {parent}"
-    if found.missing_parent:
-        yield f"  parent       {found.missing_parent}"
+    if disk.missing_parent:
+        yield f"  parent       {disk.missing_parent}"
 
 
 def _create(options: argparse.Namespace) -> int:
@@ -165,18 +165,18 @@ def _reconnect(options: argparse.Namespace) -> int:
 
 
 def _check(options: argparse.Namespace) -> int:
-    found = check_disk(options.file)
-    other = _wrong_type_message(options.file) if found else ""
+    damages = check_disk(options.file)
+    other = _wrong_type_message(options.file) if damages else ""
     if other:
         raise BadInputError(other)
     if options.json:
-        print_json({"path": str(options.file), "damages": found})
+        print_json({"path": str(options.file), "damages": damages})
     else:
-        for damage in found:
+        for damage in damages:
             print_line(str(damage))
-        if not found:
+        if not damages:
             print_line(f"{options.file} is valid.")
-    return FAILURE if found else SUCCESS
+    return FAILURE if damages else SUCCESS
 
 
 def _wrong_type_message(path: Path) -> str:
@@ -192,13 +192,14 @@ def _wrong_type_message(path: Path) -> str:
 
 
 def _print_summary(path: Path) -> int:
-    found = describe_disk(path)
-    size, file = format_bytes(found.size_bytes), format_bytes(found.file_bytes)
-    print_line(f"{path}: {found.kind} disk, size {size}, file size {file}.")
+    disk = describe_disk(path)
+    size = format_bytes(disk.size_bytes)
+    file = format_bytes(disk.file_bytes)
+    print_line(f"{path}: {disk.kind} disk, size {size}, file size {file}.")
     return SUCCESS
 
 
 @contextmanager
-def _byte_progress(what: str) -> Iterator[Watch]:
-    with progress(what) as bar:
+def _byte_progress(title: str) -> Iterator[Watch]:
+    with progress(title) as bar:
         yield lambda done, total: bar.reached(done, total, format_bytes(done))

@@ -123,7 +123,9 @@ def run_what_if(options: argparse.Namespace) -> int:
         print_lines([*_text_lines(report, cluster), *caveat_lines(caveat)])
         if options.html is not None:
             print_line(f"The report was saved as {options.html}.")
-    return FAILURE if options.strict and report.survives < options.nodes else SUCCESS
+    if options.strict and report.survives < options.nodes:
+        return FAILURE
+    return SUCCESS
 
 
 def _analyze(options: argparse.Namespace, lab: Lab) -> WhatIfReport:
@@ -160,34 +162,38 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
         result["room"] = msgspec.structs.asdict(report.room) | {"like": cluster.vms[report.room.like].name}
     result["outcomes"] = [
         {
-            "kind": one.case.kind.value,
-            "nodes": [names[node] for node in one.case.nodes],
-            "load_factor": one.case.load_factor,
-            "place": one.case.place,
-            "sans": [cluster.sans[san].name for san in one.case.sans],
-            "drive": one.case.drive and {"node": names[one.case.drive[0]], "number": one.case.drive[1]},
-            "verdict": one.verdict and one.verdict.value.value,
-            "has_quorum": one.has_quorum,
-            "offline_volumes": [pool_volume_name(cluster, lun) for lun in one.offline_volumes],
-            "has_room_for_repair": one.has_room_for_repair,
-            "repair_seconds": one.repair_seconds,
-            "overloaded": [names[node] for node in one.overloaded],
-            "troubles": [statement_for_programs(trouble) for trouble in one.troubles],
-            "seconds": one.seconds,
-            "refused": one.refused,
+            "kind": outcome.case.kind.value,
+            "nodes": [names[node] for node in outcome.case.nodes],
+            "load_factor": outcome.case.load_factor,
+            "place": outcome.case.place,
+            "sans": [cluster.sans[san].name for san in outcome.case.sans],
+            "drive": outcome.case.drive and {"node": names[outcome.case.drive[0]], "number": outcome.case.drive[1]},
+            "verdict": outcome.verdict and outcome.verdict.value.value,
+            "has_quorum": outcome.has_quorum,
+            "offline_volumes": [pool_volume_name(cluster, lun) for lun in outcome.offline_volumes],
+            "has_room_for_repair": outcome.has_room_for_repair,
+            "repair_seconds": outcome.repair_seconds,
+            "overloaded": [names[node] for node in outcome.overloaded],
+            "troubles": [statement_for_programs(trouble) for trouble in outcome.troubles],
+            "seconds": outcome.seconds,
+            "refused": outcome.refused,
             "fates": [
                 msgspec.structs.asdict(fate)
                 | {"vm": cluster.vms[fate.vm].name, "node": None if fate.node is None else names[fate.node]}
-                for fate in one.fates
+                for fate in outcome.fates
             ],
         }
-        for one in report.outcomes
+        for outcome in report.outcomes
     ]
     return result
 
 
 def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
-    singles = [one for one in report.outcomes if one.case.kind is not WhatIfKind.CRASH or len(one.case.nodes) <= 1]
+    singles = [
+        outcome
+        for outcome in report.outcomes
+        if outcome.case.kind is not WhatIfKind.CRASH or len(outcome.case.nodes) <= 1
+    ]
     yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, one) for one in singles])
     yield ""
     if len(singles) < len(report.outcomes):
@@ -195,8 +201,10 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     for one in singles:
         yield from _problem_lines(one, cluster)
     if report.room is not None:
-        name, size = cluster.vms[report.room.like].name, format_bytes(report.room.memory_bytes)
-        room, vms = report.room, f"more virtual machines like {name} ({size})"
+        name = cluster.vms[report.room.like].name
+        size = format_bytes(report.room.memory_bytes)
+        room = report.room
+        vms = f"more virtual machines like {name} ({size})"
         count = f"Capacity for {room.in_all} {vms}, {room.covered} of them with N-1 capacity."
         count = count if room.is_known else f"The capacity for {vms} isn't known."
         yield f"{count} {room.why} {room.why_covered}".rstrip()
@@ -207,27 +215,36 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
 
 def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     """Return a table with the VMs that stay offline for each pair of failed nodes."""
-    nodes = [NodeId(node) for node in sorted({node for one in report.outcomes for node in one.case.nodes})]
+    nodes = [NodeId(node) for node in sorted({node for outcome in report.outcomes for node in outcome.case.nodes})]
     marks = "!: no quorum" + ("; *: volumes go offline" if cluster.pool.exists else "")
     yield f"VMs that stay offline if both nodes fail (diagonal: if only that node fails; {marks}):"
     rows = []
     for first, cells in zip(nodes, failure_matrix(report, nodes), strict=True):
         row = [cluster.nodes[first].name]
         for second, cell in zip(nodes, cells, strict=True):
-            found = report.of_nodes(WhatIfKind.CRASH, (first,) if first == second else (first, second))
-            mark = "" if found is None else "!" if not found.has_quorum else "*" if found.offline_volumes else ""
-            row.append(("" if cell is None else str(cell)) + mark)
+            outcome = report.of_nodes(WhatIfKind.CRASH, (first,) if first == second else (first, second))
+            count = "" if cell is None else str(cell)
+            row.append(count + _mark_of(outcome))
         rows.append(tuple(row))
     yield from format_table(("", *(cluster.nodes[node].name for node in nodes)), rows)
     yield ""
 
 
-def _problem_lines(one: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
-    if one.refused:
-        yield f"{case_title(one, cluster)}: {one.refused}"
-    if one.offline_volumes or not one.has_room_for_repair:
-        yield from (f"{case_title(one, cluster)}: {sentence}" for sentence in pool_sentences(one, cluster))
-    told, more = fate_sentences(one, cluster, _MAX_LISTED_VMS)
-    yield from (f"{case_title(one, cluster)}: {sentence}" for sentence in told)
-    if more:
-        yield f"{case_title(one, cluster)}: and {more} more VMs. Use --json for all of them."
+def _mark_of(outcome: WhatIfOutcome | None) -> str:
+    if outcome is None:
+        return ""
+    if not outcome.has_quorum:
+        return "!"
+    return "*" if outcome.offline_volumes else ""
+
+
+def _problem_lines(outcome: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
+    title = case_title(outcome, cluster)
+    if outcome.refused:
+        yield f"{title}: {outcome.refused}"
+    if outcome.offline_volumes or not outcome.has_room_for_repair:
+        yield from (f"{title}: {sentence}" for sentence in pool_sentences(outcome, cluster))
+    sentences, unlisted_count = fate_sentences(outcome, cluster, _MAX_LISTED_VMS)
+    yield from (f"{title}: {sentence}" for sentence in sentences)
+    if unlisted_count:
+        yield f"{title}: and {unlisted_count} more VMs. Use --json for all of them."

@@ -50,7 +50,7 @@ def followed(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 
     def run(story: Story, *options: str) -> tuple[int, list[str], str]:
         source, last_ms = SteppedSource(SimulatedCluster(practice_record())), []
-        start, take, calculate = source.start, follow._Following._take, FollowedSession._calculate
+        start, take, calculate = source.start, follow._Following._on_update, FollowedSession._calculate
 
         def tell(deliver: Callable[[SourceMessage], None]) -> None:
             start(deliver)
@@ -71,7 +71,7 @@ def followed(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
         monkeypatch.setattr(source, "start", tell)
         monkeypatch.setattr(follow, "_source", lambda _: source)
         monkeypatch.setattr(follow, "_POLL_SECONDS", 0.01)
-        monkeypatch.setattr(follow._Following, "_take", take_and_end)
+        monkeypatch.setattr(follow._Following, "_on_update", take_and_end)
         code = main(["follow", "--practice", *PATIENCE, *options])
         output = capsys.readouterr()
         assert source.is_closed
