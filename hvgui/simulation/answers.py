@@ -28,7 +28,7 @@ class PrintedAnswer(NamedTuple):
     rows: tuple[tuple[str, ...], ...] = ()
 
 
-class _Summed:
+class _PrintsAsSummary:
     """Prints as its summary."""
 
     __slots__ = ()
@@ -36,38 +36,40 @@ class _Summed:
 
     def __repr__(self) -> str:
         conclusion, heads, rows = self.summary
-        return f"{as_text(heads, rows[:MAX_ROWS], len(rows))}\n{conclusion}" if rows else conclusion
+        if rows:
+            return f"{as_text(heads, rows[:MAX_ROWS], len(rows))}\n{conclusion}"
+        return conclusion
 
     def _repr_html_(self) -> str:
         conclusion, heads, rows = self.summary
         return as_html(heads if rows else (), rows[:MAX_ROWS], len(rows), conclusion)
 
 
-class LabAssessment(_Summed, Assessment, frozen=True, kw_only=True):
+class LabAssessment(_PrintsAsSummary, Assessment, frozen=True, kw_only=True):
     """The assessment of the cluster's state."""
 
     summary: PrintedAnswer
 
 
-class LabForecast(_Summed, Forecast, frozen=True, kw_only=True):
+class LabForecast(_PrintsAsSummary, Forecast, frozen=True, kw_only=True):
     """A forecast of one request."""
 
     summary: PrintedAnswer
 
 
-class LabWhatIf(_Summed, WhatIfReport, frozen=True, kw_only=True):
+class LabWhatIf(_PrintsAsSummary, WhatIfReport, frozen=True, kw_only=True):
     """The result of a what-if analysis."""
 
     summary: PrintedAnswer
 
 
-class LabBalancePlan(_Summed, BalancePlan, frozen=True, kw_only=True):
+class LabBalancePlan(_PrintsAsSummary, BalancePlan, frozen=True, kw_only=True):
     """Live migrations that balance the cluster."""
 
     summary: PrintedAnswer
 
 
-class LabValidation(_Summed, ValidationReport, frozen=True, kw_only=True):
+class LabValidation(_PrintsAsSummary, ValidationReport, frozen=True, kw_only=True):
     """A report of cluster validation."""
 
     summary: PrintedAnswer
@@ -83,7 +85,9 @@ def with_summary(kind: type[AnyAnswer], record: msgspec.Struct, summary: Printed
 
 def assessment_summary(assessment: Assessment) -> PrintedAnswer:
     """Return a row for each statement."""
-    rows = tuple((one.rating.name.lower().replace("_", " "), one.sentence) for one in assessment.statements)
+    rows = tuple(
+        (statement.rating.name.lower().replace("_", " "), statement.sentence) for statement in assessment.statements
+    )
     return PrintedAnswer(assessment.basis, ("Rating", "Statement"), rows)
 
 
@@ -94,7 +98,7 @@ def forecast_summary(forecast: Forecast) -> PrintedAnswer:
 
 def what_if_summary(cluster: Cluster, report: WhatIfReport) -> PrintedAnswer:
     """A row for each trial."""
-    rows = tuple(what_if_row(cluster, one) for one in report.outcomes)
+    rows = tuple(what_if_row(cluster, outcome) for outcome in report.outcomes)
     return PrintedAnswer(" ".join((report.conclusion, *report.warnings)), WHAT_IF_HEADS, rows)
 
 
@@ -116,13 +120,13 @@ def what_if_row(cluster: Cluster, one: WhatIfOutcome) -> tuple[str, ...]:
 def balance_summary(cluster: Cluster, plan: BalancePlan) -> PrintedAnswer:
     """A row for each live migration."""
     rows = tuple(
-        (vm_name(cluster, one.vm), node_name(cluster, one.source), node_name(cluster, one.target), str(one.round))
-        for one in plan.moves
+        (vm_name(cluster, move.vm), node_name(cluster, move.source), node_name(cluster, move.target), str(move.round))
+        for move in plan.moves
     )
     scores = f"score {plan.score_before:.3g} before, {plan.score_after:.3g} after"
-    conclusion = (
-        f"Takes about {format_seconds(plan.seconds)}; {scores}." if rows else f"No migrations needed; {scores}."
-    )
+    conclusion = f"No migrations needed; {scores}."
+    if rows:
+        conclusion = f"Takes about {format_seconds(plan.seconds)}; {scores}."
     return PrintedAnswer(f"{conclusion} {plan.assessment.warning}".rstrip(), ("VM", "From", "To", "Round"), rows)
 
 

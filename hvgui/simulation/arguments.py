@@ -36,10 +36,10 @@ _LONGEST_FILE_NAME = 255
 def wrong_argument(name: str, value: object, expected: str) -> WrongArgumentError:
     """Return the error for an argument that isn't what is expected."""
     try:
-        shown = one_line(reprlib.repr(value))
+        value_text = one_line(reprlib.repr(value))
     except ValueError:
-        shown = "a number with thousands of digits"
-    return WrongArgumentError(f"Can't use {shown} for '{name}'. Use {expected}.")
+        value_text = "a number with thousands of digits"
+    return WrongArgumentError(f"Can't use {value_text} for '{name}'. Use {expected}.")
 
 
 def python_value(value: object) -> object:

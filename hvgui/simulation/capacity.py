@@ -107,7 +107,8 @@ class LabCapacity:
     """How many more VMs fit, until when the cluster lasts, and the options."""
 
     def __init__(self, record: CapacityReport, options: Sequence[CapacityOption], caveat: str = "") -> None:
-        self._record, self._options = record, options
+        self._record = record
+        self._options = options
         self.caveat: str = caveat
         """Set if the real cluster has findings that are gone only in the lab."""
         self.verdict: str = record.answer.summary
@@ -135,7 +136,8 @@ class LabCapacity:
         write_files_atomically({as_path("path", path): self.report().encode()})
 
     def __repr__(self) -> str:
-        record, rows = self._record, [option.cells for option in self._options]
+        record = self._record
+        rows = [option.cells for option in self._options]
         dates = [_resource_row(resource) for resource in record.resources]
         notes = [
             f"{option.title}: {note}"
@@ -163,13 +165,24 @@ def _resource_row(resource: CapacityResource) -> tuple[str, ...]:
 
 
 def _room(room: VmRoom) -> LabRoom:
-    size = msgspec.structs.astuple(room.size)
-    rest = (room.why, room.obstacles, room.vms_once_fixed, room.doubts)
-    return LabRoom(room.vms, room.limited_by.value, room.name or None, size[0], size[1], size[2], *rest)
+    memory_bytes, vcpus, disk_bytes = msgspec.structs.astuple(room.size)[:3]
+    return LabRoom(
+        vms=room.vms,
+        limited_by=room.limited_by.value,
+        like=room.name or None,
+        memory_bytes=memory_bytes,
+        vcpus=vcpus,
+        disk_bytes=disk_bytes,
+        why=room.why,
+        obstacles=room.obstacles,
+        vms_once_fixed=room.vms_once_fixed,
+        doubts=room.doubts,
+    )
 
 
 def _resource(resource: CapacityResource) -> LabResource:
-    runway, trend = resource.runway, resource.trend if resource.growth_percent is None else None
+    runway = resource.runway
+    trend = resource.trend if resource.growth_percent is None else None
     entered = "" if resource.growth_percent is None else f"{resource.growth_percent:g} % a year"
     return LabResource(
         name=resource.name,
@@ -211,7 +224,9 @@ def like_in(cluster: Cluster, like: object, memory: object, vcpus: object, disk:
     if memory is None and (vcpus is not None or disk is not None):
         raise WrongArgumentError("The size of new VMs needs their memory too.")
     if memory is None:
-        return Records[VirtualMachine]("VM", cluster.vms.values(), {})[name].id if name else None
+        if name:
+            return Records[VirtualMachine]("VM", cluster.vms.values(), {})[name].id
+        return None
     size = NewVmSize(as_size("memory", memory), processors, disk_bytes)
     if name:
         raise WrongArgumentError("Give either a VM to compare with or a size, not both.")
@@ -246,8 +261,7 @@ def capacity_of(
     question = with_accepted_causes(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
     try:
         record = capacity_report(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
-        return LabCapacity(
-            record, capacity_options(copy, record.question, wishes, on_progress), lab_caveat(copy.cluster)
-        )
+        options = capacity_options(copy, record.question, wishes, on_progress)
+        return LabCapacity(record, options, lab_caveat(copy.cluster))
     except CapacityError as error:
         raise WrongArgumentError(str(error)) from None

@@ -26,9 +26,11 @@ Columns = dict[str, NDArray[np.float64]]
 MAX_VALUES = 4_000_000
 """Maximum values stored per lab (32 MB). Beyond that, every other sample is dropped and the interval doubles."""
 _FIRST_STEP_SECONDS = 10
-_WORTH_POSTPONING, _MAX_POSTPONED = 10, 256
-"""The fewest samples that are worth keeping a copy of the simulation for, and the most copies that are kept."""
-_OF_VMS = [name for name in MetricsSample.__struct_fields__ if name.startswith("vm_")]
+_WORTH_POSTPONING = 10
+"""The fewest samples that are worth keeping a copy of the simulation for."""
+_MAX_POSTPONED = 256
+"""The most copies that are kept."""
+_VM_COLUMNS = [name for name in MetricsSample.__struct_fields__ if name.startswith("vm_")]
 
 
 class Figures:
@@ -49,7 +51,8 @@ class Figures:
         vms: tuple[VirtualMachine, ...] = (),
     ) -> None:
         self._vms = vms
-        self._node_ids, self._vm_ids = node_ids, vm_ids
+        self._node_ids = node_ids
+        self._vm_ids = vm_ids
         self._samples = samples
 
     @property
@@ -59,7 +62,7 @@ class Figures:
 
     def node(self, name: str | Node) -> Columns:
         """Return a node's metrics by name: cpu_share, memory_bytes, sent_bytes_per_second ..."""
-        return self._of("node_", _id_of("node", name, self._node_ids))
+        return self._columns_of("node_", _id_of("node", name, self._node_ids))
 
     def vm(self, name: str | VirtualMachine) -> Columns:
         """Return a VM's metrics by name: cpu_share, memory_bytes, memory_demand_bytes, iops ..."""
@@ -68,10 +71,10 @@ class Figures:
         if len(vms) > 1:
             raise WrongRequestError(ambiguous_name_text(vms))
         if vms:
-            return self._of("vm_", vms[0].id)
-        return self._of("vm_", _id_of("VM", reference, self._vm_ids))
+            return self._columns_of("vm_", vms[0].id)
+        return self._columns_of("vm_", _id_of("VM", reference, self._vm_ids))
 
-    def _of(self, prefix: str, row: int) -> Columns:
+    def _columns_of(self, prefix: str, row: int) -> Columns:
         fields = [name for name in MetricsSample.__struct_fields__ if name.startswith(prefix)]
         return {name.removeprefix(prefix): self._column(name, row) for name in fields}
 
@@ -117,14 +120,16 @@ class MetricsRecorder(Silent):
         self._samples: list[MetricsSample] = []
         self._postponed: list[_Postponed] = []
         self._step_seconds = _FIRST_STEP_SECONDS
-        self._values_a_sample = 0
+        self._values_per_sample = 0
         self._is_postponing = False
 
     def fork(self) -> MetricsRecorder:
         """An independent copy."""
         copy = MetricsRecorder()
-        copy._samples, copy._postponed = self._samples.copy(), self._postponed.copy()
-        copy._step_seconds, copy._values_a_sample = self._step_seconds, self._values_a_sample
+        copy._samples = self._samples.copy()
+        copy._postponed = self._postponed.copy()
+        copy._step_seconds = self._step_seconds
+        copy._values_per_sample = self._values_per_sample
         return copy
 
     @property
@@ -137,7 +142,7 @@ class MetricsRecorder(Silent):
             advance_to(world.fork(), last_tick * NANOSECONDS, repeated)
             del self._postponed[0]
             self._samples += repeated._samples
-            self._values_a_sample = max(self._values_a_sample, repeated._values_a_sample)
+            self._values_per_sample = max(self._values_per_sample, repeated._values_per_sample)
             self._thin_to(repeated._step_seconds)
             self._keep_limit()
         self._samples.sort(key=lambda sample: sample.time_ns)
@@ -155,8 +160,9 @@ class MetricsRecorder(Silent):
         if samples < _WORTH_POSTPONING or len(self._postponed) >= _MAX_POSTPONED:
             yield
             return
-        self._values_a_sample = max(self._values_a_sample, len(_OF_VMS) * world.cluster.vm_rows)
-        before, self._is_postponing = world.fork(), True
+        self._values_per_sample = max(self._values_per_sample, len(_VM_COLUMNS) * world.cluster.vm_rows)
+        before = world.fork()
+        self._is_postponing = True
         before.drop_caches()
         try:
             yield
@@ -181,22 +187,23 @@ class MetricsRecorder(Silent):
     def take_skipped(self, samples: list[MetricsSample]) -> None:
         """See SampleSink."""
         self._samples += [msgspec.structs.replace(sample, disks=None) for sample in samples]
-        self._values_a_sample = _values_in(samples[-1])
+        self._values_per_sample = _values_in(samples[-1])
         self._keep_limit()
 
     def _keep_limit(self) -> None:
-        most = max(2, MAX_VALUES // max(1, self._values_a_sample))
-        while len(self._samples) + sum(one.samples(self._step_seconds) for one in self._postponed) > most:
+        max_samples = max(2, MAX_VALUES // max(1, self._values_per_sample))
+        while len(self._samples) + sum(run.samples(self._step_seconds) for run in self._postponed) > max_samples:
             self._thin_to(2 * self._step_seconds)
 
     def _thin_to(self, step_seconds: int) -> None:
         if step_seconds > self._step_seconds:
             self._step_seconds = step_seconds
-            self._samples = [_apart(one) for one in self._samples if one.time_ns // NANOSECONDS % step_seconds == 0]
-            self._postponed = [one for one in self._postponed if one.samples(step_seconds)]
+            remaining = (sample for sample in self._samples if sample.time_ns // NANOSECONDS % step_seconds == 0)
+            self._samples = list(map(_with_own_columns, remaining))
+            self._postponed = [run for run in self._postponed if run.samples(step_seconds)]
 
 
-def _apart(sample: MetricsSample) -> MetricsSample:
+def _with_own_columns(sample: MetricsSample) -> MetricsSample:
     """Return a sample with columns of its own. Samples that were calculated together keep each other in memory."""
     fields = msgspec.structs.asdict(sample).items()
     columns = {name: value.copy() for name, value in fields if isinstance(value, np.ndarray)}

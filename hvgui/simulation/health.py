@@ -87,7 +87,8 @@ class LabHealth:
     """Whether a cluster is all right, and what to fix first."""
 
     def __init__(self, record: HealthReport, cluster: Cluster) -> None:
-        self._record, self._cluster = record, cluster
+        self._record = record
+        self._cluster = cluster
         self.verdict: str = record.verdict
         """The answer in one sentence, and another one on findings that are gone only in the lab."""
         self.rating: str = record.rating.name.lower()
@@ -132,13 +133,18 @@ class LabHealth:
         write_files_atomically({as_path("path", path): self.report().encode()})
 
     def _rows(self) -> list[tuple[str, ...]]:
-        own = [("accepted" if one.accepted else one.severity, one.title, one.consequence) for one in self.findings]
-        real = [(f"{real.severity} in the real cluster", real.title, real.consequence) for real in self.only_in_lab]
-        return [*own, *real]
+        rows: list[tuple[str, ...]] = []
+        for finding in self.findings:
+            severity = "accepted" if finding.accepted else finding.severity
+            rows.append((severity, finding.title, finding.consequence))
+        rows += [(f"{real.severity} in the real cluster", real.title, real.consequence) for real in self.only_in_lab]
+        return rows
 
     def __repr__(self) -> str:
         rows = self._rows()
-        return f"{as_text(_HEADS, rows[:MAX_ROWS], len(rows))}\n{self.verdict}" if rows else self.verdict
+        if rows:
+            return f"{as_text(_HEADS, rows[:MAX_ROWS], len(rows))}\n{self.verdict}"
+        return self.verdict
 
     def _repr_html_(self) -> str:
         rows = self._rows()
@@ -161,11 +167,11 @@ def finding_in(world: World, finding: LabHealthFinding | str) -> HealthFinding:
     """Return a finding as it is now: the cluster may have changed since it was found, and its fix with it."""
     key = finding.key if isinstance(finding, LabHealthFinding) else as_string("finding", finding, "a finding or a key")
     report = check_health(world)
-    found = report.finding(key) or report.finding(key.casefold())
-    if found is None:
-        keys = [one.key for one in report.findings]
+    current = report.finding(key) or report.finding(key.casefold())
+    if current is None:
+        keys = [other.key for other in report.findings]
         raise NotInLabError(f"The finding '{key}' wasn't found in this cluster; {suggestion_text(key, keys)}")
-    return found
+    return current
 
 
 def with_fix(finding: HealthFinding) -> HealthFinding:
@@ -181,7 +187,7 @@ def for_programs(finding: HealthFinding) -> LabHealthFinding:
         severity=finding.severity.value,
         title=finding.title,
         consequence=finding.consequence,
-        objects=tuple(one.name for one in finding.objects),
+        objects=tuple(subject.name for subject in finding.objects),
         fix=finding.fix.advice,
         key=finding.key,
         can_fix=bool(finding.fix.requests),

@@ -66,12 +66,12 @@ def incident_records(
     if as_string("kind", kind) not in (*kinds, "all"):
         raise wrong_argument("kind", kind, f"one of {', '.join(kinds)} or all")
     incidents: list[LabIncident] = []
-    for told in filter(None, (recorded, of_lab)):
-        happened = told.happened
+    for source in filter(None, (recorded, of_lab)):
+        happened = source.happened
         if since is not None:
-            happened = happened.since(_since_ns(since, told, of_lab))
+            happened = happened.since(_since_ns(since, source, of_lab))
         wanted = (account for account in happened.incidents if kind in (account.kind.value, "all"))
-        incidents += (_lab_incident(told, account) for account in wanted)
+        incidents += (_lab_incident(source, account) for account in wanted)
     columns = {
         "began": lambda incident: incident.began,
         "what happened": lambda incident: incident.title,
@@ -80,10 +80,10 @@ def incident_records(
     return Records("incident", incidents, columns)
 
 
-def _since_ns(since: object, told: DatedIncidents, of_lab: DatedIncidents) -> int:
+def _since_ns(since: object, source: DatedIncidents, of_lab: DatedIncidents) -> int:
     moment = python_value(since)
     if isinstance(moment, int | float) and not isinstance(moment, bool) and abs(moment) < _MAX_SECONDS:
-        if told is of_lab:
+        if source is of_lab:
             return nanoseconds(moment)
         moment = of_lab.moment(nanoseconds(moment))
     if isinstance(moment, datetime):
@@ -91,25 +91,25 @@ def _since_ns(since: object, told: DatedIncidents, of_lab: DatedIncidents) -> in
     if not isinstance(moment, str):
         raise wrong_argument("since", since, 'a time such as "22:00" or "12h", or seconds on the lab\'s clock')
     try:
-        return told.parse_time(moment)
+        return source.parse_time(moment)
     except LabError as error:
         raise WrongArgumentError(str(error)) from None
 
 
-def _lab_incident(told: DatedIncidents, account: IncidentAccount) -> LabIncident:
+def _lab_incident(source: DatedIncidents, account: IncidentAccount) -> LabIncident:
     vm_columns = {"name": lambda vm: vm.name, "ran on": lambda vm: vm.ran_on, "result": vm_line}
     return LabIncident(
         kind=account.kind.value,
         title=incident_title(account),
-        summary=incident_sentence(account, told.clock.dated),
-        began=told.iso(account.began_ns) or "",
-        ended=told.iso(account.known_end_ns),
+        summary=incident_sentence(account, source.clock.dated),
+        began=source.iso(account.began_ns) or "",
+        ended=source.iso(account.known_end_ns),
         cause=account.cause.value,
         nodes=account.nodes,
         vms=Records("VM", account.vms, vm_columns, _lab_vm_outage),
         has_all_vms=account.has_all_vms,
         is_simulated=account.is_simulated,
-        evidence=tuple(f"{told.clock.exact(line.time_ns)} {line.sentence}" for line in account.evidence),
+        evidence=tuple(f"{source.clock.exact(line.time_ns)} {line.sentence}" for line in account.evidence),
     )
 
 

@@ -125,7 +125,7 @@ class Lab(Verbs, Questions):
         """The engine's complete state. Read it freely, but change it only through requests."""
         self.warnings: tuple[Problem, ...] = ()
         """The warnings with which the last request was accepted."""
-        self._told = recorder
+        self._recorder = recorder
         self._first: World | None = None
         """The state before the first of `_commands`."""
         self._commands: list[LoggedRequest] = []
@@ -151,7 +151,8 @@ class Lab(Verbs, Questions):
     @classmethod
     def sample(cls, name: str, seed: int = 1) -> Lab:
         """Return a sample that comes with hvgui, by one of the names that `hvgui --samples` lists."""
-        name, seed = as_string("name", name, "the name of a sample"), as_seed(seed)
+        name = as_string("name", name, "the name of a sample")
+        seed = as_seed(seed)
         try:
             record = load_sample(name, seed).record
         except ValueError as error:
@@ -173,7 +174,8 @@ class Lab(Verbs, Questions):
         `storage` is "san", or "direct" for Storage Spaces Direct with 6 drives of 3.84 TB per node. Raises ValueError
         if such a cluster can't exist.
         """
-        storage, year = as_string("storage", storage, '"san" or "direct"'), python_value(platform)
+        storage = as_string("storage", storage, '"san" or "direct"')
+        year = python_value(platform)
         release = str(year) if isinstance(year, int) and year in _YEARS else platform
         plan = replace(
             HYPERCONVERGED if storage == "direct" else replace(LARGER, storage=storage),
@@ -193,9 +195,9 @@ class Lab(Verbs, Questions):
     def open(cls, path: str | Path) -> Lab:
         """Return the cluster of a lab file at its last moment. The file is only read. Raises LabError."""
         path = as_path("path", path)
-        world, kept = resume_world(read_lab(path), path)
+        world, stored_history = resume_world(read_lab(path), path)
         recorder = _Recorder()
-        stored = (*kept.earlier, *kept.events)
+        stored = (*stored_history.earlier, *stored_history.events)
         recorder.stored_events = tuple(event for event in stored if event.serial <= world.last_event)
         recorder.stored_tasks = tuple(ended.task for ended in finished_tasks(world, ()))
         with suppress(LabError):  # An earlier version kept less of its import.
@@ -236,9 +238,11 @@ class Lab(Verbs, Questions):
 
     def fork(self, seed: int | None = None) -> Lab:
         """Return an independent copy. With another seed, loads vary differently from here on."""
-        copy = self._of(self.world.fork(None if seed is None else as_seed(seed)), self._told.fork())
+        world = self.world.fork(None if seed is None else as_seed(seed))
+        copy = self._of(world, self._recorder.fork())
         if copy.world.seed == self.world.seed:  # a history with two seeds couldn't be replayed
-            copy._first, copy._commands = self._first, self._commands.copy()
+            copy._first = self._first
+            copy._commands = self._commands.copy()
         return copy
 
     def save(self, path: str | Path, name: str = "") -> None:
@@ -247,7 +251,8 @@ class Lab(Verbs, Questions):
         Its history has the requests since this lab was created, opened, or forked with another seed.
         The file is read back before it replaces an existing one. Raises LabError, and leaves no file then.
         """
-        path, name = as_path("path", path), as_optional_string("name", name)
+        path = as_path("path", path)
+        name = as_optional_string("name", name)
         try:
             write_lab_of(self.world, path, name=name or self.world.cluster.name, history=self._history())
         except (DamagedLabError, TypeError, ValueError, OverflowError) as error:
@@ -261,7 +266,7 @@ class Lab(Verbs, Questions):
     def _history(self) -> LabHistory | None:
         if self._first is None or not self._has_history:
             return None
-        since = (event for event in self._told.events if event.serial > self._first.last_event)
+        since = (event for event in self._recorder.events if event.serial > self._first.last_event)
         return LabHistory(self._first, self._commands, [event for event in since if event.code != "request-refused"])
 
     def save_runbook(self, path: str | Path) -> tuple[Path, Path]:
@@ -301,11 +306,11 @@ class Lab(Verbs, Questions):
 
     def _finish_instant(self) -> None:
         """Let everything happen that is due at this moment, as the window does before and after each request."""
-        run.advance_to(self.world, self.world.now_ns, self._told)
+        run.advance_to(self.world, self.world.now_ns, self._recorder)
 
     def _run_to(self, until_ns: int) -> None:
-        with self._told.figures.postponing(self.world, until_ns):
-            run.advance_to(self.world, until_ns, self._told)
+        with self._recorder.figures.postponing(self.world, until_ns):
+            run.advance_to(self.world, until_ns, self._recorder)
 
     def run_until(self, clock: str) -> None:
         """Let time pass until the lab's clock next shows a time, such as "03:00", "Sat 22:00" or "28 Nov 22:00"."""
@@ -319,11 +324,8 @@ class Lab(Verbs, Questions):
                 raise WrongArgumentError(f"Can't run until '{clock}' because the lab's clock has passed it.")
             self.run(seconds=in_seconds(until_ns - self.world.now_ns))
             return
-        found = _CLOCK.fullmatch(clock.strip())
-        if found is None or int(found[1]) > 23 or int(found[2]) > 59 or int(found[3] or 0) > 59:
-            raise WrongArgumentError(f"'{clock}' isn't a time of day. Use a format such as 03:00 or 03:00:30.")
-        wanted = int(found[1]) * 3600 + int(found[2]) * 60 + int(found[3] or 0)
-        self.run(seconds=(wanted - self.now_seconds) % _DAY_SECONDS or _DAY_SECONDS)
+        wanted_seconds = _second_of_day(clock)
+        self.run(seconds=(wanted_seconds - self.now_seconds) % _DAY_SECONDS or _DAY_SECONDS)
 
     def run_until_idle(self, at_most_hours: float = 24.0) -> None:
         """Let time pass until nothing is in progress. Raises TimeoutError if that takes longer."""
@@ -335,12 +337,12 @@ class Lab(Verbs, Questions):
         while not run.is_quiet(self.world):
             if self.world.now_ns >= last_ns:
                 raise TimeoutError(f"Something is still in progress after {at_most_hours:g} hours: {self.tasks[-1:]!r}")
-            run.advance_to(self.world, last_ns, self._told, lambda: run.is_quiet(self.world))
+            run.advance_to(self.world, last_ns, self._recorder, lambda: run.is_quiet(self.world))
             self._finish_instant()
 
     def step(self) -> None:
         """Go to the next moment at which something happens."""
-        run.step(self.world, self._told)
+        run.step(self.world, self._recorder)
 
     # Requests
 
@@ -358,12 +360,12 @@ class Lab(Verbs, Questions):
         Raises RefusedError, or WrongRequestError if something that it names doesn't exist.
         """
         self._finish_instant()
-        asked = requests_named(self.world.cluster, request, values)
-        if len(asked) > 1:
+        requests = requests_named(self.world.cluster, request, values)
+        if len(requests) > 1:
             raise WrongRequestError(
-                f"'{values.get('vm')}' matches {len(asked)} VMs. Use ask_each, or enter the name of one."
+                f"'{values.get('vm')}' matches {len(requests)} VMs. Use ask_each, or enter the name of one."
             )
-        return self._ask(asked[0])
+        return self._ask(requests[0])
 
     def ask_each(self, request: str, **values: object) -> list[LabTask | LabOperation | None]:
         """Make a request for each VM that matches a pattern: `lab.ask_each("live-migrate", vm="SQL*", to="HV02")`.
@@ -371,11 +373,12 @@ class Lab(Verbs, Questions):
         Raises RefusedError at the first refusal. Earlier requests stay in effect.
         """
         self._finish_instant()
-        return [self._ask(one) for one in requests_named(self.world.cluster, request, values)]
+        return [self._ask(single_request) for single_request in requests_named(self.world.cluster, request, values)]
 
     def balance(self, policy: str = "spread") -> Records[LabTask]:
         """Carry out the moves of `balance_plan`, round by round. Time passes until the last has ended."""
-        plan, tasks = self.balance_plan(policy), []
+        plan = self.balance_plan(policy)
+        tasks = []
         for number in range(1, plan.rounds + 1):
             for move in plan.moves:
                 if move.round == number:
@@ -391,7 +394,8 @@ class Lab(Verbs, Questions):
         cluster, and RefusedError if the cluster refuses it. Nothing has changed then.
         """
         plan = as_instance("plan", plan, LabMaintenancePlan, "the result of plan_maintenance")
-        cluster, forecast = self.world.cluster, plan.forecast
+        cluster = self.world.cluster
+        forecast = plan.forecast
         if not _names_in(plan.cluster) <= _names_in(cluster):
             raise LabError("The plan was made for a cluster with other nodes or VMs. Plan again.")
         if self.world.now_ns > forecast.start_ns:
@@ -402,7 +406,7 @@ class Lab(Verbs, Questions):
             for request in requests:
                 lab._ask(request)
         last_ns = self.world.now_ns + nanoseconds(LONGEST_SECONDS)
-        run.advance_to(self.world, last_ns, self._told, lambda: not cluster.maintenance.batch)
+        run.advance_to(self.world, last_ns, self._recorder, lambda: not cluster.maintenance.batch)
         self._run_to(self.world.now_ns)
         return node_records(node_nights(cluster, self.world.now_ns), forecast.start_ns)
 
@@ -441,13 +445,15 @@ class Lab(Verbs, Questions):
             len(self._commands) + 1, self.world.now_ns, request, title=request.title(self.world.cluster)
         )
         last_event = self.world.last_event
-        outcome = run.apply(self.world, request, self._told)
+        outcome = run.apply(self.world, request, self._recorder)
         if not outcome.accepted:
             self.world.last_event = last_event  # a replay doesn't have the event of the refusal
             raise RefusedError(outcome.problems)
         self._commands.append(command)
         self.warnings = outcome.problems
-        operation = None if outcome.operation is None else self.world.cluster.operations.found(outcome.operation)
+        operation = None
+        if outcome.operation is not None:
+            operation = self.world.cluster.operations.found(outcome.operation)
         self._finish_instant()
         if operation is not None:
             return LabOperation(self, operation)
@@ -458,9 +464,9 @@ class Lab(Verbs, Questions):
     @property
     def vms(self) -> Records[LabVm]:
         """The virtual machines in their current state."""
-        return self._listed(self.world.cluster.vms.values())
+        return self._vm_records(self.world.cluster.vms.values())
 
-    def _listed(self, vms: Iterable[VirtualMachine]) -> Records[LabVm]:
+    def _vm_records(self, vms: Iterable[VirtualMachine]) -> Records[LabVm]:
         nodes = dict(self.world.cluster.nodes)
         columns = {
             "name": lambda vm: vm.name,
@@ -486,7 +492,8 @@ class Lab(Verbs, Questions):
     def volumes(self) -> Records[LabVolume]:
         """The Cluster Shared Volumes. Those in a pool have a `health` and a `resiliency`."""
         cluster = self.world.cluster
-        states, kinds = health(cluster), {one.lun: one.resiliency for one in cluster.pool.volumes}
+        states = health(cluster)
+        kinds = {volume.lun: volume.resiliency for volume in cluster.pool.volumes}
         volumes = (
             lab_volume(one, cluster.nodes[one.coordinator], states.get(one.lun), kinds.get(one.lun))
             for one in cluster.volumes.values()
@@ -500,19 +507,22 @@ class Lab(Verbs, Questions):
     @property
     def networks(self) -> Records[Network]:
         """The networks."""
-        columns = {"name": lambda one: one.name, "role": lambda one: one.role.name.lower().replace("_", " ")}
+        columns = {
+            "name": lambda network: network.name,
+            "role": lambda network: network.role.name.lower().replace("_", " "),
+        }
         return Records("network", self.world.cluster.networks.values(), columns)
 
     @property
     def switches(self) -> Records[VirtualSwitch]:
         """The virtual switches, each with the nodes that have it (None: all)."""
-        columns = {"name": lambda one: one.name, "kind": lambda one: one.kind.value}
+        columns = {"name": lambda switch: switch.name, "kind": lambda switch: switch.kind.value}
         return Records("virtual switch", every_switch(self.world.cluster), columns)
 
     @property
     def sans(self) -> Records[San]:
         """The SANs."""
-        return Records("SAN", self.world.cluster.sans.values(), {"name": lambda one: one.name})
+        return Records("SAN", self.world.cluster.sans.values(), {"name": lambda san: san.name})
 
     @property
     def pool(self) -> LabPool:
@@ -524,7 +534,7 @@ class Lab(Verbs, Questions):
         """The drives of the pool, with names such as "HCI01 drive 3"."""
         cluster = self.world.cluster
         columns = {
-            "name": lambda one: one.name,
+            "name": lambda drive: drive.name,
             "type": lambda one: one.media.value,
             "size": lambda one: format_bytes(one.size_bytes),
             "use": lambda one: "cache" if one.is_cache else "capacity",
@@ -542,10 +552,10 @@ class Lab(Verbs, Questions):
 
         Raises InventoryError if a file has no date or is of another cluster. Nothing is added then.
         """
-        found = read_files(self.world.cluster, files)
-        if found.request is not None:
-            self._ask(found.request)
-        return found.added
+        new_readings = read_files(self.world.cluster, files)
+        if new_readings.request is not None:
+            self._ask(new_readings.request)
+        return new_readings.added
 
     def past_series(self, series: str, subject: str = "") -> dict[date, float]:
         """A year's series of the real cluster by day, from all readings: `("Volume.Size.Available", "CSV1")`."""
@@ -554,7 +564,7 @@ class Lab(Verbs, Questions):
     def vms_on(self, node: str | Node) -> Records[LabVm]:
         """The VMs of one node."""
         owner = node.id if isinstance(node, Node) else self.nodes[node].id
-        return self._listed(vm for vm in self.world.cluster.vms.values() if vm.owner == owner)
+        return self._vm_records(vm for vm in self.world.cluster.vms.values() if vm.owner == owner)
 
     def node_of(self, vm: str | VirtualMachine) -> LabNode:
         """The node that a VM runs on, or would run on."""
@@ -568,7 +578,7 @@ class Lab(Verbs, Questions):
             "level": lambda event: event.level.name.lower(),
             "event": lambda event: event.message,
         }
-        return Records("event", self._told.events, columns)
+        return Records("event", self._recorder.events, columns)
 
     def incidents(self, since: Since = None, *, kind: str = "outage") -> Records[LabIncident]:
         """Return the outages, oldest first. Those in the lab's inventory or recording come before its own.
@@ -578,11 +588,11 @@ class Lab(Verbs, Questions):
         """
         from hvgui.lab.batch import dated_incidents  # noqa: PLC0415  it brings recordings and reports along
 
-        if self._told.recording is None:
+        if self._recorder.recording is None:
             recorded = None
             happened = self.what_happened()
         else:
-            recorded = dated_incidents.recorded_incidents(self._told.recording)
+            recorded = dated_incidents.recorded_incidents(self._recorder.recording)
             happened = self._simulated_account()
         return incident_records(dated_incidents.incidents_of_lab(self.world.cluster, happened), recorded, since, kind)
 
@@ -591,19 +601,19 @@ class Lab(Verbs, Questions):
         return with_logged(self._simulated_account(), logged_account(self.world.cluster))
 
     def _simulated_account(self) -> WhatHappened:
-        events = (*self._told.stored_events, *self._told.events)
-        tasks = (*self._told.stored_tasks, *self._told.tasks)
+        events = (*self._recorder.stored_events, *self._recorder.events)
+        tasks = (*self._recorder.stored_tasks, *self._recorder.tasks)
         return account_of_events(self.world.cluster, self.world.now_ns, events, tasks)
 
     def _read_from(self, path: Path) -> Lab:
         if is_recording(path):
-            self._told.recording = path.absolute()
+            self._recorder.recording = path.absolute()
         return self
 
     @property
     def tasks(self) -> Records[LabTask]:
         """Every task since then, those in progress included, in the order of their requests."""
-        known = sorted({*self._told.ended, *self.world.cluster.tasks})
+        known = sorted({*self._recorder.ended, *self.world.cluster.tasks})
         return task_records(LabTask(self, task) for task in known)
 
     @property
@@ -612,20 +622,20 @@ class Lab(Verbs, Questions):
         cluster = self.world.cluster
         nodes = {node.name: int(node.id) for node in cluster.nodes.values()}
         vms = tuple(cluster.vms.values())
-        return Figures(nodes, {vm.name: int(vm.id) for vm in vms}, self._told.figures.samples, vms)
+        return Figures(nodes, {vm.name: int(vm.id) for vm in vms}, self._recorder.figures.samples, vms)
 
     @property
     def recorder(self) -> Recorder:
         """All events and finished tasks so far, as plain lists."""
-        return self._told
+        return self._recorder
 
     def task_record(self, task: TaskId | LabTask) -> Task:
         """Return the full record of a task."""
         number = task.id if isinstance(task, LabTask) else TaskId(as_whole("task", task))
-        found = self._told.ended.get(number) or self.world.cluster.tasks.get(number)
-        if found is None:
+        record = self._recorder.ended.get(number) or self.world.cluster.tasks.get(number)
+        if record is None:
             raise NotInLabError(f"Task {number} wasn't found in this lab.")
-        return found
+        return record
 
     def __repr__(self) -> str:
         cluster = self.world.cluster
@@ -633,6 +643,15 @@ class Lab(Verbs, Questions):
         vms = f"{running:,} of {len(cluster.vms):,} VMs running, {len(cluster.tasks):,} tasks in progress"
         moment = format_clock(self.world.now_ns)
         return f"{cluster.name} ({cluster.profile.name}) at {moment}: {len(cluster.nodes):,} nodes, {vms}"
+
+
+def _second_of_day(clock: str) -> int:
+    """Return the seconds since midnight of a time such as 03:00 or 03:00:30. Raises WrongArgumentError."""
+    if match := _CLOCK.fullmatch(clock.strip()):
+        hours, minutes, seconds = (int(part or 0) for part in match.groups())
+        if hours < 24 and minutes < 60 and seconds < 60:
+            return hours * 3600 + minutes * 60 + seconds
+    raise WrongArgumentError(f"'{clock}' isn't a time of day. Use a format such as 03:00 or 03:00:30.")
 
 
 def _names_in(cluster: Cluster) -> set[tuple[str, int, str]]:
@@ -660,7 +679,9 @@ class _Recorder(Recorder):
 
     def fork(self) -> _Recorder:
         copy = _Recorder()
-        copy.events, copy.tasks, copy.ended = self.events.copy(), self.tasks.copy(), self.ended.copy()
+        copy.events = self.events.copy()
+        copy.tasks = self.tasks.copy()
+        copy.ended = self.ended.copy()
         copy.stored_events = self.stored_events
         copy.stored_tasks = self.stored_tasks
         copy.recording = self.recording

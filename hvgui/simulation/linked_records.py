@@ -28,7 +28,9 @@ class LabNode(Node, frozen=True):
     def __eq__(self, other: object) -> bool:
         if isinstance(other, NodeNumber):
             other = other.record
-        return astuple(self) == astuple(other) if isinstance(other, Node) else other in (self.id, self.name)
+        if isinstance(other, Node):
+            return astuple(self) == astuple(other)
+        return other in (self.id, self.name)
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -75,7 +77,9 @@ class NodeNumber(int):
         return LabNode
 
     def __eq__(self, other: object) -> bool:
-        return int(self) == int(other) if isinstance(other, int) else self.record == other
+        if isinstance(other, int):
+            return int(self) == int(other)
+        return self.record == other
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -96,7 +100,9 @@ class _Linked:
 
     def __eq__(self, other: object) -> bool:
         plain = engine_record(self)
-        return plain == engine_record(other) if isinstance(other, type(plain)) else NotImplemented
+        if isinstance(other, type(plain)):
+            return plain == engine_record(other)
+        return NotImplemented
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -201,9 +207,10 @@ class LabPool(_Linked, StoragePool, frozen=True, dict=True):
     def __repr__(self) -> str:
         if not self.exists:
             return "(no pool)"
-        found, repair = self.capacity, self.repair
+        space = self.capacity
+        repair = self.repair
         left = f", {format_bytes(repair.total_bytes - repair.done_bytes)} to repair" if repair.total_bytes else ""
-        sizes = f"{format_bytes(found.raw_bytes)} raw, {format_bytes(found.free_bytes)} free beyond the reserve"
+        sizes = f"{format_bytes(space.raw_bytes)} raw, {format_bytes(space.free_bytes)} free beyond the reserve"
         return f"Pool of {len(self.drives):,} drives in {len(self.nodes)} nodes: {sizes}{left}"
 
 
@@ -231,7 +238,9 @@ def _linked(kind: type[_LinkedRecord], record: msgspec.Struct, links: Mapping[st
 
 def lab_node(node: Node) -> LabNode:
     """Return a node in the form that a `Lab` returns."""
-    return node.record if isinstance(node, NodeNumber) else LabNode(*astuple(node))
+    if isinstance(node, NodeNumber):
+        return node.record
+    return LabNode(*astuple(node))
 
 
 def lab_vm(vm: VirtualMachine, node: Node) -> LabVm:

@@ -107,7 +107,7 @@ class MaintenanceOptions(TypedDict, total=False):
     also_fails: Sequence[str]
 
 
-_SAME = {
+_PLAIN_OPTIONS = {
     "upgrade": "is_upgrade",
     "at_once": "nodes_at_once",
     "move_back": "moves_back",
@@ -121,7 +121,7 @@ _SAME = {
 _COUNTS = ("at_once", "simultaneous_migrations")
 """Those of them that aren't flags."""
 _LARGEST_COUNT = 2**31
-_SCALED = {
+_SCALED_OPTIONS = {
     "install_minutes": ("install_seconds", 60.0),
     "restart_minutes": ("restart_seconds", 60.0),
     "smb_limit_percent": ("smb_limit_share", 0.01),
@@ -143,17 +143,22 @@ def choices_of(cluster: Cluster, now_ns: int, options: MaintenanceOptions) -> Ma
         known = ", ".join(MaintenanceOptions.__annotations__)
         raise WrongArgumentError(f"A plan has no option '{unknown[0]}'. Use {known}.")
     nodes = Records[Node]("node", cluster.nodes.values(), {})
-    found: dict[str, Any] = {field: _same_value(key, given[key]) for key, field in _SAME.items() if key in given}
-    found |= {field: as_number(key, given[key]) * factor for key, (field, factor) in _SCALED.items() if key in given}
-    found |= {key: tuple(nodes[name].id for name in as_names(key, given[key])) for key in _NODE_LISTS if key in given}
-    found |= {key: _value(kind, key, given[key]) for key, kind in NAMED_VALUES.items() if key in given}
-    vms = (
-        vm
-        for name in as_names("protect", given.get("protect", ()), cluster.vms.values())
-        for vm in _vms_named(cluster, name)
-    )
-    tags = as_names("protect_tags", given.get("protect_tags", ()))
-    found |= {"protected_vms": tuple(dict.fromkeys(vms)), "protected_tags": tags}
+    fields: dict[str, Any] = {}
+    for key, field in _PLAIN_OPTIONS.items():
+        if key in given:
+            fields[field] = _plain_value(key, given[key])
+    for key, (field, factor) in _SCALED_OPTIONS.items():
+        if key in given:
+            fields[field] = as_number(key, given[key]) * factor
+    for key in _NODE_LISTS:
+        if key in given:
+            fields[key] = tuple(nodes[name].id for name in as_names(key, given[key]))
+    for key, kind in NAMED_VALUES.items():
+        if key in given:
+            fields[key] = _enum_value(kind, key, given[key])
+    vm_names = as_names("protect", given.get("protect", ()), cluster.vms.values())
+    fields["protected_tags"] = as_names("protect_tags", given.get("protect_tags", ()))
+    fields["protected_vms"] = tuple(dict.fromkeys(vm for name in vm_names for vm in _vms_named(cluster, name)))
     window = {key: as_clock(key, given[key]) for key in ("start", "end") if key in given}
     calendar = cluster.calendar
     try:
@@ -161,29 +166,32 @@ def choices_of(cluster: Cluster, now_ns: int, options: MaintenanceOptions) -> Ma
         end_ns = calendar.parse(window["end"], start_ns + 1) if "end" in window else None
     except ValueError as error:
         raise PlanError(str(error)) from None
-    return MaintenanceChoices(**found, start_ns=start_ns, end_ns=end_ns)
+    return MaintenanceChoices(**fields, start_ns=start_ns, end_ns=end_ns)
 
 
-def _same_value(key: str, given: object) -> int | bool:
+def _plain_value(key: str, given: object) -> int | bool:
     """The range of a count is checked with the whole plan."""
-    return as_whole(key, given, -_LARGEST_COUNT, _LARGEST_COUNT) if key in _COUNTS else as_flag(key, given)
+    if key in _COUNTS:
+        return as_whole(key, given, -_LARGEST_COUNT, _LARGEST_COUNT)
+    return as_flag(key, given)
 
 
-def _value(kind: type[_Choice], key: str, given: str | enum.Enum) -> _Choice:
-    known = list_names([word_of(one) for one in kind], len(kind), word="or")
-    word = word_of(given) if isinstance(given, enum.Enum) else as_string(key, given, known).lower().replace(" ", "-")
-    found = next((one for one in kind if word_of(one) == word), None)
-    if found is None:
-        raise PlanError(f"'{given}' isn't a valid choice for {key}. Use {known}.")
-    return found
+def _enum_value(kind: type[_Choice], key: str, given: str | enum.Enum) -> _Choice:
+    members = {word_of(member): member for member in kind}
+    choices = list_names(list(members), len(members), word="or")
+    word = word_of(given) if isinstance(given, enum.Enum) else as_string(key, given, choices).lower().replace(" ", "-")
+    if word not in members:
+        raise PlanError(f"'{given}' isn't a valid choice for {key}. Use {choices}.")
+    return members[word]
 
 
 def _vms_named(cluster: Cluster, name: str) -> list[VmId]:
     """Return all VMs with a name, since it needn't be unique, or else those that match it as a pattern."""
-    vms, wanted = cluster.vms.values(), name.casefold()
-    found = [vm.id for vm in vms if vm.name.casefold() == wanted]
-    found = found or [vm.id for vm in vms if fnmatchcase(vm.name.casefold(), wanted)]
-    return found or [Records[VirtualMachine]("VM", vms, {})[name].id]
+    vms = cluster.vms.values()
+    wanted = name.casefold()
+    matching = [vm.id for vm in vms if vm.name.casefold() == wanted]
+    matching = matching or [vm.id for vm in vms if fnmatchcase(vm.name.casefold(), wanted)]
+    return matching or [Records[VirtualMachine]("VM", vms, {})[name].id]
 
 
 def options_of(cluster: Cluster, now_ns: int, choices: MaintenanceChoices) -> MaintenanceOptions:
@@ -192,19 +200,21 @@ def options_of(cluster: Cluster, now_ns: int, choices: MaintenanceChoices) -> Ma
     usual = replace(usual, is_upgrade=False, nodes=usual_order(cluster, is_upgrade=choices.is_upgrade))
     changed = {field for field in choices.__struct_fields__ if getattr(choices, field) != getattr(usual, field)}
     values = {field: getattr(choices, field) for field in changed}
-    found: dict[str, Any] = {key: values[field] for key, field in _SAME.items() if field in values}
-    found |= {key: round(values[field] / factor, 6) for key, (field, factor) in _SCALED.items() if field in values}
-    found |= {key: _node_names(cluster, values[key]) for key in _NODE_LISTS if key in values}
-    found |= {key: word_of(values[key]) for key in NAMED_VALUES if key in values}
+    options: dict[str, Any] = {key: values[field] for key, field in _PLAIN_OPTIONS.items() if field in values}
+    options |= {
+        key: round(values[field] / factor, 6) for key, (field, factor) in _SCALED_OPTIONS.items() if field in values
+    }
+    options |= {key: _node_names(cluster, values[key]) for key in _NODE_LISTS if key in values}
+    options |= {key: word_of(values[key]) for key in NAMED_VALUES if key in values}
     if "start_ns" in values:
-        found["start"] = cluster.calendar.date_and_time(values["start_ns"])
+        options["start"] = cluster.calendar.date_and_time(values["start_ns"])
     if changed & {"start_ns", "end_ns"} and choices.end_ns is not None:
-        found["end"] = cluster.calendar.date_and_time(choices.end_ns)
+        options["end"] = cluster.calendar.date_and_time(choices.end_ns)
     if choices.protected_vms:
-        found["protect"] = _vm_references(cluster, choices.protected_vms)
+        options["protect"] = _vm_references(cluster, choices.protected_vms)
     if choices.protected_tags:
-        found["protect_tags"] = choices.protected_tags
-    return cast(MaintenanceOptions, {key: found[key] for key in MaintenanceOptions.__annotations__ if key in found})
+        options["protect_tags"] = choices.protected_tags
+    return cast(MaintenanceOptions, {key: options[key] for key in MaintenanceOptions.__annotations__ if key in options})
 
 
 def _node_names(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[str, ...]:
@@ -314,7 +324,7 @@ class LabNodeNight(msgspec.Struct, frozen=True):
 
     def seconds_of(self, step: str) -> float:
         """Return how long one kind of step takes."""
-        return sum(one.seconds for one in self.steps if one.step == step)
+        return sum(own_step.seconds for own_step in self.steps if own_step.step == step)
 
 
 class PlanWork(NamedTuple):
@@ -328,21 +338,25 @@ class PlanWork(NamedTuple):
 
 def rating_word(rating: Rating) -> str:
     """Return a rating for programs."""
-    return "information" if rating is Rating.IN_PROGRESS else rating.name.lower()
+    if rating is Rating.IN_PROGRESS:
+        return "information"
+    return rating.name.lower()
 
 
 def node_records(rows: Iterable[NodeNight], start_ns: int) -> Records[LabNodeNight]:
     """Return the nodes of a night, which print as a table."""
 
     def record(row: NodeNight) -> LabNodeNight:
-        steps = tuple(LabStep(one.step.value, in_seconds(one.start_ns - start_ns), one.seconds) for one in row.steps)
+        steps = tuple(
+            LabStep(span.step.value, in_seconds(span.start_ns - start_ns), span.seconds) for span in row.steps
+        )
         return LabNodeNight(row.name, row.result.value, row.seconds, steps, row.vms_moved)
 
     columns = {
-        "name": lambda one: one.name,
-        "result": lambda one: one.result,
-        "duration": lambda one: format_minutes(one.seconds) if one.steps else "",
-        "VMs moved": lambda one: one.vms_moved,
+        "name": lambda night: night.name,
+        "result": lambda night: night.result,
+        "duration": lambda night: format_minutes(night.seconds) if night.steps else "",
+        "VMs moved": lambda night: night.vms_moved,
     }
     return Records("node", map(record, rows), columns)
 
@@ -354,7 +368,8 @@ class LabMaintenancePlan:
         """Calculate the forecast. `world` must not change afterward."""
         if not 1 <= work.seeds <= MAX_SEEDS:
             raise PlanError(f"Can't simulate {work.seeds:,} seeds. Enter 1 to {MAX_SEEDS:,}.")
-        self._world, self._work = world, work
+        self._world = world
+        self._work = work
         choices = filled_in(world.cluster, world.now_ns, choices)
         with open_executor(work.processes, work.scheduler) as executor:
             self.forecast: MaintenanceForecast = plan_maintenance(world, choices, executor, work.watch, runs=work.seeds)
@@ -399,18 +414,24 @@ class LabMaintenancePlan:
     @property
     def duration_seconds(self) -> float | None:
         """How long it takes with the lab's own seed, and so in a rehearsal. None: it doesn't complete."""
-        return self.forecast.night.seconds if self.forecast.night.is_completed else None
+        if self.forecast.night.is_completed:
+            return self.forecast.night.seconds
+        return None
 
     @property
     def range_seconds(self) -> tuple[float, float] | None:
         """The shortest and the longest duration of all seeds. None: fewer than two runs complete."""
-        ends, start_ns = self.forecast.end_range_ns, self.forecast.start_ns
-        return None if ends is None else (in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns))
+        ends = self.forecast.end_range_ns
+        start_ns = self.forecast.start_ns
+        if ends is None:
+            return None
+        return (in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns))
 
     @property
     def speed_range_seconds(self) -> tuple[float, float] | None:
         """The same, widened where a real cluster's speed is a guess. None: no speed is."""
-        ends, start_ns = self.forecast.outer_range_ns, self.forecast.start_ns
+        ends = self.forecast.outer_range_ns
+        start_ns = self.forecast.start_ns
         if ends is None or self.forecast.night.move_range is None:
             return None
         return in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns)
@@ -428,25 +449,31 @@ class LabMaintenancePlan:
     @property
     def final_nodes(self) -> dict[str, str]:
         """The node of each VM when maintenance ends."""
-        return {one.name: self.cluster.nodes[one.last_node].name for one in self.forecast.night.vms}
+        return {vm.name: self.cluster.nodes[vm.last_node].name for vm in self.forecast.night.vms}
 
     @property
     def findings(self) -> Records[LabFinding]:
         """What to know, the worst first."""
-        columns = {"rating": lambda one: one.rating, "finding": lambda one: one.text}
+        columns = {"rating": lambda finding: finding.rating, "finding": lambda finding: finding.text}
         return Records("finding", map(self._finding, self.forecast.findings), columns)
 
     @property
     def shortcuts(self) -> Records[LabShortcut]:
         """What makes it shorter, the best first."""
-        found = (LabShortcut(one.text, one.saved_seconds, self._way(one.way)) for one in self.forecast.shortcuts)
-        return Records("shortcut", found, {"shortcut": lambda one: one.text})
+        shortcuts = (
+            LabShortcut(shortcut.text, shortcut.saved_seconds, self._way(shortcut.way))
+            for shortcut in self.forecast.shortcuts
+        )
+        return Records("shortcut", shortcuts, {"shortcut": lambda shortcut: shortcut.text})
 
-    def _finding(self, one: NightFinding) -> LabFinding:
-        nodes, vms = _node_names(self.cluster, one.nodes), _vm_names(self.cluster, one.vms)
-        causes = fixes_and_ways(one, self.forecast.choices, self._health).causes if may_have_fixes(one) else ()
-        ways, fixes = tuple(map(self._way, one.ways_out)), tuple(map(for_programs, causes))
-        return LabFinding(one.kind.value, rating_word(one.rating), one.text, nodes, vms, ways, fixes)
+    def _finding(self, finding: NightFinding) -> LabFinding:
+        nodes = _node_names(self.cluster, finding.nodes)
+        vms = _vm_names(self.cluster, finding.vms)
+        fixes: tuple[LabHealthFinding, ...] = ()
+        if may_have_fixes(finding):
+            fixes = tuple(map(for_programs, fixes_and_ways(finding, self.forecast.choices, self._health).causes))
+        ways = tuple(map(self._way, finding.ways_out))
+        return LabFinding(finding.kind.value, rating_word(finding.rating), finding.text, nodes, vms, ways, fixes)
 
     @cached_property
     def _health(self) -> tuple[HealthFinding, ...]:
@@ -457,10 +484,10 @@ class LabMaintenancePlan:
 
     def apply(self, way: LabWayOut | LabShortcut) -> LabMaintenancePlan:
         """Return the plan with a way out or a shortcut. Neither this plan nor the lab changes."""
-        found = way.way if isinstance(way, LabShortcut) else way
-        if not isinstance(found, LabWayOut | WayOut):
+        way_out = way.way if isinstance(way, LabShortcut) else way
+        if not isinstance(way_out, LabWayOut | WayOut):
             raise wrong_argument("way", way, "one of the plan's `shortcuts`, or of a finding's `ways_out`")
-        choices = found.choices
+        choices = way_out.choices
         return LabMaintenancePlan(self._world, choices, self._work, self.real_night)
 
     @cached_property
@@ -486,7 +513,8 @@ class LabMaintenancePlan:
 
     def runbook(self, lab_name: str = "") -> Runbook:
         """Return the steps for the real cluster, without a simulated failure. Raises LabError if it can't work."""
-        forecast, lab_name = self.forecast, as_optional_string("lab_name", lab_name)
+        forecast = self.forecast
+        lab_name = as_optional_string("lab_name", lab_name)
         if forecast.choices.has_failure:
             forecast = plan_maintenance(self._world, forecast.choices.without_failure, stages=())
         if not forecast.can_work:
@@ -507,7 +535,8 @@ class LabMaintenancePlan:
 
     def table(self) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
         """Return the heads and the rows of the night by node, as text."""
-        nodes, clock = self.forecast.night.nodes, self.forecast.clock
+        nodes = self.forecast.night.nodes
+        clock = self.forecast.clock
         steps = [step for step in NightStep if any(node.seconds_of(step) for node in nodes)]
         rows = [
             (

@@ -46,16 +46,16 @@ def requests_named(
     given = {key.rstrip("_"): _plain(cluster, key, value) for key, value in values.items() if value is not None}
     table = kind({"do": request, **given}, "", ScenarioText(Path(request), ""))
     try:
-        timed = requests_of(table, cluster.record())
+        timed_requests = requests_of(table, cluster.record())
     except ScenarioError as error:
         raise WrongRequestError(str(error)) from None
-    found = []
-    for one in timed:
-        made = request_at_this_moment(one.request, cluster)
-        if made is None:
-            raise WrongRequestError(why_without_target(one, cluster))
-        found.append(made)
-    return found
+    requests = []
+    for timed in timed_requests:
+        resolved = request_at_this_moment(timed.request, cluster)
+        if resolved is None:
+            raise WrongRequestError(why_without_target(timed, cluster))
+        requests.append(resolved)
+    return requests
 
 
 def _plain(cluster: Cluster, key: str, value: object) -> object:
@@ -82,7 +82,9 @@ def _single_value(key: str, value: object) -> object:
     # A column of pandas with a gap holds 4.0 for 4.
     if isinstance(value, float) and value.is_integer() and abs(value) < _EXACT_FLOATS:
         return int(value)
-    return value if value is None or isinstance(value, int | float) else getattr(value, "name", value)
+    if value is None or isinstance(value, int | float):
+        return value
+    return getattr(value, "name", value)
 
 
 def _checked(request: Request) -> Request:

@@ -22,7 +22,8 @@ from hvgui.simulation.lab import Lab
 FACTOR = 1.5
 """The rows are mostly rounded single runs, so they can't support a closer claim."""
 _RELEASES = {"2012": "2012 R2", "Windows 11": "2025", "Azure Local 24H2": "2025"}
-_MAX_VMS, _MAX_LINKS = 1_000, 8
+_MAX_VMS = 1_000
+_MAX_LINKS = 8
 _VM = "VM1"
 _GROWTH_BYTES_PER_SECOND = 100e6
 _LONGEST_WAIT_SECONDS = 900
@@ -67,7 +68,8 @@ class _NotRunError(LabError):
 
 def compare_publication(row: PublishedRow) -> ComparedPublication:
     """Return a row with its forecast, or with the reason why it has none."""
-    forecast, not_run = None, ""
+    forecast = None
+    not_run = ""
     try:
         forecast = _forecast(row)
     except LabError as error:
@@ -182,7 +184,8 @@ def _apply_settings(lab: Lab, row: PublishedRow) -> None:
 
 def _seconds(lab: Lab, request: str, **values: object) -> float:
     """Return the time from a request until its last task has ended."""
-    began_ns, earlier = lab.world.now_ns, len(lab.tasks)
+    began_ns = lab.world.now_ns
+    earlier = len(lab.tasks)
     lab.ask_each(request, **values)
     lab.run_until_idle()
     tasks = list(lab.tasks)[earlier:]

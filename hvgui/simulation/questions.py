@@ -92,8 +92,8 @@ class Questions:
         >>> Lab.sample("small-business").assess().n_minus_1
         'yes'
         """
-        found = assess_world(self.world)
-        return with_summary(LabAssessment, found, assessment_summary(found))
+        assessment = assess_world(self.world)
+        return with_summary(LabAssessment, assessment, assessment_summary(assessment))
 
     def health(self, since: str | Path | None = None, *, watch: HealthWatcher | None = None) -> LabHealth:
         """Return whether the cluster is all right, and its findings, the worst first.
@@ -107,7 +107,8 @@ class Questions:
         lab's own. The risks that were accepted in that lab count too. `watch`: called with the share that is done;
         returning False cancels. Raises LabError or InventoryError if `since` can't be used.
         """
-        return health_of(self.world, None if since is None else as_path("since", since), as_function("watch", watch))
+        earlier = None if since is None else as_path("since", since)
+        return health_of(self.world, earlier, as_function("watch", watch))
 
     def capacity(
         self,
@@ -139,7 +140,8 @@ class Questions:
             None if growth is None else as_number("growth", growth),
             as_whole("months", months, 1),
         )
-        paths = [as_path("history", path) for path in ([] if history is None else as_list(history))]
+        files = [] if history is None else as_list(history)
+        paths = [as_path("history", file) for file in files]
         wishes = [] if new_vms is None else [NewVmsOption(as_whole("new_vms", new_vms, 1))]
         return capacity_of(self.world, question, paths, wishes, as_function("watch", watch))
 
@@ -160,11 +162,11 @@ class Questions:
         """
         world = self.world.fork()
         run.advance_to(world, world.now_ns, Silent())  # as `ask` does
-        asked = requests_named(world.cluster, request, values)
-        if len(asked) > 1:
-            raise WrongRequestError(f"'{values.get('vm')}' matches {len(asked)} VMs. Enter the name of one.")
-        found = forecast(world, asked[0])
-        return with_summary(LabForecast, found, forecast_summary(found))
+        requests = requests_named(world.cluster, request, values)
+        if len(requests) > 1:
+            raise WrongRequestError(f"'{values.get('vm')}' matches {len(requests)} VMs. Enter the name of one.")
+        result = forecast(world, requests[0])
+        return with_summary(LabForecast, result, forecast_summary(result))
 
     def what_if(
         self,
@@ -183,8 +185,10 @@ class Questions:
         one per processor. `scheduler`: the address of a Dask scheduler whose workers run the trials. `watch`: called
         with the numbers of finished and total trials; returning False cancels.
         """
-        cluster, crashes_only = self.world.cluster, as_flag("crashes_only", crashes_only)
-        nodes, watch = min(as_whole("nodes", nodes, 1), max(2, len(cluster.nodes))), as_function("watch", watch)
+        cluster = self.world.cluster
+        crashes_only = as_flag("crashes_only", crashes_only)
+        nodes = min(as_whole("nodes", nodes, 1), max(2, len(cluster.nodes)))
+        watch = as_function("watch", watch)
         name = "" if like is None else as_vm_reference("like", like, cluster.vms.values())
         vm = Records[VirtualMachine]("VM", cluster.vms.values(), {})[name].id if name else None
         cases = cases_of(cluster, nodes, drains=not crashes_only, load=not crashes_only)
@@ -253,7 +257,7 @@ class Questions:
         try:
             wish = Wish(policy=Policy(policy))
         except ValueError:
-            names = ", ".join(one.value for one in Policy)
+            names = ", ".join(known.value for known in Policy)
             raise WrongArgumentError(f"There is no policy '{policy}'. Available: {names}.") from None
         plan = plan_balance(self.world, wish)
         return with_summary(LabBalancePlan, plan, balance_summary(self.world.cluster, plan))

@@ -50,10 +50,10 @@ def reading_records(readings: Readings) -> Records[LabReading]:
 def read_files(cluster: Cluster, files: Files) -> FoundReadings:
     """Read more inventories of a cluster. Raises InventoryError if one of them can't be a reading of it."""
     paths = [as_path("files", file) for file in as_list(files)]
-    found = read_more(readings_to_extend(cluster), paths)
-    if found.refused:
-        raise InventoryError(" ".join(found.refused))
-    return found
+    new_readings = read_more(readings_to_extend(cluster), paths)
+    if new_readings.refused:
+        raise InventoryError(" ".join(new_readings.refused))
+    return new_readings
 
 
 def year_series(readings: Readings, series: str, subject: object) -> dict[date, float]:

@@ -29,7 +29,8 @@ class _PrintedColumn:
     """The cells of a column as text, for records that were pickled without the functions that made them."""
 
     def __init__(self, records: Sequence[object], cells: Sequence[str]) -> None:
-        self._records, self._cells = records, cells
+        self._records = records
+        self._cells = cells
 
     def __call__(self, record: object) -> str:
         return next(cell for known, cell in zip(self._records, self._cells, strict=True) if known is record)
@@ -87,8 +88,8 @@ class Records(Sequence[T], Generic[T]):
         """Return the records that meet a condition: `lab.vms.where(lambda vm: vm.is_running)`."""
         if not callable(holds):
             raise wrong_argument("holds", holds, "a function")
-        found = (one for one in self._records if holds(self._given_as(one)))
-        return Records(self._kind, found, self._columns, self._given_as)
+        matching = (record for record in self._records if holds(self._given_as(record)))
+        return Records(self._kind, matching, self._columns, self._given_as)
 
     def __repr__(self) -> str:
         return as_text(tuple(self._columns), self._rows(), len(self))
@@ -97,7 +98,7 @@ class Records(Sequence[T], Generic[T]):
         return as_html(tuple(self._columns), self._rows(), len(self))
 
     def _rows(self) -> list[list[str]]:
-        return [[str(column(one)) for column in self._columns.values()] for one in self._records[:MAX_ROWS]]
+        return [[str(column(record)) for column in self._columns.values()] for record in self._records[:MAX_ROWS]]
 
     def _named(self, name: str) -> object:
         vms = vms_called([record for record in self._records if isinstance(record, VirtualMachine)], name)
@@ -105,33 +106,36 @@ class Records(Sequence[T], Generic[T]):
             raise WrongRequestError(ambiguous_name_text(vms))
         if vms:
             return vms[0]
-        names = {str(getattr(one, "name", "")): one for one in self._records}
-        found = names.get(name) or {known.casefold(): one for known, one in names.items()}.get(name.casefold())
-        if found is None:
+        by_name = {str(getattr(record, "name", "")): record for record in self._records}
+        by_folded_name = {known.casefold(): record for known, record in by_name.items()}
+        record = by_name.get(name) or by_folded_name.get(name.casefold())
+        if record is None:
             raise WrongRequestError(
-                f"The {self._kind} '{name}' wasn't found in this cluster; {suggestion_text(name, names)}"
+                f"The {self._kind} '{name}' wasn't found in this cluster; {suggestion_text(name, by_name)}"
             )
-        return found
+        return record
 
 
 def as_text(heads: Sequence[str], rows: Rows, whole: int) -> str:
-    """Return a table as text, with columns sized to their contents."""
+    """Return a table as text, with columns sized to their contents. `whole` counts the rows that are left out too."""
     if not rows:
         return "(none)"
     lines = [[one_line(cell) for cell in row] for row in (heads, *rows)]
     widths = [max(len(row[column]) for row in lines) for column in range(len(heads))]
     printed = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in lines]
-    return "\n".join([*printed, *_rest(rows, whole)])
+    return "\n".join([*printed, *_rows_left_out(rows, whole)])
 
 
 def as_html(heads: Sequence[str], rows: Rows, whole: int, conclusion: str = "") -> str:
     """Return a table as HTML for a notebook, with a sentence below."""
     head = "".join(f"<th>{escape(cell)}</th>" for cell in heads)
     body = "".join("<tr>" + "".join(f"<td>{escape(cell)}</td>" for cell in row) + "</tr>" for row in rows)
-    below = [*_rest(rows, whole), *([conclusion] if conclusion else [])]
-    rest = "".join(f"<p>{escape(line)}</p>" for line in below)
-    return (f"<table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>" if heads else "") + rest
+    table = f"<table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>" if heads else ""
+    lines_below = _rows_left_out(rows, whole)
+    if conclusion:
+        lines_below.append(conclusion)
+    return table + "".join(f"<p>{escape(line)}</p>" for line in lines_below)
 
 
-def _rest(rows: Rows, whole: int) -> list[str]:
-    return [f"... and {whole - len(rows):,} more"] if whole > len(rows) else []
+def _rows_left_out(rows: Rows, row_count: int) -> list[str]:
+    return [f"... and {row_count - len(rows):,} more"] if row_count > len(rows) else []

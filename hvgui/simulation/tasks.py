@@ -105,8 +105,10 @@ class LabTask(WorkInProgress):
 
     def row(self) -> list[str]:
         """The task as a row of a table; see `TASK_HEADS`."""
-        cluster, task = self._lab.world.cluster, self.record
-        vm, node = cluster.vms.get(task.vm), cluster.nodes.get(task.target)
+        cluster = self._lab.world.cluster
+        task = self.record
+        vm = cluster.vms.get(task.vm)
+        node = cluster.nodes.get(task.target)
         return [
             task.kind.value,
             "" if vm is None else vm.name,
