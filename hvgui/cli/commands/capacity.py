@@ -6,8 +6,8 @@ import argparse
 import textwrap
 from pathlib import Path
 
+from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
-from hvgui.cli.only_in_lab import caveat_lines
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
 from hvgui.exchange.inventory.format.powershell_json import InventoryError

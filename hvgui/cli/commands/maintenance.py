@@ -15,10 +15,10 @@ from typing import Any, cast
 
 import msgspec
 
+from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.commands.runbook import night_lines
 from hvgui.cli.commands.what_if import add_worker_arguments
 from hvgui.cli.files import check_outputs, write_outputs
-from hvgui.cli.only_in_lab import caveat_lines
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import msgspec
 
+from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.files import check_output
-from hvgui.cli.only_in_lab import caveat_lines
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,

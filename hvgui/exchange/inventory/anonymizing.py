@@ -44,7 +44,7 @@ from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerp
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections, read_inventory
-from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
+from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB
 
 _LONGEST = 4_096
 

@@ -29,7 +29,7 @@ from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.checks import possible_checks
 from hvgui.exchange.inventory.accounting.faults import reported_faults
-from hvgui.exchange.inventory.accounting.gaps import inventory_gaps, problem_finding
+from hvgui.exchange.inventory.accounting.gap_search import inventory_gaps, problem_finding
 from hvgui.exchange.inventory.accounting.last_known import with_last_known
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
 from hvgui.exchange.inventory.accounting.pending import with_pending
@@ -52,7 +52,24 @@ from hvgui.exchange.inventory.history.measurements import Measurements, Series
 from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
 from hvgui.exchange.inventory.history.past_nights import past_nights_of
 from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.exchange.inventory.sections.failover import (
+from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_stuck_memory, with_vm_hardware
+from hvgui.exchange.inventory.sections.host_needs import with_host_offers
+from hvgui.exchange.inventory.sections.networks_and_switches import (
+    InventoryNetworks,
+    InventorySwitches,
+    with_host_networks,
+)
+from hvgui.exchange.inventory.sections.nodes_and_hosts import (
+    InventoryNodes,
+    fit_node_memory,
+    profile_of,
+    short_name,
+    with_fault_domains,
+    with_gpus,
+    with_host_reserve,
+)
+from hvgui.exchange.inventory.sections.replica_and_backup import InventoryProtection
+from hvgui.exchange.inventory.sections.roles_and_rules import (
     InventoryRoles,
     affinity_of,
     balancer_of,
@@ -62,21 +79,11 @@ from hvgui.exchange.inventory.sections.failover import (
     with_rules,
     with_smb_limit,
 )
-from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_stuck_memory, with_vm_hardware
-from hvgui.exchange.inventory.sections.host_needs import with_host_offers
-from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
-from hvgui.exchange.inventory.sections.nodes import (
-    InventoryNodes,
-    fit_node_memory,
-    profile_of,
-    short_name,
-    with_fault_domains,
-    with_gpus,
-    with_host_reserve,
-)
-from hvgui.exchange.inventory.sections.pool import with_inventory_pool
-from hvgui.exchange.inventory.sections.protection import InventoryProtection
-from hvgui.exchange.inventory.sections.quorum import (
+from hvgui.exchange.inventory.sections.san_paths import with_san_paths
+from hvgui.exchange.inventory.sections.shared_volumes_and_disks import InventoryStorage, with_storage_speed
+from hvgui.exchange.inventory.sections.storage_pool import with_inventory_pool
+from hvgui.exchange.inventory.sections.virtual_machines import InventoryDevices, InventoryVms
+from hvgui.exchange.inventory.sections.witness_and_votes import (
     WitnessState,
     doubt_missing_votes,
     quorum_of,
@@ -87,9 +94,6 @@ from hvgui.exchange.inventory.sections.quorum import (
     with_yielded_vote,
     witness_state,
 )
-from hvgui.exchange.inventory.sections.san_paths import with_san_paths
-from hvgui.exchange.inventory.sections.storage import InventoryStorage, with_storage_speed
-from hvgui.exchange.inventory.sections.vms import InventoryDevices, InventoryVms
 from hvgui.requests.checks.migration_checks import usual_networks
 
 FORMAT_NAME = "hvgui-inventory"

@@ -38,27 +38,27 @@ from hvgui.exchange.inventory.accounting.written import gap_sections
 from hvgui.exchange.inventory.format.powershell_json import Value
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_table
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
-from hvgui.exchange.inventory.sections.failover import (
-    id_of_network,
-    rules_table,
-    sets_table,
-    settings_of_cluster,
-    settings_of_host,
-)
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
 from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_offers_table, parent_table
-from hvgui.exchange.inventory.sections.network import host_networks_table
-from hvgui.exchange.inventory.sections.nodes import (
+from hvgui.exchange.inventory.sections.networks_and_switches import host_networks_table
+from hvgui.exchange.inventory.sections.nodes_and_hosts import (
     devices_table,
     fault_domains_table,
     gpus_table,
     isolation_table,
     storage_systems_table,
 )
-from hvgui.exchange.inventory.sections.pool import pool_sections
-from hvgui.exchange.inventory.sections.protection import chain_table, protection_sections, protection_table
-from hvgui.exchange.inventory.sections.vms import storage_pause_table, vm_settings_table
+from hvgui.exchange.inventory.sections.replica_and_backup import chain_table, protection_sections, protection_table
+from hvgui.exchange.inventory.sections.roles_and_rules import (
+    id_of_network,
+    rules_table,
+    sets_table,
+    settings_of_cluster,
+    settings_of_host,
+)
+from hvgui.exchange.inventory.sections.storage_pool import pool_sections
+from hvgui.exchange.inventory.sections.virtual_machines import storage_pause_table, vm_settings_table
 from hvgui.requests.failover.failover_policy import MOVE_TYPES
 
 _LEVELS = {"2012 R2": 8, "2016": 9, "2019": 10, "2022": 11, "2025": 12}

@@ -16,7 +16,7 @@ import msgspec
 
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, objects_in
-from hvgui.exchange.inventory.sections.storage import volume_folder
+from hvgui.exchange.inventory.sections.shared_volumes_and_disks import volume_folder
 from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.exchange.recording.rows import Row, RowKind
 from hvgui.exchange.recording.samples import DAY_MS

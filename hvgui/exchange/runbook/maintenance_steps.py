@@ -12,7 +12,7 @@ from hvgui.cluster.records.settings import MaintenancePlan, NodeTurn, PlanStep, 
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.inventory.sections.nodes import first_build
+from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
 from hvgui.exchange.runbook import checks
 from hvgui.exchange.runbook.node_steps import (
     are_drained,

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.live_migration import live_migration_default, move_type
 from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.inventory.sections.nodes import first_build
+from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
 from hvgui.exchange.runbook import checks
 from hvgui.requests.balancing.load_balancing import BALANCER_MODES
 from hvgui.requests.checks.drain_checks import bound_vms, not_clustered

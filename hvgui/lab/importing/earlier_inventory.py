@@ -18,7 +18,7 @@ from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.merging.entries import entries_in, node_key, vm_key
 from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.messages.as_read import record_as_read
 

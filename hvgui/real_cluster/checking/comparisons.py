@@ -14,7 +14,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.inventory.format.enumerations import PASSING_STATES, VM_STATES
 from hvgui.exchange.inventory.format.powershell_json import PsObject
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.checking.collector_checks import CollectedNode, collected_nodes
 from hvgui.real_cluster.checking.report import ConnectionCheck

@@ -15,7 +15,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.powershell_json import clean_text
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
 from hvgui.exchange.inventory.merging.entries import JsonObject
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import disk_key
 
 _REPLACED = re.compile(r"[()\[\]#/\\*]")

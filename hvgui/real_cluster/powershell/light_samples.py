@@ -7,7 +7,7 @@ from math import isnan
 from statistics import median
 
 from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, node_key
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.recording.live_readings import LightReading
 
 _KEPT_READINGS = 25

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.exchange.inventory.format.powershell_json import as_number, clean_text
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LoggedMigration
 from hvgui.real_cluster.powershell.known_names import instance_key
 from hvgui.real_cluster.powershell.lines import BlackoutRow, CopyRow, JobRow

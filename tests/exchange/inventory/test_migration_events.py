@@ -8,7 +8,7 @@ from pathlib import Path
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.night_logs import NightLogs
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 from measured_inventories import READ_AT, imported, inventory, migration, vm
 
 

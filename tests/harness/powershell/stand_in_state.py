@@ -34,7 +34,7 @@ from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.switches import possible_switches, switch_name
 from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.inventory.sections.pool import pool_sections
+from hvgui.exchange.inventory.sections.storage_pool import pool_sections
 from hvgui.requests.vms.settings import checkpoint_type
 
 State = dict[str, Any]

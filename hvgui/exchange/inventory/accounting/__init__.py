@@ -1,4 +1,4 @@
 """Accounts for what a lab lacks of its real cluster: facts that weren't read, and bad states that it can't have.
 
-`gaps.py` finds the first and `faults.py` the second. Both work on the `ImportedParts` of `parts.py`.
+`gap_search.py` finds the first and `faults.py` the second. Both work on the `ImportedParts` of `parts.py`.
 """

@@ -20,10 +20,10 @@ from hvgui.exchange.inventory.accounting.vm_faults import vm_faults
 from hvgui.exchange.inventory.format.enumerations import JOB_STATES, LOST_HEARTBEAT, REPLICA_BROKER
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
-from hvgui.exchange.inventory.sections.nodes import has_failed_drain
-from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
-from hvgui.exchange.inventory.sections.protection import is_among
-from hvgui.exchange.inventory.sections.quorum import WitnessState
+from hvgui.exchange.inventory.sections.nodes_and_hosts import has_failed_drain
+from hvgui.exchange.inventory.sections.replica_and_backup import is_among
+from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB
+from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
 
 _LOST_DATA = ("Unhealthy", "Unknown", "No Redundancy", "Detached")
 """States of a virtual disk that no repair ends."""

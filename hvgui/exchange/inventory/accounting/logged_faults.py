@@ -12,7 +12,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.migration_events import logged_migrations
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.requests.checks.drain_checks import bound_vms
 
 _VOLUME_PAUSED = 5120

@@ -8,11 +8,11 @@ from functools import cached_property
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.measurements import Measurements
-from hvgui.exchange.inventory.sections.failover import core_groups
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
-from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
-from hvgui.exchange.inventory.sections.storage import InventoryStorage
-from hvgui.exchange.inventory.sections.vms import InventoryVms
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
+from hvgui.exchange.inventory.sections.roles_and_rules import core_groups
+from hvgui.exchange.inventory.sections.shared_volumes_and_disks import InventoryStorage
+from hvgui.exchange.inventory.sections.virtual_machines import InventoryVms
+from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState, cluster_group
 
 WRITTEN_BY_HVGUI = "written by hvgui from a lab"
 """The `collector` of an inventory that no collector wrote."""

@@ -16,8 +16,8 @@ from hvgui.cluster.rules.storage_access import luns_outside_pool
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.properties import entries_at
-from hvgui.exchange.inventory.sections.quorum import WitnessState
 from hvgui.exchange.inventory.sections.san_paths import paths_by_lun, volume_accesses
+from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
 from hvgui.requests.verdicts.storage_statements import fullness
 
 _MAX_CONNECTIONS = 1_000

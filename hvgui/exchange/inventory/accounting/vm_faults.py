@@ -15,7 +15,7 @@ from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.loads import weekly_demand
-from hvgui.exchange.inventory.sections.vms import LONGEST_PATH
+from hvgui.exchange.inventory.sections.virtual_machines import LONGEST_PATH
 
 _OPERATIONS = {"backingupvirtualmachine", "32776", "mergingdisks", "32772", "creatingsnapshot"}
 _SHORT_OF_MEMORY = 1.1

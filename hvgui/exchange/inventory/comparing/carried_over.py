@@ -20,7 +20,7 @@ from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.values.ids import SanId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.comparing.setting_facts import FAILOVER_SETTINGS
-from hvgui.exchange.inventory.sections.failover import without_dependency_cycles
+from hvgui.exchange.inventory.sections.roles_and_rules import without_dependency_cycles
 from hvgui.requests.vms.settings import LONGEST_NOTES
 
 SettingCarrier = Callable[[ClusterRecord], ClusterRecord]

@@ -32,8 +32,8 @@ from hvgui.exchange.inventory.comparing.setting_facts import (
     vm_settings,
 )
 from hvgui.exchange.inventory.format.powershell_json import PsObject
-from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 
 _POLICIES = frozenset((*GROUP_SETTINGS, *RESOURCE_SETTINGS))
 _ROLE_FACTS = frozenset(("node", "clustered", *_POLICIES))

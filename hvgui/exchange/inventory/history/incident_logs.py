@@ -14,7 +14,7 @@ from hvgui.cluster.records.joined_logs import joined_excerpts
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, clean_text
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes, short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, short_name
 
 INCIDENT_LOGS = "incidentLogs"
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)

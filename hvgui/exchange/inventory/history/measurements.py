@@ -13,8 +13,8 @@ from numpy.typing import NDArray
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, as_number
-from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 
 Values = NDArray[np.float64]
 

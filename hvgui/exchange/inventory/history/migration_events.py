@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number, clean_text
-from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 
 MIGRATION_BEGINS = 20413
 MIGRATION_ENDS = (20415, 20417, 20418)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, clean_text
 from hvgui.exchange.inventory.history.migration_events import logged_migrations, logged_time
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 
 SYSTEM_LOG = "System"
 SETUP_LOG = "Setup"

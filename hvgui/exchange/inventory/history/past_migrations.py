@@ -14,7 +14,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list
 from hvgui.exchange.inventory.history.measurements import Measurements
 from hvgui.exchange.inventory.history.migration_events import MIGRATION_BEGINS, MigrationEvent, logged_migrations
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 
 MAX_MIGRATIONS = 1_000
 """Only the latest ones are kept."""

@@ -26,7 +26,7 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.measurements import Measurements
 from hvgui.exchange.inventory.history.night_logs import Happening, NightLogs
 from hvgui.exchange.inventory.history.night_turns import LoggedTurn, crashes_of, turns_of
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 
 _BREAK_SECONDS = 3 * 3600.0
 """After a longer pause, it is another evening."""

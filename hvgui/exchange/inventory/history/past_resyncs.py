@@ -14,7 +14,7 @@ import numpy as np
 
 from hvgui.cluster.records.past_nights import PastResync
 from hvgui.exchange.inventory.history.measurements import Series, Values
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 
 _DEGRADED = "clusternode.storage.degraded"
 _WRITES = "volume.throughput.write"

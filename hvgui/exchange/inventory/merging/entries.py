@@ -7,8 +7,8 @@ from pathlib import Path
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import Value, as_list, clean_text, read_json_file
 from hvgui.exchange.inventory.reading import FORMAT_NAME
-from hvgui.exchange.inventory.sections.failover import guid_in
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
+from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 
 JsonObject = dict[str, Value]
 

@@ -29,8 +29,8 @@ from hvgui.exchange.inventory.merging.entries import (
     vm_key,
 )
 from hvgui.exchange.inventory.merging.failed_queries import keep_values_of_failed_queries, queries_of
-from hvgui.exchange.inventory.sections.failover import InventoryRoles, Role
-from hvgui.exchange.inventory.sections.nodes import short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
+from hvgui.exchange.inventory.sections.roles_and_rules import InventoryRoles, Role
 
 _OF_EACH_NODE = ("samples", "errorLogs", "replicaCertificates")
 _LOGS = ("migrationEvents", "maintenanceEvents", "eventLogs", "incidentLogs")

@@ -1,5 +1,5 @@
 """Reads and writes the sections of an inventory: nodes, networks, storage, pool, failover settings and VMs.
 
-Each module has the reader of its sections, and the `_table` functions that write them. Begin with `nodes.py` and
-`vms.py`. `../reading.py` calls the readers in order.
+Each module has the reader of its sections, and the `_table` functions that write them. Begin with
+`nodes_and_hosts.py` and `virtual_machines.py`. `../reading.py` calls the readers in order.
 """

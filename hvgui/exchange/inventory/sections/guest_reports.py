@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.guest_report import GuestHeartbeat, GuestReport, guest_addresses
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, as_number
-from hvgui.exchange.inventory.sections.network import HIGHEST_VLAN
+from hvgui.exchange.inventory.sections.networks_and_switches import HIGHEST_VLAN
 
 _LONGEST_UPTIME_SECONDS = 50 * 366 * 86_400
 _HEARTBEATS: dict[int | str, GuestHeartbeat] = {

@@ -12,7 +12,7 @@ from hvgui.cluster.records.gaps import BadState, Topic
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_number
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes, short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, short_name
 
 
 class VolumeAccess(NamedTuple):

@@ -58,11 +58,11 @@ from hvgui.exchange.inventory.format.powershell_json import (
     as_number,
     as_scalar,
 )
-from hvgui.exchange.inventory.sections.failover import InventoryRoles, Role, checkpoints_of, guid_in, version_of
 from hvgui.exchange.inventory.sections.host_needs import with_host_needs
-from hvgui.exchange.inventory.sections.network import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes, devices_of
-from hvgui.exchange.inventory.sections.storage import FileLocation, InventoryStorage
+from hvgui.exchange.inventory.sections.networks_and_switches import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, devices_of
+from hvgui.exchange.inventory.sections.roles_and_rules import InventoryRoles, Role, checkpoints_of, guid_in, version_of
+from hvgui.exchange.inventory.sections.shared_volumes_and_disks import FileLocation, InventoryStorage
 from hvgui.requests.failover.resiliency import LONGEST_PAUSE_SECONDS
 from hvgui.requests.vms.settings import LONGEST_DELAY_SECONDS, START_IN_POWERSHELL, STOP_IN_POWERSHELL
 

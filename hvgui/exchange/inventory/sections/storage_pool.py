@@ -43,7 +43,7 @@ from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 
 MAX_POOL_OBJECTS = 2_000
 """Of drives, virtual disks and jobs, each."""

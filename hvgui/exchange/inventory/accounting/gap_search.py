@@ -30,7 +30,7 @@ from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, Imported
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject
 from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states, entries_at, failed_queries, properties
 from hvgui.exchange.inventory.sections.host_needs import guardians_of
-from hvgui.exchange.inventory.sections.quorum import WitnessState
+from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
 
 _CAUSES = (
     GapCause.FAILED,

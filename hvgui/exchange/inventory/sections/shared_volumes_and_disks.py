@@ -15,8 +15,8 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import RESOURCE_ONLINE, VOLUME_FAULTS
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
-from hvgui.exchange.inventory.sections.failover import core_groups
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes, with_storage_systems
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, with_storage_systems
+from hvgui.exchange.inventory.sections.roles_and_rules import core_groups
 
 MAX_VOLUMES = 10_000
 _SHARED_FOLDER = "clusterstorage"

@@ -34,8 +34,8 @@ from hvgui.exchange.inventory.format.enumerations import (
 )
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_datetime, as_list, clean_text
 from hvgui.exchange.inventory.format.properties import failed_queries
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes
-from hvgui.exchange.inventory.sections.vms import LONGEST_PATH
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
+from hvgui.exchange.inventory.sections.virtual_machines import LONGEST_PATH
 
 _Meaning = TypeVar("_Meaning")
 _FIRST_YEAR = 2000

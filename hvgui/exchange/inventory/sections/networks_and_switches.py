@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import INTERFACE_UP, NETWORK_ROLES, NETWORK_UP, SWITCH_KINDS
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value
-from hvgui.exchange.inventory.sections.nodes import InventoryNodes, short_name
+from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, short_name
 
 MAX_NETWORKS = 256
 MAX_SWITCHES = 4_096
