@@ -293,8 +293,8 @@ def _dvd_of(vm: Any, owner: Any) -> Any:
     """Return the first disc of an inventory's VM, as if the cluster had no disks but its shared volumes."""
     findings = now("exchange.findings:Findings")()
     root = now("exchange.inventory.format.powershell_json:PsObject")({}, "", findings)
-    nodes = now("exchange.inventory.sections.nodes:InventoryNodes")(root, [], findings)
-    storage = now("exchange.inventory.sections.storage:InventoryStorage")(root, nodes, findings)
+    nodes = now("exchange.inventory.sections.nodes_and_hosts:InventoryNodes")(root, [], findings)
+    storage = now("exchange.inventory.sections.shared_volumes_and_disks:InventoryStorage")(root, nodes, findings)
     return next(now("exchange.inventory.sections.host_needs:discs_of")(vm, owner, storage), None)
 
 
@@ -448,20 +448,20 @@ SAME_NAMES: dict[str, SameName] = {
     "exchange.generated:Machines": SameName(_machines, lambda values, named: len(values) + len(named) == 5),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(
-        lambda root, luns, findings: now("exchange.inventory.sections.quorum:quorum_of")(
+        lambda root, luns, findings: now("exchange.inventory.sections.witness_and_votes:quorum_of")(
             root, luns, now("cluster.releases.profiles:DEFAULT_PROFILE"), findings
         ),
         lambda values, named: len(values) + len(named) == 3,
     ),
     "exchange.inventory_quorum:with_votes": SameName(
-        lambda nodes, root, profile, findings: now("exchange.inventory.sections.quorum:with_votes")(
+        lambda nodes, root, profile, findings: now("exchange.inventory.sections.witness_and_votes:with_votes")(
             nodes, root, profile
         ),
         _has(3, "findings"),
     ),
     "exchange.inventory_roles:Role": SameName(
         _reordered(
-            "exchange.inventory.sections.failover:Role",
+            "exchange.inventory.sections.roles_and_rules:Role",
             "name where vm_guid owner online priority preferred_owners possible_owners anti_affinity failover certain "
             "matched",
         ),

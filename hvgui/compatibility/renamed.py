@@ -89,7 +89,7 @@ OLD_KEYWORDS: dict[str, dict[str, str]] = {
     "engine.balancing.planner:plan": {"tell": "on_progress"},
     "engine.balancing.search:Descent.__init__": {"tell": "on_progress"},
     "exchange.files.atomic_write:write_text_atomically": {"breathe": "yield_control"},
-    "exchange.inventory.sections.vms:with_checkpoints": {"one": "entry"},
+    "exchange.inventory.sections.virtual_machines:with_checkpoints": {"one": "entry"},
     "lab.file.lab_file:superfluous_states": {"checkpoints": "states", "most_work_seconds": "max_work_seconds"},
     "lab.file.opening:continue_with_this_version": {"keeper": "autosave"},
     "lab.file.reading:replay": {"tell": "on_progress"},

@@ -101,7 +101,7 @@ class _Linked:
     def __eq__(self, other: object) -> bool:
         plain = engine_record(self)
         if isinstance(other, type(plain)):
-            return plain == engine_record(other)
+            return bool(plain == engine_record(other))
         return NotImplemented
 
     def __ne__(self, other: object) -> bool:

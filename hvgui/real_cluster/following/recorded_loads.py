@@ -31,7 +31,7 @@ def of_cluster(past: RecordedPast, record: ClusterRecord, from_ns: int, to_ns: i
     installed = _table(rows, nodes, {node.name: np.full(rows, node.memory_bytes, np.float32) for node in record.nodes})
     luns: dict[str, int] = {str(lun.id): lun.id for lun in record.luns}
     ids = {"node": nodes, "volume": volumes, "lun": luns}
-    more = {}
+    more: dict[str, NDArray[np.float32]] = {}
     for kind, names in _NOT_RECORDED.items():
         more |= {f"{kind}_{name}": _table(rows, ids[kind], {}) for name in names}
     more["volume_free_bytes"] = _table(rows, volumes, history.volume_free_bytes)

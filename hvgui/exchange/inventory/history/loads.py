@@ -152,7 +152,8 @@ class _Guest:
         self._measured = measured
         self._own_per_host_percent = node.processor.logical / vm.vcpus / 100.0
         sample = measured.sample_of_vm(vm.guid) if vm.is_running else None
-        self._sample, sample_seconds = sample or (None, None)
+        counters, sample_seconds = sample or (None, None)
+        self._sample: PsObject | None = counters
         self._sampled = _sampled(sample_seconds)
         self.cpu = self._written_cpu() or _steady(USUAL_CPU, _TYPICAL)
 

@@ -9,7 +9,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import BadState, Topic
-from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.cluster.records.storage import Lun
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_number
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, short_name
@@ -91,9 +92,13 @@ def with_san_paths(
             cut_off[volume.lun].discard(volume.coordinator)
             text = "Its owner node has no connection to its disk. A connection was assumed."
             findings.unsure(Topic.VOLUME_ACCESS, volume.name, text)
-    luns = list(record.luns)
-    for index, lun in enumerate(luns):
+    return replace(record, nodes=servers, luns=tuple(_luns_with_paths(record, cut_off, pools)))
+
+
+def _luns_with_paths(record: ClusterRecord, cut_off: Mapping[LunId, set[NodeId]], pools: set[SanId]) -> Iterator[Lun]:
+    for lun in record.luns:
         if cut_off.get(lun.id) and lun.san not in pools:
             connected = tuple(node.id for node in record.nodes if node.id not in cut_off[lun.id])
-            luns[index] = replace(lun, paths=connected)
-    return replace(record, nodes=servers, luns=tuple(luns))
+            yield replace(lun, paths=connected)
+        else:
+            yield lun
