@@ -495,13 +495,13 @@ class Lab(Verbs, Questions):
         states = health(cluster)
         kinds = {volume.lun: volume.resiliency for volume in cluster.pool.volumes}
         volumes = (
-            lab_volume(one, cluster.nodes[one.coordinator], states.get(one.lun), kinds.get(one.lun))
-            for one in cluster.volumes.values()
+            lab_volume(volume, cluster.nodes[volume.coordinator], states.get(volume.lun), kinds.get(volume.lun))
+            for volume in cluster.volumes.values()
         )
-        columns = {"name": lambda one: one.name, "coordinator": lambda one: one.coordinator.name}
+        columns = {"name": lambda volume: volume.name, "coordinator": lambda volume: volume.coordinator.name}
         if cluster.pool.exists:
-            columns["resiliency"] = lambda one: one.resiliency.value if one.resiliency else ""
-            columns["health"] = lambda one: one.health.value if one.health else ""
+            columns["resiliency"] = lambda volume: volume.resiliency.value if volume.resiliency else ""
+            columns["health"] = lambda volume: volume.health.value if volume.health else ""
         return Records("volume", volumes, columns)
 
     @property
@@ -535,12 +535,12 @@ class Lab(Verbs, Questions):
         cluster = self.world.cluster
         columns = {
             "name": lambda drive: drive.name,
-            "type": lambda one: one.media.value,
-            "size": lambda one: format_bytes(one.size_bytes),
-            "use": lambda one: "cache" if one.is_cache else "capacity",
-            "state": lambda one: f"{one.state.value} ({one.warning})" if one.warning else one.state.value,
+            "type": lambda drive: drive.media.value,
+            "size": lambda drive: format_bytes(drive.size_bytes),
+            "use": lambda drive: "cache" if drive.is_cache else "capacity",
+            "state": lambda drive: f"{drive.state.value} ({drive.warning})" if drive.warning else drive.state.value,
         }
-        return Records("drive", (lab_drive(one, cluster.nodes[one.node]) for one in cluster.pool.drives), columns)
+        return Records("drive", (lab_drive(drive, cluster.nodes[drive.node]) for drive in cluster.pool.drives), columns)
 
     @property
     def readings(self) -> Records[LabReading]:

@@ -91,7 +91,7 @@ def run_ask(options: argparse.Namespace) -> int:
             for warning in outcome.warnings:
                 print_line(f"  {warning}")
         print_line(f"The lab {options.lab} was saved. Its clock is at {format_clock(moment_ns)}.")
-    if all(one.result == TaskState.SUCCEEDED.value for one in outcomes):
+    if all(outcome.result == TaskState.SUCCEEDED.value for outcome in outcomes):
         return SUCCESS
     return FAILURE
 

@@ -152,7 +152,7 @@ def _list_contents(options: argparse.Namespace) -> int:
             }
         )
     else:
-        print_lines(line for one in scan.machines for line in _text_lines(one))
+        print_lines(line for found_vm in scan.machines for line in _text_lines(found_vm))
         print_lines(_problem_lines(scan.problems, ""))
     return FAILURE if blockers(scan.all_problems) else SUCCESS
 
@@ -250,7 +250,7 @@ def _import(options: argparse.Namespace, path: Path) -> int:
         print_lines(line for outcome in imported for line in _result_lines(outcome))
         print_lines(_problem_lines(scan.all_problems, ""))
         print_line(f"The lab {path} was saved. Its clock is at {format_clock(moment)}.")
-    succeeded = all(one.result == TaskState.SUCCEEDED.value for one in imported)
+    succeeded = all(outcome.result == TaskState.SUCCEEDED.value for outcome in imported)
     return SUCCESS if succeeded else FAILURE
 
 

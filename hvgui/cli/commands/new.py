@@ -39,7 +39,7 @@ from hvgui.exchange.building.new_lab import build_lab_cluster
 def _parse_choice(kind: type[Enum], text: str) -> Enum:
     choices = {str(member.value).lower(): member for member in kind}
     if text.lower() not in choices:
-        raise ValueError(f"'{text[:60]}' isn't valid. Available: {', '.join(str(one.value) for one in kind)}")
+        raise ValueError(f"'{text[:60]}' isn't valid. Available: {', '.join(str(member.value) for member in kind)}")
     return choices[text.lower()]
 
 

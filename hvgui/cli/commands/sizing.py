@@ -333,7 +333,7 @@ def _clusters(patterns: Sequence[str] | None, listed: ListedInventory) -> tuple[
     for pattern in patterns:
         matching = [name for name in listed.clusters if _matches(name, pattern)]
         if not matching:
-            available = ", ".join(one or "''" for one in listed.clusters[:10])
+            available = ", ".join(name or "''" for name in listed.clusters[:10])
             raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {available}.")
         clusters += matching
     return tuple(clusters)
@@ -511,7 +511,7 @@ def sizing_json(plan: TablePlan) -> dict[str, object]:
             {key: value for key, value in asdict(question).items() if key != "vms"}
             for question in plan.listed.questions
         ],
-        "open_questions": [one.subject for one in sizing.questions],
+        "open_questions": [question.subject for question in sizing.questions],
         "sheets": plan.listed.sheets,
         "totals": _totals_json(plan.listed),
         "host_reserve_bytes": [node.reserve_bytes for node in sizing.nodes],

@@ -194,12 +194,12 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
         for outcome in report.outcomes
         if outcome.case.kind is not WhatIfKind.CRASH or len(outcome.case.nodes) <= 1
     ]
-    yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, one) for one in singles])
+    yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, outcome) for outcome in singles])
     yield ""
     if len(singles) < len(report.outcomes):
         yield from _pair_table(report, cluster)
-    for one in singles:
-        yield from _problem_lines(one, cluster)
+    for outcome in singles:
+        yield from _problem_lines(outcome, cluster)
     if report.room is not None:
         name = cluster.vms[report.room.like].name
         size = format_bytes(report.room.memory_bytes)

@@ -231,7 +231,7 @@ def _section(names: ReplacedNames, section: str, value: Value) -> Value:
     }
     if section in special_rules:
         return [replaced for table in objects if (replaced := special_rules[section](names, table))]
-    return [_object(names, section.lower(), one) for one in objects]
+    return [_object(names, section.lower(), table) for table in objects]
 
 
 def _series(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:

@@ -182,14 +182,14 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
         if keys & {"vms", "nodes", "hosts", "format"}:
             return _with_checked_format(PsObject(value, path.name, findings), path, findings)
     objects = [entry for entry in flat_list(value) if isinstance(entry, dict)]
-    if objects and all(_looks_like_node(one) for one in objects):
+    if objects and all(_looks_like_node(entry) for entry in objects):
         findings.missing(
             path.name,
             "This is the output of Get-ClusterNode, not an inventory. It contains nodes without VMs, memory or disks.",
         )
         return PsObject({"nodes": flat_list(value)}, path.name, findings)
-    parts = [one for one in objects if _is_other_than_vm(one)]
-    has_vms = any(_looks_like_vm(one) and not _is_other_than_vm(one) for one in objects)
+    parts = [entry for entry in objects if _is_other_than_vm(entry)]
+    has_vms = any(_looks_like_vm(entry) and not _is_other_than_vm(entry) for entry in objects)
     if parts and not has_vms:
         name = PsObject(parts[0], path.name, findings).text("Name", "VMName", longest=60)
         raise InventoryError(

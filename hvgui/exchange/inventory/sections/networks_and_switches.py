@@ -60,11 +60,11 @@ class InventoryNetworks:
         with_gateway = self._gateways(interfaces)
         self._down = {
             NetworkId(row)
-            for row, one in enumerate(named.values())
-            if one.has("State") and one.one_of(NETWORK_UP, "State") is False
+            for row, entry in enumerate(named.values())
+            if entry.has("State") and entry.one_of(NETWORK_UP, "State") is False
         }
         self.records = [
-            self._network(NetworkId(row), name, one, with_gateway) for row, (name, one) in enumerate(named.items())
+            self._network(NetworkId(row), name, entry, with_gateway) for row, (name, entry) in enumerate(named.items())
         ]
         if not self.records:
             findings.missing(

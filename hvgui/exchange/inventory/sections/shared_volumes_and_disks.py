@@ -60,12 +60,12 @@ class InventoryStorage:
         """LUNs without a shared volume by the start of a path on them."""
         self._core_groups = core_groups(root)
         resources = (entry for entry in root.objects("resources") if entry.text("ResourceType") == "Physical Disk")
-        self.roles_with_disks = {one.text("OwnerGroup").lower() for one in (*root.objects("disks"), *resources)}
+        self.roles_with_disks = {entry.text("OwnerGroup").lower() for entry in (*root.objects("disks"), *resources)}
         """The names of the roles that have a cluster disk, in lower case."""
-        for one in root.objects("sharedVolumes"):
-            self._add_shared_volume(one)
-        for one in root.objects("disks"):
-            self._add_cluster_disk(one)
+        for entry in root.objects("sharedVolumes"):
+            self._add_shared_volume(entry)
+        for entry in root.objects("disks"):
+            self._add_cluster_disk(entry)
 
     def placed(self, root: PsObject) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
         """Return the SANs and LUNs. All LUNs are on one SAN unless storage systems were added to the inventory, and no
