@@ -164,7 +164,7 @@ class CollectorStep(msgspec.Struct, frozen=True):
     """The inventories that it has written since the step before."""
 
 
-Told = Callable[[CollectorStep], None]
+OnCollectorStep = Callable[[CollectorStep], None]
 """Called several times a second with the progress. An error that it raises stops the collector."""
 
 
@@ -186,7 +186,7 @@ def collector_command_line(cluster: str, options: CollectorOptions = USUAL_OPTIO
     return " ".join(["powershell -ExecutionPolicy Bypass -File", SCRIPT_NAME, *about, *options.arguments()])
 
 
-def collect(cluster: str, path: Path, told: Told, options: CollectorOptions = USUAL_OPTIONS) -> None:
+def collect(cluster: str, path: Path, told: OnCollectorStep, options: CollectorOptions = USUAL_OPTIONS) -> None:
     """Collect the inventory of a cluster into a new file. `cluster` is its name or that of one of its nodes.
 
     Raises InventoryError with a one-sentence message on failure. No file is left then, or if `told` raises.
@@ -232,7 +232,7 @@ def checked_name(cluster: str) -> str:
     return name
 
 
-def _run(arguments: list[str], folder: Path, on_step: Told) -> tuple[int, str]:
+def _run(arguments: list[str], folder: Path, on_step: OnCollectorStep) -> tuple[int, str]:
     """Run a command, and return its exit code and error output. Output goes into files, so no pipe can fill up."""
     output = folder / "output"
     errors = folder / "errors"
@@ -267,7 +267,7 @@ def start_process(
         raise ScriptError(message, ReadingObstacle.NO_POWERSHELL) from None
 
 
-def _follow(process: subprocess.Popen[bytes], output: Path, on_step: Told) -> None:
+def _follow(process: subprocess.Popen[bytes], output: Path, on_step: OnCollectorStep) -> None:
     """Report the progress until the collector has ended."""
     step = CollectorStep(0, 0, "")
     is_over = False

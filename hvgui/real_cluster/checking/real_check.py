@@ -15,9 +15,9 @@ from msgspec.structs import replace
 from hvgui.exchange.inventory.collector import (
     CollectorOptions,
     CollectorStep,
+    OnCollectorStep,
     ReadingObstacle,
     ScriptError,
-    Told,
     checked_name,
     collect,
     powershell_command,
@@ -46,7 +46,7 @@ _OPTIONS = CollectorOptions(sample_seconds=2)
 _MAJOR_VERSION_OF_2016 = 10
 
 
-def _collect_inventory(cluster: str, on_step: Told) -> bytes:
+def _collect_inventory(cluster: str, on_step: OnCollectorStep) -> bytes:
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
             path = Path(folder) / "inventory.json"
@@ -61,7 +61,7 @@ def check_connection(
     on_progress: OnProgress,
     *,
     start_script: StartScript | None = None,
-    collector: Callable[[str, Told], bytes] = _collect_inventory,
+    collector: Callable[[str, OnCollectorStep], bytes] = _collect_inventory,
     clock_seconds: Callable[[], float] = time.monotonic,
 ) -> ConnectionReport:
     """Send each query once. Raises InventoryError for an invalid name. Tests replace the scripts and the clock."""

@@ -6,7 +6,7 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from hvgui.exchange.inventory.collector import CollectorOptions, Told, collect
+from hvgui.exchange.inventory.collector import CollectorOptions, OnCollectorStep, collect
 
 _HOUR_MS = 3_600_000
 _HISTORY_EVERY_MS = 24 * _HOUR_MS
@@ -15,11 +15,11 @@ _REST_FACTOR = 3
 """Unless a step waits for one, full readings take at most a quarter of the time."""
 _RETRY_MS = 300_000
 
-Collector = Callable[[str, CollectorOptions, Told], bytes]
+Collector = Callable[[str, CollectorOptions, OnCollectorStep], bytes]
 """Returns the inventory of the cluster with that name. Raises InventoryError."""
 
 
-def collected_inventory(cluster: str, options: CollectorOptions, on_step: Told) -> bytes:
+def collected_inventory(cluster: str, options: CollectorOptions, on_step: OnCollectorStep) -> bytes:
     """Run the collector, and return what it has written."""
     with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
         path = Path(folder) / "inventory.json"

@@ -31,7 +31,7 @@ from hvgui.exchange.building.samples import (
     VolumeTable,
     build_sample,
 )
-from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, Told
+from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, OnCollectorStep
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage
 from hvgui.real_cluster.powershell.lines import ScriptQuestion
@@ -281,7 +281,7 @@ class ScriptedCluster:
         """See RunningScript.close."""
         self._unanswered, self._under_way = [], []
 
-    def collect(self, host: str, options: CollectorOptions, told: Told) -> bytes:
+    def collect(self, host: str, options: CollectorOptions, told: OnCollectorStep) -> bytes:
         """Stand in for the collector."""
         self.collected.append((self.simulated.now_ms, host, options))
         told(CollectorStep(1, 4, "HV01 (1 of 4): 12 VMs"))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind, Told
+from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, OnCollectorStep, PartKind
 from hvgui.real_cluster.powershell.configuration_reader import _ClosedError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from scripted_cluster import ScriptedCluster
@@ -18,9 +18,9 @@ class SlowlyCollected(ScriptedCluster):
         super().__init__(simulated)
         self.is_slow = True
         self._whole: dict[str, Any] = {}
-        self._told: Told = lambda _: None
+        self._told: OnCollectorStep = lambda _: None
 
-    def collect(self, host: str, options: CollectorOptions, told: Told) -> bytes:
+    def collect(self, host: str, options: CollectorOptions, told: OnCollectorStep) -> bytes:
         inventory = super().collect(host, options, told)
         if options.only_vms or not self.is_slow:
             return inventory
