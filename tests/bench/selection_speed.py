@@ -217,6 +217,7 @@ def dialogs(hands: Hands) -> None:
     """Each dialog that takes several VMs, for all of them."""
     for command in (
         "vm.settings#load",
+        "vm.settings#tags",
         "vm.settings#clients",
         "vm.settings#failover",
         "vm.export",

@@ -41,6 +41,7 @@ from hvgui.gui.shell.help.about_dialog import AboutDialog
 from hvgui.gui.shell.help.text_dialogs import FindingsDialog, ShortcutsDialog
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.dialogs import BottomRow
+from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.vms.gpus import SetGpus
@@ -217,7 +218,9 @@ def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInS
     settings.pages["clients"]["connections"].value = 6
     assert tuple(settings.pages["clients"].requests()) == (SetClients(vm.id, replace(clients, connections=6)),)
     assert LoadBalancingFields(cluster).watch == cluster.load_watch
-    chaos = RandomFields(cluster, lambda: True).read_request()
+    random_fields = RandomFields(cluster, lambda: True)
+    form_of(random_fields.fields, context.parent)
+    chaos = random_fields.read_request()
     assert (chaos.faults_per_hour, chaos.mended_after_seconds) == (1.234, 100.0)
 
 

@@ -33,3 +33,19 @@ def test_filter_finds_rows_and_keeps_their_check_marks(qtbot: QtBot) -> None:
     few = row_checks("few", "Virtual machines", ("Name", "Node"), {1: rows[1]})
     qtbot.addWidget(few)
     assert few.findChild(RowFilter) is None
+
+
+def test_long_list_has_its_value_at_once_and_filters_the_rows_that_come_later(qtbot: QtBot) -> None:
+    rows = {number: ListedRow((f"VM{number:03}",)) for number in range(450)}
+    field = row_checks("vms", "Virtual machines", ("Name",), rows, (449, 3))
+    qtbot.addWidget(field)
+    changes = []
+    field.changed.connect(lambda: changes.append(field.value))
+    tree = field.control
+    assert tree.topLevelItemCount() < len(rows)
+    assert field.value == (3, 449)
+    field.findChild(RowFilter).setText("49")
+    qtbot.waitUntil(lambda: tree.topLevelItemCount() == len(rows))
+    assert (field.value, changes) == ((3, 449), [])
+    items = map(tree.topLevelItem, range(len(rows)))
+    assert [item.text(0) for item in items if not item.isHidden()] == ["VM049", "VM149", "VM249", "VM349", "VM449"]

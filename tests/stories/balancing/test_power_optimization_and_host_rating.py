@@ -68,7 +68,7 @@ def _saving(app: Application) -> list[NodeId]:
 def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(quiet_record())
     select_object(app, Ref(Kind.CLUSTER))
-    run_command(app, "cluster.balance#automatic")
+    run_command(app, "cluster.settings#balancing")
     page = visible_page(app, "load watch")
     saves = page["power saving"]
     assert not saves.isEnabled(), "requires automatic mode"
@@ -121,11 +121,11 @@ def test_untouched_settings_stay_exact_and_unchecked_ones_are_off(qtbot: QtBot, 
     watch = LoadWatch(WatchMode.AUTOMATIC, placement=Policy.PACK, power=exact)
     app = furnished(quiet_record(watch))
     select_object(app, Ref(Kind.CLUSTER))
-    run_command(app, "cluster.balance#automatic")
+    run_command(app, "cluster.settings#balancing")
     page = visible_page(app, "load watch")
-    assert page.requests() == (SetLoadWatch(watch),)
+    assert list(page.requests()) == []
     page["placement"].value = Policy.SPREAD
-    assert page.requests() == (SetLoadWatch(replace(watch, placement=Policy.SPREAD)),)
+    assert tuple(page.requests()) == (SetLoadWatch(replace(watch, placement=Policy.SPREAD)),)
     page["power saving"].value = False
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).load_watch.placement is Policy.SPREAD)

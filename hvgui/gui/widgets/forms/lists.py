@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from typing import TypeVar
 
 from PySide6.QtCore import QModelIndex, Qt, Signal
@@ -24,6 +25,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.gui.model.labels.nodes import node_look, node_state
+from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.layout_items import add_layout
@@ -42,6 +44,7 @@ _FILTERED_FROM = 16
 
 _KEYS_TO_THE_LIST = (Qt.Key.Key_Return, Qt.Key.Key_Enter, Qt.Key.Key_Down)
 
+_ROWS_PER_STEP = 200
 _FEW_ROWS = 120
 _KEY = int(Qt.ItemDataRole.UserRole)
 
@@ -121,25 +124,55 @@ def row_choice(
 def row_checks(
     name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
 ) -> Field[tuple[K, ...]]:
-    """Create a field with a check box in each row. A long list has a filter."""
-    tree, items = _list_of_rows(name, spoken, titles, rows)
+    """Create a field with a check box in each row. A long list has a filter, and gets its rows in steps."""
+    tree, items = _list_of_rows(name, spoken, titles, dict(islice(rows.items(), _ROWS_PER_STEP)))
+    later_ticks: set[K] = set()  # The selected rows that aren't in the list yet.
 
     def read() -> tuple[K, ...]:
-        return tuple(key for key, item in items.items() if item.checkState(0) is _CHECKED)
+        ticked = [key for key, item in items.items() if item.checkState(0) is _CHECKED]
+        if later_ticks:
+            ticked += [key for key in rows if key in later_ticks]
+        return tuple(ticked)
 
     def show(keys: tuple[K, ...]) -> None:
         ticked = frozenset(keys)
+        later_ticks.clear()
+        later_ticks.update(key for key in ticked - items.keys() if key in rows and not rows[key].reason)
         for key, item in items.items():
             if not rows[key].reason:
                 item.setCheckState(0, _CHECKED if key in ticked else _UNCHECKED)
 
+    def add_remaining_rows() -> Iterator[None]:
+        remaining = islice(rows.items(), _ROWS_PER_STEP, None)
+        while new_items := {key: _item_of(row) for key, row in islice(remaining, _ROWS_PER_STEP)}:
+            for key, item in new_items.items():
+                if not rows[key].reason:
+                    item.setCheckState(0, _CHECKED if key in later_ticks else _UNCHECKED)
+            later_ticks.difference_update(new_items)
+            items.update(new_items)
+            tree.addTopLevelItems(list(new_items.values()))
+            yield
+
     show(value)
     if items:
         tree.setCurrentItem(next(iter(items.values())))
+    if len(rows) > len(items):
+        Slices("list more rows", tree, steps=1).begin(add_remaining_rows(), at_once=False)
     field = Field(name, "", tree, (read, show), (tree.itemChanged,), spoken=spoken)
     if len(items) >= _FILTERED_FROM:
         field.put_above(RowFilter(tree, spoken))
     return field
+
+
+def _item_of(row: ListedRow) -> QTreeWidgetItem:
+    item = QTreeWidgetItem(list(row.texts))
+    if row.drawing:
+        item.setIcon(0, icon(row.drawing, "muted" if row.reason else "text"))
+    if row.reason:
+        item.setFlags(Qt.ItemFlag.NoItemFlags)
+    for column, text in enumerate(row.texts):
+        item.setToolTip(column, row.reason or row.tip or text)
+    return item
 
 
 def _list_of_rows(
@@ -147,15 +180,7 @@ def _list_of_rows(
 ) -> tuple[QTreeWidget, dict[K, QTreeWidgetItem]]:
     tree = listing(name, spoken, titles)
     tree.setMinimumHeight(_MIN_HEIGHT)
-    items: dict[K, QTreeWidgetItem] = {}
-    for key, row in rows.items():
-        item = items[key] = QTreeWidgetItem(list(row.texts))
-        if row.drawing:
-            item.setIcon(0, icon(row.drawing, "muted" if row.reason else "text"))
-        if row.reason:
-            item.setFlags(Qt.ItemFlag.NoItemFlags)
-        for column in range(len(titles)):
-            item.setToolTip(column, row.reason or row.tip or row.texts[column])
+    items = {key: _item_of(row) for key, row in rows.items()}
     tree.addTopLevelItems(list(items.values()))
     header = tree.header()
     columns = range(len(titles))
@@ -177,18 +202,22 @@ class RowFilter(QLineEdit):
         self.setAccessibleName(tr("Filter: {what}", what=spoken))
         self.setClearButtonEnabled(True)
         self.textChanged.connect(self._filter)
+        tree.model().rowsInserted.connect(self._on_rows_inserted)
 
-    def _rows(self) -> list[QTreeWidgetItem]:
-        items = (self._tree.topLevelItem(row) for row in range(self._tree.topLevelItemCount()))
+    def _rows(self, first_row: int = 0) -> list[QTreeWidgetItem]:
+        items = (self._tree.topLevelItem(row) for row in range(first_row, self._tree.topLevelItemCount()))
         return [item for item in items if item is not None]
 
-    def _filter(self, text: str) -> None:
-        rows = self._rows()
+    def _on_rows_inserted(self, _parent: QModelIndex, first_row: int, _last_row: int) -> None:
+        if self.text():
+            self._filter(self.text(), first_row)
+
+    def _filter(self, text: str, first_row: int = 0) -> None:
         words = text.casefold().split()
-        if not self._texts:
-            columns = range(self._tree.columnCount())
-            self._texts = [" ".join(item.text(column) for column in columns).casefold() for item in rows]
-        for item, row_text in zip(rows, self._texts, strict=True):
+        columns = range(self._tree.columnCount())
+        for item in self._rows(len(self._texts)):
+            self._texts.append(" ".join(item.text(column) for column in columns).casefold())
+        for item, row_text in zip(self._rows(first_row), self._texts[first_row:], strict=True):
             is_hidden = any(word not in row_text for word in words)
             if item.isHidden() is not is_hidden:
                 item.setHidden(is_hidden)
