@@ -88,8 +88,7 @@ class SettingsPage(FormPage, Generic[R]):
     def add_cards(self) -> Iterator[None]:
         """Add the cards that `__init__` hasn't. A page with many fields yields after each card."""
         if self.shape() is not None:
-            self.build_anew()
-        return iter(())
+            yield from self._rebuild()
 
     def setting(
         self,
@@ -165,15 +164,20 @@ class SettingsPage(FormPage, Generic[R]):
         """Return what `build` depends on, or None if the page has no `build`. It's rebuilt when this changes."""
         return None
 
-    def build(self) -> None:
-        """Add the cards that depend on the shape."""
+    def build(self) -> Iterator[None] | None:
+        """Add the cards that depend on the shape. A page with many fields yields between them."""
+        return None
 
     def build_anew(self) -> None:
-        """Replace the cards."""
+        """Replace the cards at once."""
+        for _ in self._rebuild():
+            pass
+
+    def _rebuild(self) -> Iterator[None]:
         self._shape = self.shape()
         self.settings = ()
         self.replace_rows(())
-        self.build()
+        yield from self.build() or ()
 
     # Changes
 

@@ -166,7 +166,9 @@ class SettingsWindow(SecondaryWindow):
         self.stack.addWidget(frame)
         for _ in page.add_cards():
             yield None
+        yield None
         fit_scrolled(frame)
+        yield None
         self.pages[page_id] = page
         page.changed.connect(self._on_edited)
 

@@ -13,6 +13,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.live_migration import LiveMigrate
+from lockstep import finish_deferred_work
 from user_actions import (
     cluster_of,
     main_button,
@@ -28,6 +29,7 @@ def _rule(app: Application, page_id: str, title: str, *vms: VmId) -> SettingsPag
     """Open the rules in the Settings of VMs or of the cluster, and select one."""
     page = open_settings(app, page_id, *(tuple(map(vm_ref, vms)) or (Ref(Kind.CLUSTER),)))
     page.picker.control.setCurrentText(title)
+    finish_deferred_work()
     assert page.picker.control.currentText() == title
     return page
 

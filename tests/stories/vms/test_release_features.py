@@ -21,6 +21,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.forms.lists import CheckList
 from hvgui.requests.vms.settings import SetCheckpointType
+from lockstep import finish_deferred_work
 from user_actions import (
     cluster_of,
     main_button,
@@ -114,6 +115,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
 
     page = open_settings(app, "affinity", vm_ref(0), vm_ref(1))
     page.picker.control.setCurrentText("New rule")
+    finish_deferred_work()
     page["rule type"].value = AffinityKind.DIFFERENT_NODE
     main_button(page).click()
     qtbot.waitUntil(lambda: bool(cluster_of(app).affinity.rules))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -89,12 +89,15 @@ class BalancingPage(SettingsPage[Cluster]):
     def shape(self) -> object:
         return self.cluster.load_watch, self.cluster.auto_balancer
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         self.values = LoadBalancingFields(self.cluster)
         self.explain(tr("Watches the load of all nodes, and relieves overloaded ones by live migration."))
+        yield
         self.card(tr("When"), *self.values.tips)
+        yield
         self.card(tr("Limits"), *self.values.limits, Explanation(self._preview, name="preview", role=""))
         self.card(tr("Host rating"), self.values.placement)
+        yield
         self.card(tr("Power optimization"), *self.values.power)
 
     def _preview(self) -> Said:

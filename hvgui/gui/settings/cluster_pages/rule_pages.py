@@ -11,6 +11,7 @@ from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet,
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.gui.commands.opens import Assembly, Steps, built
 from hvgui.gui.model.labels.affinity_rules import KINDS, free_rule_name, free_set_name, rule_text, set_text
 from hvgui.gui.model.labels.failover import priority_of
 from hvgui.gui.model.labels.states import first_names
@@ -25,7 +26,7 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, options, quantity, text
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.gui.widgets.forms.quantity_field import DURATION
-from hvgui.requests.core.request import Request
+from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
 from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
 
@@ -36,6 +37,7 @@ _STARTUPS = {StartupSetting.DELAY: "are starting", StartupSetting.ONLINE: "are r
 
 _HEIGHT = 150
 _MAX_LISTED = 8
+_VMS_PER_STEP = 2_000
 _MAX_VMS_AT_ONCE = 500
 """Listing more VMs takes a moment, so the page then opens without a rule."""
 
@@ -52,6 +54,9 @@ class _RulesPage(SettingsPage[Any]):
 
     def __init__(self, subject: Subject, name: str, caption: str, new_title: str) -> None:
         self._new_title = new_title
+        self._pick: str | _Pick = _Pick.NOTHING
+        """What the cards are about. In a large cluster, they follow the list a few turns later."""
+        self._vm_rows: dict[VmId, ListedRow] = {}
         self._selected_vms = tuple(ref.vm for ref in subject.refs if ref.kind is Kind.VM)
         self.picker: Field[str | _Pick] = choice(
             f"{name} picker", caption, _Pick.NOTHING, [Choice(_Pick.NOTHING, "")], disabled_reason=self._why_not_another
@@ -59,7 +64,8 @@ class _RulesPage(SettingsPage[Any]):
         self._list = Explanation(self._descriptions, name=f"{name} list", role="")
         super().__init__(subject, name)
         self.picker.offer(self._choices())
-        self.picker.value = self._first_pick()
+        self._pick = self._first_pick()
+        self.picker.value = self._pick
         self.picker.changed.connect(self._on_picked)
         # Outside the form, which is rebuilt for each rule.
         self.column.insertWidget(0, Card((self._list, Setting.as_built(self.picker)), parent=self))
@@ -107,18 +113,48 @@ class _RulesPage(SettingsPage[Any]):
         return ""
 
     def _on_picked(self) -> None:
+        Assembly(self.subject.context, self).begin(self._turn_to(self.picker.value))
+
+    def _turn_to(self, pick: str | _Pick) -> Steps:
+        if pick is not _Pick.NOTHING:
+            yield from self._list_vms()
+        self._pick = pick
         self.build_anew()
         self.changed.emit()
+
+    def _list_vms(self) -> Iterator[None]:
+        cluster = self.cluster
+        clustered = [vm for vm in cluster.vms.values() if vm.highly_available]
+        clustered.sort(key=lambda vm: name_key(vm.name))
+        rows = {}
+        for start in range(0, len(clustered), _VMS_PER_STEP):
+            yield
+            for vm in clustered[start : start + _VMS_PER_STEP]:
+                texts = (vm.name, node_name(cluster, vm.owner), priority_of(vm))
+                rows[vm.id] = ListedRow(texts, drawing="device-desktop")
+        self._vm_rows = rows
+        yield
+
+    def vm_check_list(self, name: str, ticked: tuple[VmId, ...]) -> Field[tuple[VmId, ...]]:
+        """Create a field for selecting virtual machines. Those that are selected already come first."""
+        if not all(vm in self._vm_rows for vm in ticked) or not self._vm_rows:
+            built(self._list_vms())
+        members = frozenset(ticked)
+        first_rows = {vm: row for vm, row in self._vm_rows.items() if vm in members}
+        titles = (tr("Name"), tr("Owner node"), tr("Priority"))
+        field = row_checks(name, tr("Virtual machines"), titles, first_rows | self._vm_rows, ticked)
+        field.control.setMinimumHeight(_HEIGHT)
+        return field
 
     @property
     def is_new(self) -> bool:
         """Whether the page creates a rule."""
-        return self.picker.value is _Pick.NEW
+        return self._pick is _Pick.NEW
 
     @property
     def rule(self) -> Any:
         """The selected rule as the cluster has it now, or None."""
-        return next((rule for rule in self.rules() if rule.name == self.picker.value), None)
+        return next((rule for rule in self.rules() if rule.name == self._pick), None)
 
     def shape(self) -> object:
         return tuple(self.rules())
@@ -126,7 +162,8 @@ class _RulesPage(SettingsPage[Any]):
     def build(self) -> None:
         self.picker.offer(self._choices())
         self.fields += (self.picker,)
-        if self.picker.value is _Pick.NOTHING:
+        if self.rule is None and not self.is_new:
+            self._pick = _Pick.NOTHING
             return
         self.add_fields(self.rule)
         self.deletes = check_box("delete", tr("De&lete it"), False)
@@ -153,7 +190,7 @@ class _RulesPage(SettingsPage[Any]):
     def existing_rule(self) -> Any:
         """Return the selected rule. Raises ValueError if it was deleted."""
         if self.rule is None:
-            raise ValueError(tr("{name} has been deleted in the meantime", name=self.picker.value))
+            raise ValueError(tr("{name} has been deleted in the meantime", name=self._pick))
         return self.rule
 
     def existing_vms(self, field: Field[tuple[VmId, ...]]) -> tuple[VmId, ...]:
@@ -198,7 +235,7 @@ class AffinityRulesPage(_RulesPage):
         kinds = {kind: tr(words) for kind, words in KINDS.items()}
         self.kind = choice("rule type", tr("&Keep them"), rule.kind, kinds)
         self.enabled = check_box("rule enabled", tr("&Turned on"), rule.enabled, shown=lambda: not self.is_new)
-        self.vms = _vm_check_list("rule vms", cluster, rule.vms)
+        self.vms = self.vm_check_list("rule vms", rule.vms)
         self.volumes = _volume_ticks(cluster, rule.volumes)
         self.card("", self.name, self.kind, self.enabled)
         self.card(tr("Virtual machines"), self.vms)
@@ -244,7 +281,7 @@ class StartOrderPage(_RulesPage):
         group_set = rule or GroupSet(free_set_name(self.cluster), self._selected_vms)
         self.name = self.name_field("set name", group_set.name)
         self.is_global = check_box("set global", tr("Start &before all other sets"), group_set.is_global)
-        self.vms = _vm_check_list("set vms", self.cluster, group_set.vms)
+        self.vms = self.vm_check_list("set vms", group_set.vms)
         self.after = _set_ticks(self.cluster, group_set)
         self.count = number("set count", tr("&Wait until"), group_set.startup_count, (0, 8_000), least=tr("all VMs"))
         startups = {startup: tr(words) for startup, words in _STARTUPS.items()}
@@ -325,19 +362,4 @@ def _volume_ticks(cluster: Cluster, ticked: tuple[VolumeId, ...]) -> Field[tuple
     }
     field = row_checks("rule volumes", tr("Volumes"), (tr("Volume"), tr("Coordinator")), rows, ticked)
     field.control.setFixedHeight(_VOLUMES_HEIGHT)
-    return field
-
-
-def _vm_check_list(name: str, cluster: Cluster, ticked: tuple[VmId, ...]) -> Field[tuple[VmId, ...]]:
-    """Create a field for selecting virtual machines. Those that are selected already come first."""
-    clustered = [vm for vm in cluster.vms.values() if vm.highly_available]
-    first = frozenset(ticked)
-    clustered.sort(key=lambda vm: (vm.id not in first, name_key(vm.name)))
-    rows = {
-        vm.id: ListedRow((vm.name, cluster.nodes[vm.owner].name, priority_of(vm)), drawing="device-desktop")
-        for vm in clustered
-    }
-    titles = (tr("Name"), tr("Owner node"), tr("Priority"))
-    field = row_checks(name, tr("Virtual machines"), titles, rows, ticked)
-    field.control.setMinimumHeight(_HEIGHT)
     return field

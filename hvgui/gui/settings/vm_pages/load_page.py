@@ -181,9 +181,10 @@ class LoadPage(VmPage):
     def shape(self) -> Load:
         return self.first.load
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         vm = self.first
         self.curves = {quantity.id: CurveFields(quantity, self.cluster, vm) for quantity in QUANTITIES}
+        yield
         tip = tr("How fast the guest changes its memory at its average load. Live migration copies those pages again.")
         self.writes = decimal(
             "memory writes", tr("Memory writes"), memory_writes(vm), (0.0, 100_000.0), factor=1e6, unit="MB/s", tip=tip
@@ -192,7 +193,9 @@ class LoadPage(VmPage):
         # The tag of the writes belongs in the column of the others, after the pattern and the variation.
         rows = [row for fields in self.curves.values() for row in fields.rows]
         self.explain(tr("The simulated load of the guest. Its memory writes depend on the processor time it gets."))
-        self.card("", in_columns((*rows, (self.writes, Label(), Label(), Label(), source))))
+        columns = in_columns((*rows, (self.writes, Label(), Label(), Label(), source)))
+        yield
+        self.card("", columns)
         if not self.subject.is_one:
             self.explain(tr("The fields show the first VM. Values that you don't change stay as they are."))
         first_fields = {quantity.input: self.curves[quantity.id].level for quantity in QUANTITIES}

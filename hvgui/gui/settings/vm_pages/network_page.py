@@ -141,12 +141,13 @@ class AdaptersPage(VmPage):
         names += [name for adapter in vm.adapters if (name := switch_name(cluster, adapter))]
         return {"": tr("Not connected")} | {name: name for name in names}
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         self.adapters = tuple(
             AdapterSettings(self, adapter, place) for place, adapter in enumerate(self.first.adapters)
         )
         for adapter in self.adapters:
             self.card(adapter.title, *adapter.settings)
+            yield
         rows = (*(adapter.removes for adapter in self.adapters), *self._another())
         vm, profile = self.first, self.cluster.profile
         if changes_adapters_while_running(profile, vm):

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from functools import partial
+from operator import attrgetter
 
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.gui.commands.availability import FEW
 from hvgui.gui.commands.command import Command, verdict
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.settings.page import Row, SettingsPage
@@ -17,7 +19,6 @@ from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
 _ASIDE, _GAP = 232, 12
@@ -81,30 +82,37 @@ class Locked(QFrame):
         name = tr("the virtual machine") if self._page.subject.is_one else vm.name
         state = vm_status(self._page.cluster, vm).lower()
         self.reason.setText(tr("These settings can't be changed while {vm} is {state}.", vm=name, state=state))
-        requests = self._requests()
-        going = [request for request in requests if not blockers(request.check(self._page.cluster))]
-        self.button.setEnabled(bool(going))
-        if going or not requests:
-            self.price.setText(self._price(going))
-        else:
-            self.price.setText(str(blockers(requests[0].check(self._page.cluster))[0]))
+        running = self._running_vms()
+        refusal = self._why_none_shuts_down(running)
+        self.button.setEnabled(bool(running) and not refusal)
+        self.price.setText(refusal or self._price(running))
 
-    def _requests(self) -> list[ShutDownVm]:
-        return [ShutDownVm(vm.id) for vm in self._page.records if vm.state.holds_memory]
+    def _running_vms(self) -> list[VirtualMachine]:
+        holding = {state for state in VmState if state.holds_memory}
+        return [vm for vm in self._page.records if vm.state in holding]
 
-    def _price(self, going: Sequence[ShutDownVm]) -> str:
-        if not going:
+    def _why_none_shuts_down(self, vms: Sequence[VirtualMachine]) -> str:
+        """Of thousands of VMs, only the first few are checked. The others say why when they are asked."""
+        refusals = [ShutDownVm(vm.id).refusals(self._page.cluster) for vm in vms[:FEW]]
+        if refusals and all(refusals) and len(vms) <= FEW:
+            return str(refusals[0][0])
+        return ""
+
+    def _price(self, vms: Sequence[VirtualMachine]) -> str:
+        if not vms:
             return ""
-        cluster = self._page.cluster
-        clients = sum(cluster.vms[request.vm].clients.connections for request in going)
-        minutes = max(1, round(cluster.profile.timings.shutdown_seconds / 60))
+        minutes = max(1, round(self._page.cluster.profile.timings.shutdown_seconds / 60))
+        duration = tr("This will take about {minutes} min.", minutes=minutes)
+        clients = sum(map(attrgetter("clients.connections"), vms))
+        if not clients:
+            return duration
         lost = counted(
             clients, "{count} client will lose its connection.", "{count} clients will lose their connections."
         )
-        return f"{tr('This will take about {minutes} min.', minutes=minutes)} {lost if clients else ''}".strip()
+        return f"{duration} {lost}"
 
     def _shut_down(self) -> None:
-        requests = self._requests()
+        requests = [ShutDownVm(vm.id) for vm in self._running_vms()]
         self._page.subject.shut_down.update(request.vm for request in requests)
         self._page.subject.context.submit(tuple(requests), starts_clock=True)
 
