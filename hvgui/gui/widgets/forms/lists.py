@@ -157,6 +157,9 @@ def row_checks(
     if items:
         tree.setCurrentItem(next(iter(items.values())))
     if len(rows) > len(items):
+        # Otherwise Qt measures a thousand rows again after each step.
+        tree.header().setSectionResizeMode(QHeaderView.ResizeMode.Interactive)
+        tree.header().resizeSections(QHeaderView.ResizeMode.ResizeToContents)
         Slices("list more rows", tree, steps=1).begin(add_remaining_rows(), at_once=False)
     field = Field(name, "", tree, (read, show), (tree.itemChanged,), spoken=spoken)
     if len(items) >= _FILTERED_FROM:
