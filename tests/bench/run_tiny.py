@@ -53,7 +53,7 @@ RUNS = {
     "random_walk.py --actions 20": "0 went wrong",
     "recording.py --days 0.05 --nodes 2 --vms 8": "any moment",
     "runbook_nights.py --first 1 --every 999": "runs ended wrong",
-    "selection_speed.py article-lab pages choose menus dialogs forms later_steps migrate": "migrations begun",
+    "selection_speed.py article-lab pages choose menus dialogs forms jobs later_steps migrate": "migrations begun",
     "selection_speed.py article-lab commands": "vm.turn-off, all VMs",
     "session_speed.py": "file: open",
     "speed.py --alone maintenance": "migrations)",

@@ -240,6 +240,14 @@ def forms(hands: Hands) -> None:
         hands.close_dialogs()
 
 
+def jobs(hands: Hands) -> None:
+    """The other jobs, with one VM selected."""
+    for command in ("vm.move-storage", "vm.snapshot", "vm.export", "new-vm.create", "cluster.add-node"):
+        hands.some(1)
+        hands.does(f"dialog of {command}, one VM", lambda name=command: _give(hands, name))
+        hands.close_dialogs()
+
+
 def later_steps(hands: Hands) -> None:
     """What the main dialogs do after they have opened, and the plan for maintenance."""
     window = hands.window
@@ -355,7 +363,9 @@ def commands(hands: Hands) -> None:
                 hands.close_dialogs()
 
 
-PARTS = {part.__name__: part for part in (pages, choose, menus, dialogs, forms, later_steps, memory, migrate, give)}
+PARTS = {
+    part.__name__: part for part in (pages, choose, menus, dialogs, forms, jobs, later_steps, memory, migrate, give)
+}
 _ON_REQUEST = {"commands": commands}
 """Parts that take too long for every comparison of versions."""
 

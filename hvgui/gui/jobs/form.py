@@ -27,6 +27,9 @@ _MIN_LIST_LETTERS = 8
 class JobForm(FormPage):
     """Checks its requests whenever a field or the cluster changes, and emits `changed` when `draft` is new."""
 
+    depends_on_vms = True
+    """Whether a change of some VM can change its draft."""
+
     def __init__(self, context: CommandContext, title: str, name: str, rows: Sequence[QWidget]) -> None:
         self.context = context
         self.draft = Draft(is_checking=True)
@@ -97,7 +100,7 @@ class JobForm(FormPage):
 
     def _on_refresh(self, refresh: Refresh) -> None:
         """The main button stays enabled meanwhile, because in a large lab some VM changes every second."""
-        has_changed = refresh.vms or refresh.nodes or refresh.things
+        has_changed = refresh.nodes or refresh.things or (refresh.vms and self.depends_on_vms)
         if refresh.replaced:
             self.recheck()
         elif has_changed and self._is_drafting and not self._checking.is_busy:

@@ -443,6 +443,24 @@ def test_step_that_the_cluster_refuses_keeps_its_form_and_says_why(qtbot, follow
 
 
 @pytest.mark.thorough
+def test_checkpoint_is_taken_from_its_job_and_other_jobs_have_no_real_step(qtbot, follow, record):
+    admin = Administrator(qtbot, follow, record, None)
+    admin.allow()
+    vm = vm_ref(admin.followed.vm("WEB02"))
+    dialog = admin.open_dialog(vm, "vm.move-storage")
+    assert not dialog.buttons.real_step.isVisible()
+    dialog.close()
+    dialog = admin.open_dialog(vm, "vm.snapshot")
+    dialog.form["snapshot name"].value = "Before the patch"
+    admin.press_real(dialog)
+    admin.finish(RealStepKind.CHECKPOINT)
+    assert [checkpoint.name for checkpoint in admin.followed.cluster.vms[vm.vm].snapshots] == ["Before the patch"]
+    dialog.redraw()
+    assert dialog.job.phase is JobPhase.DONE
+    assert dialog.verdict.words.text().startswith("Done: ")
+
+
+@pytest.mark.thorough
 def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_for(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed

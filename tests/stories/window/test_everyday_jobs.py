@@ -16,6 +16,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.graph_dialog import GraphDialog
 from user_actions import cluster_of, run_command, select_object
 
 
@@ -48,6 +49,9 @@ class Day:
         before = [one for one in QApplication.topLevelWidgets() if one.isVisible()]
         run_command(self.app, command)
         opened = [one for one in QApplication.topLevelWidgets() if one.isVisible() and one not in before]
+        for window in opened:
+            if isinstance(window, GraphDialog):
+                window.resize(window.opening_size)  # The screen of the tests is narrower than the main window.
         self.look(job, *opened)
         for window in opened:
             main = window.findChild(QPushButton, "apply") or window.findChild(QPushButton, "confirm go")

@@ -382,18 +382,17 @@ def _assert_first_graph_moves(user):
         assert_in_view(user.qtbot, dialog, graph.chart, MAIN_PLOT_HEIGHT)
     seconds = job.forecast.preview.duration_seconds if job.forecast.preview is not None else None
     user.app.session.set_speed(max(10.0, (seconds or 0.0) / 2))
-    spans = None
-    if not any(chart.isVisible() for chart in dialog.findChildren(Chart)):
-        pictures = [picture for picture in dialog.findChildren(PaintedChart) if picture.isVisible()]
-        spans = max(pictures, key=lambda picture: picture.mapTo(dialog, QPoint()).y())
-        dashed = spans.grab().toImage()
     dialog.buttons.main.click()
+    looks = []
 
     def has_moved():
         dialog.redraw()
-        if spans is not None:  # Its rows fill in, and it has no lines.
-            return spans.grab().toImage() != dashed
-        chart = next(chart for chart in dialog.findChildren(Chart) if chart.isVisible())
+        chart = next((chart for chart in dialog.findChildren(Chart) if chart.isVisible()), None)
+        if chart is None:  # Its rows fill in, and it has no lines.
+            pictures = [picture for picture in dialog.findChildren(PaintedChart) if picture.isVisible()]
+            rows = max(pictures, key=lambda picture: picture.mapTo(dialog, QPoint()).y())
+            looks.append(rows.grab().toImage())
+            return looks[-1] != looks[0]
         lines = list(zip(chart.drawing.lines, chart.style_of_chart.lines, strict=True))
         top = max(np.nanmax(values, initial=0.0) for (_, values), _ in lines)
         solid = [values for (_, values), style in lines if not style.dashed and len(values)]

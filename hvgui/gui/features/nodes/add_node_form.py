@@ -174,6 +174,8 @@ class AddNodeForm(JobForm):
     Failed tests don't prevent adding it, because they may be about other nodes.
     """
 
+    depends_on_vms = False
+
     def __init__(self, context: CommandContext) -> None:
         cluster = context.cluster
         self._server = add_node_draft.first_draft(cluster)

@@ -58,6 +58,7 @@ class ExtendJob(RequestJob):
         self._ref = ref
         self.extension = _unchanged(self.cluster, ref)
         """What the draft does, from the size before it was sent."""
+        self._sentences: tuple[str, ...] = ()
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING and exists(self.cluster, self._ref):
@@ -65,6 +66,7 @@ class ExtendJob(RequestJob):
             for request in draft.requests:
                 if isinstance(request, ExtendVolume | ExtendLun):
                     self.extension = request.extension(self.cluster)
+                    self._sentences = sentences_of(extension_text(self.extension))
         super().set_draft(draft)
 
     def views(self) -> list[GraphView]:
@@ -77,10 +79,10 @@ class ExtendJob(RequestJob):
 
     def promise(self, time: str) -> str:
         del time
-        return sentences_of(extension_text(self.extension))[0]
+        return self._sentences[0]
 
     def notes(self) -> Iterator[str]:
-        yield from sentences_of(extension_text(self.extension))[1:]
+        yield from self._sentences[1:]
 
     def result(self) -> Brief:
         size = format_bytes(self.extension.new_bytes)
@@ -104,6 +106,8 @@ def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
 
 class ExtendForm(JobForm):
     """It proposes the next round size, as far as a pool has room."""
+
+    depends_on_vms = False
 
     def __init__(self, context: CommandContext, ref: Ref) -> None:
         self._ref = ref

@@ -103,11 +103,13 @@ class MoveStorageJob(RequestJob):
 
     def remarks(self) -> Iterator[Remark]:
         """Yield what a forecast of minutes can't see: how the volumes grow, and what wasn't read."""
-        if self.source is not None:
+        if self.source is not None and self.source.exists_in(self.cluster):
             relieved = volume_option(self.cluster, self.source, -self.moved.leaving[self.source])
             if relieved.concern:
                 yield Remark(relieved.rating, tr("That isn't enough. {why}", why=relieved.concern))
         for target, size_bytes in self.moved.arriving.items():
+            if not target.exists_in(self.cluster):
+                continue
             option = volume_option(self.cluster, target, size_bytes)
             if option.rating is Rating.UNKNOWN:
                 yield Remark(option.rating, tr("The free space of {volume} wasn't read.", volume=option.name))

@@ -83,9 +83,9 @@ class NewVmJob(RequestJob):
         if not self.parts:
             return None
         vm_id = self.parts[0].vm
-        if vm_id is None and self._planned is not None:
-            vm_id = self._planned.id
-        return None if vm_id is None else self.cluster.vms.get(vm_id)
+        if vm_id is None:
+            return None
+        return self.cluster.vms.get(vm_id)
 
     @property
     def vm(self) -> VirtualMachine | None:
