@@ -96,7 +96,9 @@ class ChangeCards(CardsView):
 
     def describe(self, ref: Ref) -> tuple[str, ...]:
         own = () if self.change is None else tuple(self.change.words.get(ref, "").splitlines())
-        return own if own and ref.kind is Kind.NODE else (*super().describe(ref), *own)
+        if own and ref.kind is Kind.NODE:
+            return own
+        return (*super().describe(ref), *own)
 
     def _draw(self) -> None:
         change = self.change
@@ -119,7 +121,8 @@ class ChangeCards(CardsView):
         return ClusterPicture(groups, migrations=lines, is_to_scale=change.is_to_scale)
 
     def _card(self, change: ClusterChange, number: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
-        node, tiles = change.nodes[number], self._tiles[is_after].get(number, [])
+        node = change.nodes[number]
+        tiles = self._tiles[is_after].get(number, [])
         coming = (change.vms[vm] for vm in going if change.targets[vm] == number)
         card = NodeCard(
             number,
@@ -153,12 +156,14 @@ class _ColourKey(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        change, inks = self._cards.change, self._cards.inks
+        change = self._cards.change
+        inks = self._cards.inks
         if change is None:
             return
         troubles = sorted(set(change.troubles.values())) if self._cards.is_after else []
         entries = [(tr("Stays"), "", _STAYS), (tr("Moves"), "", _MOVES), *((*one, 0) for one in troubles)]
-        painter, left = QPainter(self), 12.0
+        painter = QPainter(self)
+        left = 12.0
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         for words, tone, shade in entries:
             swatch = QRectF(left, (self.height() - _SWATCH) / 2, _SWATCH, _SWATCH)

@@ -95,7 +95,9 @@ class CardsCanvas(QWidget):
     def redraw(self) -> None:
         """Draw everything again in the current scheme and font."""
         self.inks = CardStyle(colors(), self.font())
-        self._drawn, self._ground, self._thin_lines = {}, None, None
+        self._drawn = {}
+        self._ground = None
+        self._thin_lines = None
         self._lay_out(self.placed.picture)
 
     def places_to_keep(self) -> CardsLayout:
@@ -118,7 +120,8 @@ class CardsCanvas(QWidget):
 
     def _lay_out(self, picture: ClusterPicture, places: CardsLayout | None = None) -> None:
         before, known = self.placed, self.routes
-        before, name_width = places or self.places_to_keep(), partial(text_width, self.inks.small)
+        before = places or self.places_to_keep()
+        name_width = partial(text_width, self.inks.small)
         self.placed = lay_out(picture, QSizeF(self.size()), self.inks.line, before, name_width)
         self.routes = routes_of(self.placed, self.inks, before, known)
         if [one.path for one in known] != [one.path for one in self.routes] or before.size != self.placed.size:
@@ -260,7 +263,8 @@ class CardsCanvas(QWidget):
             rect = self.placed.cards[node].rect_of(vm) if node in self.placed.cards else None
             if rect is not None:
                 left = max(0.0, 1.0 - (now - began) / FLASH_SECONDS)
-                grown, colour = 5 * (1.0 - left), self.inks.migration
+                grown = 5 * (1.0 - left)
+                colour = self.inks.migration
                 ring = tile_face(rect).adjusted(-grown, -grown, grown, grown)
                 box(painter, ring, 3 + grown, faded(colour, 0.55 * left), faded(colour, left), 2)
 

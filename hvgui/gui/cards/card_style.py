@@ -54,8 +54,11 @@ class CardStyle:
         # Cards are lighter than the page in dark mode too.
         self.page = QColor(scheme.base if scheme.is_dark else scheme.window)
         self.card = QColor(scheme.window if scheme.is_dark else scheme.base)
-        self.border, self.text, self.muted = QColor(scheme.border), QColor(scheme.text), QColor(scheme.muted)
-        self.accent, self.on_accent = QColor(scheme.accent), QColor(scheme.on_accent)
+        self.border = QColor(scheme.border)
+        self.text = QColor(scheme.text)
+        self.muted = QColor(scheme.muted)
+        self.accent = QColor(scheme.accent)
+        self.on_accent = QColor(scheme.on_accent)
         self.migration = QColor(_MOVING[scheme.name])
         """For the blackout, and the graph of live migrations."""
         self.shades = [QColor(one) for one in (*_SHADES[scheme.name].split(), *_CATEGORIES[scheme.name].split())]
@@ -63,8 +66,10 @@ class CardStyle:
         self.on_shades = [self._readable_on(one) for one in self.shades]
         self.grounds = {tone: QColor(one) for tone, one in _TONES[scheme.name].items()}
         self.body = QFont(font)
-        self.bold, self.title = _changed(font, 1.0, bold=True), _changed(font, 1.08, bold=True)
-        self.small, self.small_bold = _changed(font, 0.88), _changed(font, 0.88, bold=True)
+        self.bold = _changed(font, 1.0, bold=True)
+        self.title = _changed(font, 1.08, bold=True)
+        self.small = _changed(font, 0.88)
+        self.small_bold = _changed(font, 0.88, bold=True)
         self.tiny = _changed(font, 0.76)
         self.line = max(16, QFontMetrics(font).height() + 1)
 

@@ -30,7 +30,10 @@ class GraphCard(QAbstractButton):
     def show_graph(self, title: str, figure: str, points: list[tuple[float, float]], tone: str = "accent") -> None:
         """Show other values. Points are shares of the width and the height. A height of NaN interrupts the line."""
         if (title, figure, points, tone) != (self.title, self.figure, self._points, self._tone):
-            self.title, self.figure, self._points, self._tone = title, figure, points, tone
+            self.title = title
+            self.figure = figure
+            self._points = points
+            self._tone = tone
             self.setAccessibleName(f"{title}: {figure}")
             self.update()
 
@@ -75,7 +78,10 @@ class GraphCard(QAbstractButton):
         return row.adjusted(text_width(inks.small, self.title) + 10, -1, -max(figure_width, 3 * inks.line) - 8, 1)
 
     def _paint_line(self, painter: QPainter, area: QRectF, color: QColor) -> None:
-        left, bottom, width, height = area.left(), area.bottom(), area.width(), area.height()
+        left = area.left()
+        bottom = area.bottom()
+        width = area.width()
+        height = area.height()
         for is_gap, piece in groupby(self._points, lambda point: math.isnan(point[1])):
             if is_gap:
                 continue

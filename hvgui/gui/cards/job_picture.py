@@ -173,7 +173,9 @@ class _JobCards(CardsView):
 
     def places_to_keep(self) -> CardsLayout:
         """Findings come and go below the picture. Rows that were packed for another height would lose their names."""
-        return self.placed if self.placed.size == QSizeF(self.size()) else CardsLayout()
+        if self.placed.size == QSizeF(self.size()):
+            return self.placed
+        return CardsLayout()
 
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.base)

@@ -88,7 +88,8 @@ class PictureMaker:
         cluster = self._view.cluster
         if self.marked_volume not in cluster.volumes:
             self.marked_volume = None
-        shades, outlines = self._current_shades(), self._outlines()
+        shades = self._current_shades()
+        outlines = self._outlines()
         nodes = [node for node in cluster.nodes.values() if self.only in (None, node.id)]
         groups = tuple(
             CardGroup(title, tuple(self._card(node, shades, outlines.get(node.id, [])) for node in members), place)
@@ -104,7 +105,8 @@ class PictureMaker:
         return tuple(self._volume(volume, *states.get(volume.id, ("", ""))) for volume in by_name)
 
     def _current_shades(self) -> Shades:
-        cluster, sample = self._view.cluster, self._view.sample
+        cluster = self._view.cluster
+        sample = self._view.sample
         made_from = (self.colouring, cluster.last_vm_id, sample if self.colouring.is_measured else None)
         if self._shades is None or self._shades[0] != made_from:
             shades, self.key = shades_of(self.colouring, cluster, sample)
@@ -123,12 +125,15 @@ class PictureMaker:
         return found
 
     def _card(self, node: Node, shades: Shades, outlines: list[VmTile]) -> NodeCard:
-        cluster, sample, own = self._view.cluster, self._view.sample, self._tiles(node)
+        cluster = self._view.cluster
+        sample = self._view.sample
+        own = self._tiles(node)
         node = as_shown(cluster, node)
         cpu = metric_value(sample.node_cpu_share if sample is not None and node.is_up else None, node.id)
         tone = "accent" if node.drain is DrainState.IN_PROGRESS and node.is_up else node_tone(node)
         tone = "warning" if node.isolated_since_ns is not None and node.quarantined_until_ns is None else tone
-        is_well, last_known = tone == "good" and node.is_up, self._last_known(node)
+        is_well = tone == "good" and node.is_up
+        last_known = self._last_known(node)
         return NodeCard(
             node.id,
             node.name,
@@ -198,7 +203,8 @@ class PictureMaker:
 
     def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
         """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
-        cluster, is_isolated = self._view.cluster, node.isolated_since_ns is not None
+        cluster = self._view.cluster
+        is_isolated = node.isolated_since_ns is not None
         name = self._view.namesakes.get(vm.id, vm.name)
         if vm.state is VmState.RUNNING and not (is_isolated and shows_unmonitored(cluster, vm)):
             return vm, VmTile(vm.id, name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
@@ -234,12 +240,15 @@ class PictureMaker:
         return card
 
     def _line(self, task: Task) -> MigrationLine:
-        cluster, progress = self._view.cluster, self._view.progress.get(task.id)
-        share, label = float(task.phase in _COPIED), tr(PHASES[task.phase])
+        cluster = self._view.cluster
+        progress = self._view.progress.get(task.id)
+        share = float(task.phase in _COPIED)
+        label = tr(PHASES[task.phase])
         if task.phase is Phase.COPYING and progress is not None and has_passes(task):
             left_bytes = progress.remaining_memory_bytes or progress.rest_bytes
             share = max(0.0, 1.0 - left_bytes / max(1, cluster.vms[task.vm].memory_bytes))
-            number, rest = max(1, progress.pass_number), format_bytes(left_bytes)
+            number = max(1, progress.pass_number)
+            rest = format_bytes(left_bytes)
             label = tr("Pass {number}, {rest} to copy", number=number, rest=rest)
             label = ". ".join(filter(None, (label, time_left_text(self._view, task))))
         if self.only is not None:
@@ -258,7 +267,8 @@ class PictureMaker:
         return tuple(filter(None, self._lines_about(ref)))
 
     def _lines_about(self, ref: Ref) -> Iterator[str]:
-        cluster, sample = self._view.cluster, self._view.sample
+        cluster = self._view.cluster
+        sample = self._view.sample
         if ref.kind is Kind.VM and ref.vm in cluster.vms:
             yield from self._lines_about_vm(cluster.vms[ref.vm])
         elif ref.kind is Kind.NODE and ref.node in cluster.nodes:
@@ -287,7 +297,8 @@ class PictureMaker:
             yield from (self._line(task).label, tr("Click to open its graphs."))
 
     def _lines_about_vm(self, vm: VirtualMachine) -> Iterator[str]:
-        cluster, sample = self._view.cluster, self._view.sample
+        cluster = self._view.cluster
+        sample = self._view.sample
         yield self._view.vm_label(vm)
         yield tr("{state} on {node}", state=vm_status(cluster, vm), node=node_name(cluster, vm.owner))
         yield vm_activity(self._view, vm)
@@ -328,7 +339,9 @@ def _footer(cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: l
         waiting = [cluster.vms[VmId(tile.vm)] for tile in tiles if tile.tone in ("warning", "bad")]
         if stopped := sum(not vm.is_running for vm in waiting):  # The band counts them the same way.
             return counted(stopped, "{count} VM unavailable", "{count} VMs unavailable")
-        return counted(len(waiting), "{count} VM unmonitored", "{count} VMs unmonitored") if waiting else ""
+        if waiting:
+            return counted(len(waiting), "{count} VM unmonitored", "{count} VMs unmonitored")
+        return ""
     reserved = {task.vm for task in cluster.tasks_on(node.id) if task.reserved_bytes} if outlines else set()
     coming = sum(tile.size_bytes for tile in outlines if tile.vm not in reserved)
     free_bytes = cluster.free_bytes_on(node.id) - coming

@@ -17,7 +17,9 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 GAP, SMALL_GAP = 12, 6
 PADDING = 8
 """Between the border of a large card and its tiles."""
-_LARGE_WIDTH, _SMALL_WIDTH, _VOLUME_WIDTH = 10.5, 7.0, 9.0
+_LARGE_WIDTH = 10.5
+_SMALL_WIDTH = 7.0
+_VOLUME_WIDTH = 9.0
 """Minimum widths, in lines of text."""
 _LARGE_HEIGHT = 9.0
 _HIGH = 32
@@ -159,7 +161,8 @@ def lay_out(
 ) -> CardsLayout:
     """Lay out a picture. `line` is the height of a line of text. Tiles keep the positions that they had `before`.
     With `name_width`, tiles grow to show their names."""
-    cards, width = picture.cards, max(size.width(), _LARGE_WIDTH * line)
+    cards = picture.cards
+    width = max(size.width(), _LARGE_WIDTH * line)
     if not cards:
         return CardsLayout(picture, size, line)
     counts = [len(card.tiles) + len(card.resting) for card in cards]
@@ -243,13 +246,20 @@ def _volumes(
         return [], None, 0
     fitting = max(1, int((width + GAP) // (_VOLUME_WIDTH * line + GAP)))
     if len(volumes) <= fitting * max_rows:
-        left, gap, height, heading = 0, GAP, 2 * line + 16, None
+        left = 0
+        gap = GAP
+        height = 2 * line + 16
+        heading = None
     else:
-        left, gap, height = 4 * line, 3 if width / len(volumes) >= 12 else 1, line + 4
-        heading, fitting = QRectF(0, 0, left, height), max(1, int((width - left + gap) // (_GAUGE_WIDTH + gap)))
+        left = 4 * line
+        gap = 3 if width / len(volumes) >= 12 else 1
+        height = line + 4
+        heading = QRectF(0, 0, left, height)
+        fitting = max(1, int((width - left + gap) // (_GAUGE_WIDTH + gap)))
     rows = math.ceil(len(volumes) / fitting)
     columns = math.ceil(len(volumes) / rows)
-    step, down = (width - left + gap) / columns, height + min(gap, 8)
+    step = (width - left + gap) / columns
+    down = height + min(gap, 8)
     rects = [
         (one, QRectF(left + round(number % columns * step), number // columns * down, math.floor(step - gap), height))
         for number, one in enumerate(volumes)
@@ -284,7 +294,9 @@ class _Placer:
     def __init__(
         self, cards: tuple[NodeCard, ...], size: QSizeF, line: int, is_small: bool, before: CardsLayout | None
     ) -> None:
-        self._size, self._line, self._is_small = size, line, is_small
+        self._size = size
+        self._line = line
+        self._is_small = is_small
         self._cards = cards
         self.name_width: NameWidth | None = None
         self.is_to_scale = False
@@ -314,11 +326,14 @@ class _Placer:
             return int(old.scale)
         pitches = range(_MAX_PITCH, _MIN_PITCH, -1)
         roomy = next((one for one in pitches if _squares(well, one) >= 1.1 * count), _MIN_PITCH)
-        return roomy + 1 if roomy == _MIN_PITCH and _squares(well, roomy + 1) >= count else roomy
+        if roomy == _MIN_PITCH and _squares(well, roomy + 1) >= count:
+            return roomy + 1
+        return roomy
 
     def place(self, card: NodeCard, corner: QPointF) -> PlacedCard:
         """Return a card positioned at this corner."""
-        rect, old = QRectF(corner, self._size), self._before.get(card.node)
+        rect = QRectF(corner, self._size)
+        old = self._before.get(card.node)
         well = _small_well(self._size, self._line) if self._is_small else self._well(card)
         if (
             old is not None
@@ -327,7 +342,9 @@ class _Placer:
             and (old.scale, old.card.capacity_bytes) == (self._scale, card.capacity_bytes)
         ):
             return replace(old, card=card, rect=rect)
-        return self._small(card, rect, well, old) if self._is_small else self._large(card, rect, well, old)
+        if self._is_small:
+            return self._small(card, rect, well, old)
+        return self._large(card, rect, well, old)
 
     @property
     def named_height(self) -> float:
@@ -352,11 +369,14 @@ class _Placer:
         return QRectF(PADDING, self._well_top, self._size.width() - 2 * PADDING, round(self._well_height * share))
 
     def _small(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
-        pitch, vms = int(self._scale), [tile.vm for tile in (*card.tiles, *card.resting)]
+        pitch = int(self._scale)
+        vms = [tile.vm for tile in (*card.tiles, *card.resting)]
         if old is not None and (old.scale, old.well) == (pitch, well) and vms == [one.vm for one, _ in old.tiles()]:
             return replace(old, card=card, rect=rect)
         slots = slots_for(vms, () if old is None else old.slots, _squares(well, pitch))
-        left, top, down = int(well.left()), int(well.top()), max(1, int(well.height() // pitch))
+        left = int(well.left())
+        top = int(well.top())
+        down = max(1, int(well.height() // pitch))
         squares = _square_rects(left, top, pitch, down, max(len(slots), _squares(well, pitch)))
         if slots == tuple(vms):
             return PlacedCard(card, rect, well, squares[: len(vms)], slots=slots, scale=pitch)
@@ -369,7 +389,9 @@ class _Placer:
         whole_bytes = max(1, card.capacity_bytes, sum(sizes.values()))
         area = well.width() * well.height() * self._scale / self._well_height
         areas = {vm: area * size / whole_bytes for vm, size in sizes.items()}
-        measure, names, row_height = self.name_width, {}, 0
+        measure = self.name_width
+        names = {}
+        row_height = 0
         if measure is not None:
             names = {tile.vm: min(well.width(), measure(tile.name) + _AROUND_NAME) for tile in card.tiles}
             row_height = self._line + 2
@@ -393,7 +415,8 @@ class _Placer:
     ) -> tuple[Rows, tuple[float, float]]:
         """Return a card's rows and what they are made for. The old ones stay while they suit its size and its VMs."""
         if old is not None and not self.is_to_scale:
-            across, down = room.width() / old.packed_for[0], self._scale / old.packed_for[1]
+            across = room.width() / old.packed_for[0]
+            down = self._scale / old.packed_for[1]
             if 1 / _SAME_WIDTH < across < _SAME_WIDTH and 1 / _SAME_HEIGHT < down < _SAME_HEIGHT:
                 rows = packer.rows(old.rows, late)
                 is_tighter = len(rows) > len(old.rows) or self._size.height() < old.rect.height()

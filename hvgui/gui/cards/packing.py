@@ -45,12 +45,15 @@ class RowPacker:
     def __init__(
         self, areas: Mapping[int, float], width: float, row_height: float, names: Mapping[int, float] | None = None
     ) -> None:
-        self._areas, self._width, self._row_height = areas, width, row_height
+        self._areas = areas
+        self._width = width
+        self._row_height = row_height
         self._names = names or {}
 
     def new_rows(self, height: float, late: frozenset[int] = frozenset()) -> Rows:
         """Return rows with as many names as fit into this height: first shortened, then only the largest tiles'."""
-        rows, largest = self.rows((), late), sorted(self._names, key=lambda vm: (-self._areas[vm], vm))
+        rows = self.rows((), late)
+        largest = sorted(self._names, key=lambda vm: (-self._areas[vm], vm))
         for share in _NAMED_SHARES:
             if self.has_room_for_names(rows, height):
                 break
@@ -69,13 +72,15 @@ class RowPacker:
         rows: list[list[int]] = []
         has_left = False
         for old in before:
-            row, had_left = [vm for vm in old if vm in self._areas], has_left
+            row = [vm for vm in old if vm in self._areas]
+            had_left = has_left
             has_left = len(row) < len(old)
             if rows and (has_left or had_left) and self._suit_one_row((*rows[-1], *row)):
                 rows[-1] += row
             elif row:
                 rows.append(row)
-        placed, kept = {vm for row in rows for vm in row}, list(rows)
+        placed = {vm for row in rows for vm in row}
+        kept = list(rows)
         for vm in sorted(self._areas.keys() - placed, key=lambda vm: (vm in late, -self._areas[vm], vm)):
             open_rows = (*(() if vm in late else kept), *rows[-1:])
             fitting = next((row for row in open_rows if self._suit_one_row((*row, vm))), None)
@@ -95,7 +100,8 @@ class RowPacker:
             least = min(max(0.0, self._row_height - _TIGHTER), well.height() / len(rows))
             share = (well.height() - least * len(rows)) / max(1e-9, sum(heights) - least * len(rows))
             heights = [least + share * (height - least) for height in heights]
-        places, top = {}, well.top()
+        places = {}
+        top = well.top()
         for row, height in zip(rows, heights, strict=True):
             left = well.left()
             widths = self._widths(row)
@@ -110,7 +116,8 @@ class RowPacker:
 
     def _widths(self, row: Sequence[int]) -> list[float]:
         """Return the widths of a row's tiles. Those that are wider than their names give way to the others."""
-        equal, least = self._width / len(row), self._least_widths(row)
+        equal = self._width / len(row)
+        least = self._least_widths(row)
         if sum(least) > self._width:
             widest = equal if equal >= _SHORTENED * self._row_height else min(equal, self._row_height)
             least = [min(width, widest) for width in least]
@@ -130,7 +137,8 @@ class RowPacker:
 
     def _suit_one_row(self, row: Sequence[int]) -> bool:
         """Return whether tiles are alike, their names fit side by side, and they don't make the row too high."""
-        areas, least = [self._areas[vm] for vm in row], self._least_widths(row)
+        areas = [self._areas[vm] for vm in row]
+        least = self._least_widths(row)
         low, high = (max(self._row_height, math.sqrt(area / _ASPECT)) for area in (min(areas), max(areas)))
         width = sum(max(needed, area / high) for area, needed in zip(areas, least, strict=True))
         return high <= _ALIKE * low and sum(least) <= self._width and width - min(areas) / high / 2 <= self._width
@@ -151,7 +159,9 @@ def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
     slots += reversed(new)
     while slots and slots[-1] is None:
         slots.pop()
-    return tuple(slots) if len(slots) <= most else tuple(vm for vm in slots if vm is not None)
+    if len(slots) <= most:
+        return tuple(slots)
+    return tuple(vm for vm in slots if vm is not None)
 
 
 def miniature_of(record: ClusterRecord) -> tuple[NodeCard, ...]:
@@ -173,10 +183,14 @@ def paint_miniature(painter: QPainter, cards: tuple[NodeCard, ...], rect: QRectF
     """Fill a rectangle with the nodes."""
     is_few = len(cards) <= _MAX_IN_ONE_ROW
     rows = 1 if is_few else max(1, round(math.sqrt(len(cards) / _MAX_IN_ONE_ROW)))
-    columns, gap, padding = math.ceil(len(cards) / rows), 6 if is_few else 3, 3 if is_few else 1
-    across, down = (rect.width() + gap) / max(1, columns), (rect.height() + gap) / rows
+    columns = math.ceil(len(cards) / rows)
+    gap = 6 if is_few else 3
+    padding = 3 if is_few else 1
+    across = (rect.width() + gap) / max(1, columns)
+    down = (rect.height() + gap) / rows
     for number, card in enumerate(cards):
-        left, top = rect.left() + number % columns * across, rect.top() + number // columns * down
+        left = rect.left() + number % columns * across
+        top = rect.top() + number // columns * down
         well = QRectF(round(left), round(top), math.floor(across - gap), math.floor(down - gap))
         box(painter, well, 4 if is_few else 2, inks.page, inks.border if inks.is_contrast else None)
         inside = well.adjusted(padding, padding, -padding, -padding)

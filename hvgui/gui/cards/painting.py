@@ -28,7 +28,8 @@ _WRAPPED = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignTop) | int(Qt.
 MAX_BOLD = 12
 """More lines than this are thin, so that they don't hide the cards."""
 _MAX_LABELS = 3
-_DOT_DISTANCE, _DOT_PIXELS_PER_SECOND = 56.0, 70.0
+_DOT_DISTANCE = 56.0
+_DOT_PIXELS_PER_SECOND = 70.0
 _CORNER = 14.0
 
 
@@ -51,7 +52,8 @@ def paint_card(
     without: Mapping[int, object] | None = None,
 ) -> None:
     """Paint a card with its corner at the origin. The tiles of the VMs in `without` are left out."""
-    card, whole = placed.card, QRectF(QPointF(), placed.rect.size())
+    card = placed.card
+    whole = QRectF(QPointF(), placed.rect.size())
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
     tone = card.offer.tone if card.offer is not None and card.offer.tone != "bad" else card.tone
     is_marked = tone not in ("", "muted")
@@ -74,7 +76,8 @@ def paint_card(
 
 def _as_last_known(painter: QPainter, placed: PlacedCard, inks: CardStyle, *, is_small: bool) -> None:
     """Dim all but the head of a card, give it a dashed border, and say of when it is where there is room."""
-    whole, lines = QRectF(QPointF(), placed.rect.size()), placed.card.last_known
+    whole = QRectF(QPointF(), placed.rect.size())
+    lines = placed.card.last_known
     box(painter, whole.adjusted(2, inks.line + (0 if is_small else 12), -2, -2), 4, faded(inks.card, 0.55))
     painter.setPen(QPen(inks.tone("warning"), 2, Qt.PenStyle.DashLine))
     painter.setBrush(Qt.BrushStyle.NoBrush)
@@ -113,7 +116,8 @@ def _head(painter: QPainter, card: NodeCard, whole: QRectF, inks: CardStyle, *, 
     write(painter, row, tr("CPU"), inks.small, inks.muted, LEFT)
     percent = card.cpu_percent
     write(painter, row, "–" if percent is None else f"{percent} %", inks.small, inks.text, RIGHT)
-    left, right = text_width(inks.small, tr("CPU")) + 10, text_width(inks.small, "100 %") + 10
+    left = text_width(inks.small, tr("CPU")) + 10
+    right = text_width(inks.small, "100 %") + 10
     bar = QRectF(row.left() + left, round(row.center().y()) - 3, row.width() - left - right, 6)
     _bar(painter, bar, (percent or 0) / 100, "warning" if (percent or 0) >= _BUSY_PERCENT else "accent", inks)
 
@@ -127,7 +131,8 @@ def _bar(painter: QPainter, rect: QRectF, share: float, tone: str, inks: CardSty
 
 def _footer(painter: QPainter, placed: PlacedCard, inks: CardStyle) -> bool:
     """Write the footer in the free memory area. Return whether it fits."""
-    well, count = placed.well, len(placed.card.tiles)
+    well = placed.well
+    count = len(placed.card.tiles)
     free = well.bottom() - max((rect.bottom() for rect in placed.rects[:count]), default=well.top())
     if free < inks.line - 3 or placed.card.offer is not None:
         return False
@@ -139,7 +144,10 @@ def _footer(painter: QPainter, placed: PlacedCard, inks: CardStyle) -> bool:
 
 def tile_face(rect: QRectF) -> QRectF:
     """Return the painted part of a tile's rectangle. It is snapped to whole pixels, so that all gaps are equal."""
-    left, top, right, bottom = round(rect.left()), round(rect.top()), round(rect.right()), round(rect.bottom())
+    left = round(rect.left())
+    top = round(rect.top())
+    right = round(rect.right())
+    bottom = round(rect.bottom())
     if min(right - left, bottom - top) < 8:
         return QRectF(left, top, max(1, right - left - 1), max(1, bottom - top - 1))
     return QRectF(left + 1, top + 1, right - left - 2, bottom - top - 2)
@@ -247,7 +255,9 @@ def paint_surroundings(painter: QPainter, layout: CardsLayout, inks: CardStyle) 
 
 
 def _volume_edge(volume: VolumeCard) -> str:
-    return volume.offer.tone if volume.offer is not None and volume.offer.tone != "bad" else volume.tone
+    if volume.offer is not None and volume.offer.tone != "bad":
+        return volume.offer.tone
+    return volume.tone
 
 
 def _volume(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: CardStyle) -> None:
@@ -255,14 +265,19 @@ def _volume(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: CardStyle
     box(painter, rect, 6, inks.card, inks.tone(edge) if edge else inks.border, 2 if edge else 1)
     row = QRectF(rect.left() + PADDING + 2, rect.top() + 7, rect.width() - 2 * PADDING - 4, inks.line)
     painter.drawPixmap(QPointF(row.left(), row.center().y() - 8), pixmap("database", volume.tone or "good", 16))
-    names, font = row.adjusted(22, 0, 0, 0), inks.small_bold if volume.tone else inks.small
+    names = row.adjusted(22, 0, 0, 0)
+    font = inks.small_bold if volume.tone else inks.small
     note_width = text_width(font, volume.note) + 6
-    below, below_font, below_tone = volume.use, inks.small, volume.use_tone
+    below = volume.use
+    below_font = inks.small
+    below_tone = volume.use_tone
     if note_width + text_width(inks.bold, volume.name) > names.width():
         # The name takes priority over the coordinator. A problem replaces the values below.
         note_width = 0
         if volume.tone:
-            below, below_font, below_tone = volume.note, font, volume.tone
+            below = volume.note
+            below_font = font
+            below_tone = volume.tone
     write(painter, names.adjusted(0, 0, -note_width, 0), volume.name, inks.bold, inks.text, LEFT)
     if note_width:
         note = names.adjusted(names.width() - note_width + 6, 0, 0, 0)
@@ -358,7 +373,8 @@ def routes_of(
 
 
 def _route(migration: MigrationLine, layout: CardsLayout) -> Route | None:
-    start, end = layout.cards.get(migration.source), layout.cards.get(migration.target)
+    start = layout.cards.get(migration.source)
+    end = layout.cards.get(migration.target)
     source = None if start is None else start.rect_of(migration.vm)
     target = None if end is None else end.rect_of(migration.vm)
     if start is not None and end is not None and source is not None and target is not None:
@@ -391,7 +407,8 @@ def _end(tile: QRectF, card: QRectF, side: int) -> QPointF:
 
 
 def _arc(source: QRectF, target: QRectF) -> QPainterPath:
-    start, end = source.center(), target.center()
+    start = source.center()
+    end = target.center()
     along = end - start
     path = QPainterPath(start)
     path.quadTo((start + end) / 2 + QPointF(along.y(), -along.x()) * 0.12, end)
@@ -410,7 +427,8 @@ def _around(
     """Return a line that runs in the gaps between cards, and crosses other cards below their tiles."""
     is_above = start.rect.left() == end.rect.left()
     side = 1 if end.rect.left() > start.rect.left() or (is_above and not start.rect.left()) else -1
-    first, last = _end(source, start.rect, side), _end(target, end.rect, side if is_above else -side)
+    first = _end(source, start.rect, side)
+    last = _end(target, end.rect, side if is_above else -side)
     near = start.rect.center().x() + side * (start.rect.width() + GAP) / 2 + lane
     far = end.rect.center().x() - side * (end.rect.width() + GAP) / 2 + lane
     passed = [
@@ -444,9 +462,12 @@ def _rounded(*points: QPointF) -> QPainterPath:
 
 def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: CardStyle, taken: list[QRectF]) -> QRectF:
     """Return the place of a label: as near to the lower end of its line as it can be without covering what is taken."""
-    bounds, width, height = path.boundingRect(), text_width(inks.small_bold, text) + 20, inks.line + 6
+    bounds = path.boundingRect()
+    width = text_width(inks.small_bold, text) + 20
+    height = inks.line + 6
     wanted = QPointF(bounds.center().x() - width / 2, bounds.bottom() + 7)
-    right, bottom = layout.size.width() - width, max(layout.size.height(), layout.min_height) - height
+    right = layout.size.width() - width
+    bottom = max(layout.size.height(), layout.min_height) - height
     near = [one for one in taken if one.left() < bounds.right() + width and one.right() > bounds.left() - width]
     lefts = {wanted.x(), *(one.center().x() - width / 2 for one in near)}
     tops = {wanted.y(), *(y for one in near for y in (one.bottom() + 3, one.top() - height - 3) if y > 0)}

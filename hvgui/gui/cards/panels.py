@@ -34,7 +34,8 @@ def panel_color() -> QColor:
 
 def paint_panel(widget: QWidget, *, is_marked: bool = False) -> None:
     """Paint the background of a panel or a card."""
-    scheme, painter = colors(), QPainter(widget)
+    scheme = colors()
+    painter = QPainter(widget)
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
     box(painter, QRectF(widget.rect()), RADIUS, panel_color(), QColor(scheme.accent if is_marked else scheme.border))
     painter.end()
@@ -106,16 +107,19 @@ class ShareBar(QWidget):
 
     def show_share(self, share: float, tone: str) -> None:
         """Fill a share of the bar, from 0 to 1."""
-        self.share, self._tone = min(1.0, max(0.0, share)), tone
+        self.share = min(1.0, max(0.0, share))
+        self._tone = tone
         self.update()
 
     def sizeHint(self) -> QSize:
         return QSize(60, _BAR_PIXELS)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter = colors(), QPainter(self)
+        scheme = colors()
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        whole, edge = QRectF(self.rect()), QColor(scheme.border)
+        whole = QRectF(self.rect())
+        edge = QColor(scheme.border)
         box(painter, whole, _BAR_PIXELS / 2, None if scheme.name == "contrast" else edge, edge)
         whole.setWidth(whole.width() * self.share)
         box(painter, whole, _BAR_PIXELS / 2, QColor(getattr(scheme, self._tone)))

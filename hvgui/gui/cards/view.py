@@ -123,7 +123,9 @@ class CardsView(CardsCanvas):
     def ref_at(self, point: QPointF) -> Ref | None:
         """Return the object at a point, or the task of the migration there."""
         route = route_at(self.routes, point)
-        return self.placed.ref_at(point) if route is None else Ref(Kind.TASK, route.migration.task)
+        if route is None:
+            return self.placed.ref_at(point)
+        return Ref(Kind.TASK, route.migration.task)
 
     # Painting
 
@@ -163,7 +165,9 @@ class CardsView(CardsCanvas):
 
     def paint_notes(self, painter: QPainter) -> None:
         """Paint the selection rectangle and the drop hints of nodes and volumes."""
-        inks, placed, bounds = self.inks, self.placed, QRectF(self.rect())
+        inks = self.inks
+        placed = self.placed
+        bounds = QRectF(self.rect())
         if self._frame is not None:
             box(painter, self._frame, 2, faded(inks.accent, 0.12), inks.accent)
         wide = min(_OFFER_LINES * inks.line, bounds.width())
@@ -185,7 +189,8 @@ class CardsView(CardsCanvas):
         if event.button() is not Qt.MouseButton.LeftButton:
             return
         ref = self.ref_at(event.position())
-        self._pressed, self._uses_keys = (event.position(), ref), False
+        self._pressed = (event.position(), ref)
+        self._uses_keys = False
         adds = bool(event.modifiers() & _ADDING)
         self._before_frame = self._selected_vms() if adds else ()
         if ref is None:
@@ -245,13 +250,15 @@ class CardsView(CardsCanvas):
         if task == self.pointed_task and vm == (self._pointed[0] if self._pointed else None):
             return
         rect = None if vm is None else self.placed.rect_of(vm)
-        self.pointed_task, self._pointed = task, None if vm is None or rect is None else (vm, rect)
+        self.pointed_task = task
+        self._pointed = None if vm is None or rect is None else (vm, rect)
         self.setCursor(Qt.CursorShape.ArrowCursor if task is None else Qt.CursorShape.PointingHandCursor)
         self.update()
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Request the menu for the object under the pointer, or for the focused one."""
-        place, ref = event.globalPos(), self.ref_at(QPointF(event.pos()))
+        place = event.globalPos()
+        ref = self.ref_at(QPointF(event.pos()))
         if event.reason() is QContextMenuEvent.Reason.Keyboard:
             ref = self.current
             rect = None if ref is None else self.placed.rect_of(ref)
@@ -319,7 +326,8 @@ class CardsView(CardsCanvas):
             return next(reversed(stops) if key == Qt.Key.Key_End else iter(stops), None)
         if key in _ARROWS:
             return _nearest(stops, here, *_ARROWS[key])
-        nodes, card = list(self.placed.cards), self.placed.card_at(here.center())
+        nodes = list(self.placed.cards)
+        card = self.placed.card_at(here.center())
         number = len(nodes) if card is None else nodes.index(card.card.node)
         return node_ref(nodes[max(0, min(len(nodes) - 1, number + (1 if key == Qt.Key.Key_PageDown else -1)))])
 
@@ -327,14 +335,19 @@ class CardsView(CardsCanvas):
 def _nearest(stops: dict[Ref, QRectF], here: QRectF, across: int, down: int) -> Ref | None:
     """Return the nearest stop in a direction. One that is in line counts as nearer than one to the side."""
     best: tuple[float, Ref] | None = None
-    left, top, right, bottom = here.left(), here.top(), here.right(), here.bottom()
+    left = here.left()
+    top = here.top()
+    right = here.right()
+    bottom = here.bottom()
     for ref, rect in stops.items():
         if across:
             ahead = rect.left() - right if across > 0 else left - rect.right()
-            aside, offset = max(rect.top() - bottom, top - rect.bottom()), rect.center().y() - here.center().y()
+            aside = max(rect.top() - bottom, top - rect.bottom())
+            offset = rect.center().y() - here.center().y()
         else:
             ahead = rect.top() - bottom if down > 0 else top - rect.bottom()
-            aside, offset = max(rect.left() - right, left - rect.right()), rect.left() - left
+            aside = max(rect.left() - right, left - rect.right())
+            offset = rect.left() - left
         if ahead > -0.5:
             distance = ahead + 4 * max(0.0, aside + 1) + abs(offset) / 100
             if best is None or distance < best[0]:

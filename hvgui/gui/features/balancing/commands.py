@@ -60,13 +60,16 @@ def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float
 def max_share(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
     """Return the largest share of the node's capacity that its guests can demand."""
     whole = capacity(cluster, node, resource)
-    return sum(_most(vm, resource) for vm in guests_of(cluster, node)) / whole if whole else 0.0
+    if whole:
+        return sum(_most(vm, resource) for vm in guests_of(cluster, node)) / whole
+    return 0.0
 
 
 def raised(cluster: Cluster, node: NodeId, resource: WatchedResource, share: float) -> tuple[SetLoad, ...]:
     """Return the requests that make the guests demand this share of the node, or as much of it as they can."""
     guests = guests_of(cluster, node)
-    wanted, most = share * capacity(cluster, node, resource), [_most(vm, resource) for vm in guests]
+    wanted = share * capacity(cluster, node, resource)
+    most = [_most(vm, resource) for vm in guests]
     if resource is WatchedResource.PROCESSORS:
         parts = [one * min(1.0, wanted / sum(most)) for one in most]
     else:

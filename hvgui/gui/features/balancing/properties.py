@@ -24,13 +24,14 @@ Rows = tuple[tuple[str, str], ...]
 
 def load_balancing_sections(cluster_view: ClusterView, node: NodeId) -> tuple[tuple[str, Rows], ...]:
     """Return a section with the node's recommendation, if it has one."""
-    return (
-        ((tr("Load balancing"), _rows(cluster_view, node)),) if cluster_view.cluster.tips.of(node) is not None else ()
-    )
+    if cluster_view.cluster.tips.of(node) is not None:
+        return ((tr("Load balancing"), _rows(cluster_view, node)),)
+    return ()
 
 
 def _rows(cluster_view: ClusterView, node: NodeId) -> Rows:
-    cluster, tip = cluster_view.cluster, cluster_view.cluster.tips.of(node)
+    cluster = cluster_view.cluster
+    tip = cluster_view.cluster.tips.of(node)
     if tip is None:
         return ()
     states = {
@@ -69,7 +70,8 @@ def power_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[str, str], ...]:
 
 def power_activity(cluster: Cluster, now_ns: int) -> str:
     """Describe what power optimization is currently doing."""
-    course, settings = cluster.power, cluster.load_watch.power
+    course = cluster.power
+    settings = cluster.load_watch.power
     if course.step is PowerStep.EMPTYING and course.node is not None:
         return tr("Draining {node} before turning it off", node=node_name(cluster, course.node))
     if course.woken:
@@ -81,7 +83,9 @@ def power_activity(cluster: Cluster, now_ns: int) -> str:
         return tr("Waiting for the scheduled hours ({hours})", hours=hours_text(settings))
     off = sum(node.saves_power for node in cluster.nodes.values())
     if off >= _max_off(cluster, cluster.load_watch):
-        return tr("The maximum number of nodes is off") if off else tr("No node can be turned off")
+        if off:
+            return tr("The maximum number of nodes is off")
+        return tr("No node can be turned off")
     return tr("Looking for nodes that aren't needed")
 
 
@@ -113,7 +117,8 @@ def hours_text(settings: PowerSaving) -> str:
 
 def meaning(cluster: Cluster, watch: LoadWatch) -> str:
     """Describe what the settings mean for a cluster of this size."""
-    count, most = len(members(cluster)), _max_off(cluster, watch)
+    count = len(members(cluster))
+    most = _max_off(cluster, watch)
     if not most:
         return tr("None of the {count} nodes will be turned off.", count=count)
     return tr(

@@ -31,7 +31,8 @@ class TipsBadge(QToolButton):
         """Redraw in the colors of the new scheme."""
         self.setIcon(icon(*OVERLOADED_ICON))
         # With large text, its words would push the last menus out of the menu bar.
-        styles, has_room = Qt.ToolButtonStyle, text_scale(self) < _LARGE_TEXT_SCALE
+        styles = Qt.ToolButtonStyle
+        has_room = text_scale(self) < _LARGE_TEXT_SCALE
         self.setToolButtonStyle(styles.ToolButtonTextBesideIcon if has_room else styles.ToolButtonIconOnly)
 
     def follow(self, refresh: Refresh) -> None:

@@ -253,7 +253,9 @@ class CourseChart(LiveChart):
 
     def _figures(self, drawing: Drawing, moment: float | None) -> list[str | None]:
         """Show a value only under the pointer, because the last one says nothing."""
-        return [None] * len(drawing.lines) if moment is None else super()._figures(drawing, moment)
+        if moment is None:
+            return [None] * len(drawing.lines)
+        return super()._figures(drawing, moment)
 
 
 class MigrationFigures(QWidget):
@@ -295,11 +297,9 @@ def compared(vm: str, migrations: Sequence[MigrationSeries]) -> str:
         for kind, result in parts
         if result
     ]
-    return (
-        tr("{vm} is unavailable for {first}, and for {second}.", vm=vm, first=known[0], second=known[1])
-        if len(known) > 1
-        else ""
-    )
+    if len(known) > 1:
+        return tr("{vm} is unavailable for {first}, and for {second}.", vm=vm, first=known[0], second=known[1])
+    return ""
 
 
 class ComparisonSide(QFrame):
@@ -310,7 +310,9 @@ class ComparisonSide(QFrame):
     def __init__(self, bridge: Bridge, vm: VmId, kind: TaskKind, parent: QWidget) -> None:
         super().__init__(parent)
         self.setProperty("role", "card")
-        self._bridge, self._vm, self.kind = bridge, vm, kind
+        self._bridge = bridge
+        self._vm = vm
+        self.kind = kind
         self.forecast: Forecast | None = None
         self.source = QComboBox(self)
         self.source.setAccessibleName(tr("Migration"))
@@ -339,7 +341,8 @@ class ComparisonSide(QFrame):
         choices += [
             (self._recorded_text(task), int(task.id)) for task in reversed(ended) if task.state is TaskState.SUCCEEDED
         ]
-        chosen, blocker = self.source.currentData(), QSignalBlocker(self.source)
+        chosen = self.source.currentData()
+        blocker = QSignalBlocker(self.source)
         self.source.clear()
         for words, data in choices:
             self.source.addItem(words, data)
@@ -366,7 +369,9 @@ class ComparisonSide(QFrame):
     def shown(self) -> ShownMigration | None:
         """The selected migration, if there is any data for it yet."""
         chosen = self.source.currentData()
-        return self._recorded(TaskId(int(chosen))) if chosen not in (None, -1) else self._forecast()
+        if chosen not in (None, -1):
+            return self._recorded(TaskId(int(chosen)))
+        return self._forecast()
 
     def _forecast(self) -> ShownMigration | None:
         series = forecast_series(self.forecast, self._vm, self._bridge.cluster.profile.timings)
@@ -380,10 +385,12 @@ class ComparisonSide(QFrame):
 
     def _recorded(self, task_id: TaskId) -> ShownMigration | None:
         history = history_of(self._bridge)
-        task, track = history.migrations.ended_task(task_id), history.streams.track(self._vm)
+        task = history.migrations.ended_task(task_id)
+        track = history.streams.track(self._vm)
         if task is None:
             return None
-        marks, recording = history.migrations.marks_of(task_id), history.migrations.of_task(task_id)
+        marks = history.migrations.marks_of(task_id)
+        recording = history.migrations.of_task(task_id)
         series = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
         length = (series.end_seconds - series.start_seconds) * ROOM_BEHIND + series.stall_seconds
         stream = recorded_stream(track, series, length) if track is not None else (EMPTY_LINE, ())
@@ -396,7 +403,8 @@ class ComparisonSide(QFrame):
                 chart.show_course(EMPTY_LINE, until_seconds)
             self.figures.show_result(None, "")
             return
-        vm, series = self._bridge.cluster.vms.get(self._vm), shown.series
+        vm = self._bridge.cluster.vms.get(self._vm)
+        series = shown.series
         bands = pause_bands(series)
         self.memory.show_course(series.rest, until_seconds, bands)
         plain = tuple(dataclasses.replace(band, label="") for band in bands)
@@ -425,7 +433,8 @@ def _verdict(result: MigrationResult | None, *, has_video: bool) -> tuple[str, s
 
 
 def _clients_text(result: MigrationResult, *, has_video: bool) -> str:
-    stall, lost = format_seconds(result.stall_seconds), result.connections_lost
+    stall = format_seconds(result.stall_seconds)
+    lost = result.connections_lost
     video = tr("the video keeps playing") if has_video else ""
     parts = (
         tr("the video stalls for {length}", length=stall) if result.streams_stalled else video,

@@ -73,7 +73,9 @@ def _meaning(cluster: Cluster, transport: Transport | None, *, is_followed: bool
         before=f"{max(1, round(100 * (past.uncalibrated_within_share or 0.0))):,}",
     )
     since = tr("That was the cluster as it was read, and may not hold for these settings.")
-    return f"{words} {since}" if why_uncalibrated(cluster, transport) else words
+    if why_uncalibrated(cluster, transport):
+        return f"{words} {since}"
+    return words
 
 
 class AccuracyChart(PaintedChart):
@@ -91,7 +93,8 @@ class AccuracyChart(PaintedChart):
         marked_vms = dict.fromkeys(self.migrations[row].vm for row in sorted(self.marked))
         self._marked_names = first_names([self._names.get(vm, "") for vm in marked_vms])
         times = [seconds for one in self.migrations for seconds in (one.seconds, _forecast(one))] or [1.0]
-        self._least, self._most = min(times) / 1.25, max(times) * 1.25
+        self._least = min(times) / 1.25
+        self._most = max(times) * 1.25
         self.describe()
 
     def items(self) -> Sequence[int]:
@@ -119,11 +122,13 @@ class AccuracyChart(PaintedChart):
     @property
     def _plot(self) -> QRectF:
         metrics = self.fontMetrics()
-        left, line = metrics.horizontalAdvance("30 min") + 10, metrics.height()
+        left = metrics.horizontalAdvance("30 min") + 10
+        line = metrics.height()
         return QRectF(self.rect()).adjusted(left, line + 8, -12, -2 * line - 8)
 
     def _point(self, forecast_seconds: float, real_seconds: float) -> QPointF:
-        plot, span = self._plot, log(self._most / self._least)
+        plot = self._plot
+        span = log(self._most / self._least)
         across, up = (log(seconds / self._least) / span for seconds in (forecast_seconds, real_seconds))
         return QPointF(plot.left() + across * plot.width(), plot.bottom() - up * plot.height())
 
@@ -147,10 +152,13 @@ class AccuracyChart(PaintedChart):
         self._paint_legend(painter)
 
     def _paint_axes(self, painter: QPainter) -> None:
-        plot, scheme, line = self._plot, colors(), self.fontMetrics().height()
+        plot = self._plot
+        scheme = colors()
+        line = self.fontMetrics().height()
         ticks = [seconds for seconds in _TICK_SECONDS if self._least <= seconds <= self._most]
         for seconds in ticks[:: 1 + (len(ticks) - 1) // _MAX_TICKS] if ticks else ():
-            at, words = self._point(seconds, seconds), format_seconds(seconds)
+            at = self._point(seconds, seconds)
+            words = format_seconds(seconds)
             painter.setPen(QPen(QColor(scheme.border), 0.6))
             painter.drawLine(QPointF(at.x(), plot.top()), QPointF(at.x(), plot.bottom()))
             painter.drawLine(QPointF(plot.left(), at.y()), QPointF(plot.right(), at.y()))
@@ -168,7 +176,8 @@ class AccuracyChart(PaintedChart):
     def _paint_diagonal(self, painter: QPainter) -> None:
         """Draw the diagonal, and the band in which a forecast is within the stated share of the real time."""
         least, most = self._least, self._most
-        longer, shorter = 1 / max(least / most, 1 - self._within), 1 / (1 + self._within)
+        longer = 1 / max(least / most, 1 - self._within)
+        shorter = 1 / (1 + self._within)
         corners = ((least, longer), (most, longer), (most, shorter), (least, shorter))
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(_translucent(ColorRole.MAIN, 30))
@@ -178,7 +187,9 @@ class AccuracyChart(PaintedChart):
 
     def _paint_legend(self, painter: QPainter) -> None:
         """Name the marked VMs above the plot, and the selected migration below it."""
-        plot, scheme, line = self._plot, colors(), self.fontMetrics().height()
+        plot = self._plot
+        scheme = colors()
+        line = self.fontMetrics().height()
         if self.marked:
             width = min(2 * plot.width() / 3, self.fontMetrics().horizontalAdvance(self._marked_names) + 2)
             painter.drawEllipse(QPointF(plot.right() - width - 10, line / 2), _OWN_DOT, _OWN_DOT)

@@ -47,7 +47,8 @@ class StorageComparison(AnswerPage):
         self.target = choice("four ways target", tr("&To node"), next(iter(others), None), others)
         pictures = QWidget()
         super().__init__("", "storage comparison", (self.target,), pictures)
-        self._vm, self._own = vm, variant_of(cluster.record(), cluster.vms[vm])
+        self._vm = vm
+        self._own = variant_of(cluster.record(), cluster.vms[vm])
         self.forecasts: list[Forecast] = []
         """Those that have arrived, in the order of the bars."""
         self.bars = BarChart("four ways", tr("Blackout of four migrations"), _BARS, self)

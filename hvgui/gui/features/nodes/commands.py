@@ -101,7 +101,9 @@ def _nothing_to_fail_back(context: CommandContext) -> str:
         return tr("Select a node first.")
     # A real cluster knows which VMs were drained, but no reading does.
     has_some = context.is_following or any(drained_vms(context.cluster, node) for node in _nodes(context))
-    return "" if has_some else tr("No virtual machines were drained from this node.")
+    if has_some:
+        return ""
+    return tr("No virtual machines were drained from this node.")
 
 
 def drain_title(context: CommandContext) -> str:

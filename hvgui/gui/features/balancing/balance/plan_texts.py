@@ -101,7 +101,8 @@ def _gain_text(cluster: Cluster, plan: BalancePlan) -> str:
 
 def _relief_text(cluster: Cluster, plan: BalancePlan) -> str:
     """Name the most loaded node that the plan relieves, and a node that ends up with more than that one had."""
-    memory, processors = tr("memory"), tr("processors")
+    memory = tr("memory")
+    processors = tr("processors")
     loads = [(row.memory_before, row.memory_after, memory, row.node) for row in plan.nodes]
     loads += [(row.processor_before, row.processor_after, processors, row.node) for row in plan.nodes]
     relieved = max((load for load in loads if round(100 * load[1]) < round(100 * load[0])), default=None)
@@ -141,7 +142,8 @@ def nothing_to_move(cluster: Cluster) -> str:
 def left_out_text(cluster: Cluster, stay: LeftOut) -> str:
     """Describe a VM that can't be moved, with the reason."""
     if stay.target == stay.source:
-        vm, node = vm_name(cluster, stay.vm), node_name(cluster, stay.source)
+        vm = vm_name(cluster, stay.vm)
+        node = node_name(cluster, stay.source)
         return tr("{vm} stays on {node}: {reason}.", vm=vm, node=node, reason=stay.reason)
     return tr(
         "{vm} to {node}: {reason}.",

@@ -33,7 +33,8 @@ def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
     """Ask before canceling a maintenance. The clock waits, so that the question stays true."""
     if context.bridge is None:
         return
-    session, was_playing = context.bridge.session, context.bridge.pace.playing
+    session = context.bridge.session
+    was_playing = context.bridge.pace.playing
     context.bridge.pause(tr("until you answer"))
     warnings = tuple(warning("half-done", sentence) for sentence in left_by_cancel(context.cluster))
     command = Command("cluster.maintenance-cancel", "Cancel maintenance", CLUSTER_MENU)

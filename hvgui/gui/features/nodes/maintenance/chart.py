@@ -22,7 +22,9 @@ from hvgui.gui.style.translate import tr
 SpotIndex = tuple[int, int]
 """The row of a spot, and its position in the row."""
 
-_MIN_WIDTH, _WIDTH, _EMPTY_HEIGHT = 420, 760, 300
+_MIN_WIDTH = 420
+_WIDTH = 760
+_EMPTY_HEIGHT = 300
 _NODES_IN_A_TURN = 13
 _STALE_OPACITY = 0.4
 _TOOLTIP_COLUMNS = 80
@@ -49,7 +51,8 @@ class MaintenanceChart(PaintedChart):
     def show_forecast(self, forecast: MaintenanceForecast | None, actual: Sequence[NodeNight] = ()) -> None:
         """Show a forecast, or nothing. `actual` is what really happened, and is drawn as thin bars."""
         if forecast is not self._forecast or tuple(actual) != self._actual:
-            self._forecast, self._actual = forecast, tuple(actual)
+            self._forecast = forecast
+            self._actual = tuple(actual)
             self._lay_out()
 
     @property
@@ -71,7 +74,8 @@ class MaintenanceChart(PaintedChart):
 
     def show_now(self, time_ns: int | None) -> None:
         """Mark the present during a rehearsal."""
-        before, self._now_ns = self._now_x(), time_ns
+        before = self._now_x()
+        self._now_ns = time_ns
         if self._now_x() != before:
             self.update()
 
@@ -99,7 +103,9 @@ class MaintenanceChart(PaintedChart):
     def summary(self) -> str:
         if self.chart is None:
             return tr("There is no forecast yet.")
-        return tr("Out of date: {summary}", summary=self.chart.summary) if self._is_stale else self.chart.summary
+        if self._is_stale:
+            return tr("Out of date: {summary}", summary=self.chart.summary)
+        return self.chart.summary
 
     def item_at(self, place: QPointF) -> SpotIndex | None:
         """Return the narrowest spot at a position, so that short steps can be pointed at."""
@@ -188,7 +194,8 @@ class MaintenanceChart(PaintedChart):
     def _paint_now(self, marks: MarkPainter, chart: NightChart) -> None:
         x = self._now_x()
         if x is not None:
-            text, height = tr("Now"), self.fontMetrics().height() + 2
+            text = tr("Now")
+            height = self.fontMetrics().height() + 2
             width = self.fontMetrics().horizontalAdvance(text) + 12
             left = min(x - width / 2, chart.width - width)
             marks.paint(ChartPath([[(x, chart.top), (x, chart.bottom)]], "text", width=1.5))

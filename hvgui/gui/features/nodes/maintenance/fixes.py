@@ -107,15 +107,15 @@ class FixesInPlan(QObject):
             many = "The plan needs the lab's {count} changes. Make them in the real cluster first."
             return counted(count, one, many) if count else ""
         labels = dict.fromkeys(self._made[number] for number in self._commands() if number in self._made)
-        return (
-            tr("Before the night, run the lab's own runbook for: {fixes}.", fixes=", ".join(labels)) if labels else ""
-        )
+        if labels:
+            return tr("Before the night, run the lab's own runbook for: {fixes}.", fixes=", ".join(labels))
+        return ""
 
     def _commands(self) -> list[int]:
         timeline = self._bridge.timeline
-        return (
-            [] if timeline is None else [mark.number for mark in timeline.commands if mark.on_line and not mark.undone]
-        )
+        if timeline is None:
+            return []
+        return [mark.number for mark in timeline.commands if mark.on_line and not mark.undone]
 
     def _take_health(self, report: HealthReport) -> None:
         self.health = report.findings

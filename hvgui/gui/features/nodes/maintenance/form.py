@@ -130,7 +130,8 @@ class MaintenanceForm(QWidget):
 
     def _make_times(self) -> None:
         tip = tr("A day and a time on the lab's clock, such as Sat 22:00. The lab's first day is a Saturday.")
-        calendar, widest = self._cluster.calendar, "Wed 00:00"
+        calendar = self._cluster.calendar
+        widest = "Wed 00:00"
         if calendar.first_day is not None:
             tip = tr("A day or a date, and a time in the cluster's time zone, such as Sat 22:00 or 28 Nov 22:00.")
             widest = "Wed 28 May, 00:00"
@@ -229,7 +230,8 @@ class MaintenanceForm(QWidget):
     def show_cluster(self, cluster: Cluster) -> None:
         """Offer the nodes, tags and release that the cluster has now."""
         before = self._usual_seconds
-        self._cluster, self._tags = cluster, tags_of(cluster)[:_MAX_TAGS]
+        self._cluster = cluster
+        self._tags = tags_of(cluster)[:_MAX_TAGS]
         release = next_release(capabilities(cluster.profile))
         upgrade = tr("Upgrade to Windows Server {name}", name=release.name) if release else tr("Rolling upgrade")
         self.mode.offer((Choice(False, tr("Install updates")), Choice(True, upgrade, reason=no_upgrade(cluster))))
@@ -363,13 +365,17 @@ class MaintenanceForm(QWidget):
         return row
 
     def _no_moving_back(self) -> str:
-        return tr("VMs can't move back after an upgrade, because each node is evicted.") if self.mode.value else ""
+        if self.mode.value:
+            return tr("VMs can't move back after an upgrade, because each node is evicted.")
+        return ""
 
     def _no_waiting(self) -> str:
         if not self._cluster.pool.exists:
             return tr("Only Storage Spaces Direct repairs its volumes after a restart.")
         moves_back = self.moves_back.value and not self.mode.value
-        return "" if moves_back else tr("No VMs move back. The next drain always waits for the repair.")
+        if moves_back:
+            return ""
+        return tr("No VMs move back. The next drain always waits for the repair.")
 
     # Changes by the user
 
@@ -453,7 +459,8 @@ class MaintenanceForm(QWidget):
     def _read_window(self) -> str:
         """Take the start and the end from their fields. Return what is wrong with them."""
         start_ns, end_ns = self._ahead(self._shown.start_ns or 0, self._shown.end_ns or 0)
-        field, calendar = self.start, self._cluster.calendar
+        field = self.start
+        calendar = self._cluster.calendar
         self.start.show_message("")
         self.end.show_message("")
         try:

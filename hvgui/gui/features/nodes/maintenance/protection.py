@@ -43,7 +43,8 @@ class ProtectionList(QWidget):
         Slices("list vms", self).begin(self._fill(cluster, protection))
 
     def _fill(self, cluster: Cluster, protection: Protection) -> Iterator[None]:
-        protected_tags, protected_vms = protection[0], frozenset(protection[1])
+        protected_tags = protection[0]
+        protected_vms = frozenset(protection[1])
         for tag in dict.fromkeys((*protected_tags, *tags_of(cluster))):
             self._tags[tag] = self._add_row(tr("Tag: {tag}", tag=tag), "", is_checked=tag in protected_tags)
             yield

@@ -35,14 +35,17 @@ class _Remembered(msgspec.Struct, frozen=True):
         """Return the choices with only the times that the user has entered."""
         old = {"install_seconds": USUAL_INSTALL_SECONDS, "restart_seconds": USUAL_RESTART_SECONDS}
         usual = {name: None for name, seconds in old.items() if getattr(self.choices, name) == seconds}
-        return self if self.has_only_own_times else replace(self, choices=replace(self.choices, **usual))
+        if self.has_only_own_times:
+            return self
+        return replace(self, choices=replace(self.choices, **usual))
 
     def on(self, calendar: Calendar) -> _Remembered:
         """Return the choices for a lab with another first day, in which Saturday night is another moment.
 
         A window within a day of the reading only keeps its time of day, as the default one does.
         """
-        start_ns, end_ns = self.choices.start_ns, self.choices.end_ns
+        start_ns = self.choices.start_ns
+        end_ns = self.choices.end_ns
         if calendar == self.calendar or start_ns is None or end_ns is None:
             return self
         is_first = start_ns - self.calendar.read_ns < DAY_NS
