@@ -90,15 +90,17 @@ class ChangeCards(CardsView):
         if not keeps_selection:
             self._mark(tuple(map(vm_ref, vms)))
         self._draw()
-        rect = self.placed.rect_of(self.selected[0]) if self.selected and not keeps_selection else None
+        if keeps_selection or not self.selected:
+            return
+        rect = self.placed.rect_of(self.selected[0])
         if rect is not None:
             self.cursor_moved.emit(rect)
 
     def describe(self, ref: Ref) -> tuple[str, ...]:
-        own = () if self.change is None else tuple(self.change.words.get(ref, "").splitlines())
-        if own and ref.kind is Kind.NODE:
-            return own
-        return (*super().describe(ref), *own)
+        extra_lines = () if self.change is None else tuple(self.change.words.get(ref, "").splitlines())
+        if extra_lines and ref.kind is Kind.NODE:
+            return extra_lines
+        return (*super().describe(ref), *extra_lines)
 
     def _draw(self) -> None:
         change = self.change
@@ -106,7 +108,9 @@ class ChangeCards(CardsView):
             self.show_picture(ClusterPicture())
             return
         vms = change.vms
-        going = [] if self.is_after else [vm for vm in self._marked if vm in change.targets and vm in vms][:_MAX_LINES]
+        going = []
+        if not self.is_after:
+            going = [vm for vm in self._marked if vm in change.targets and vm in vms][:_MAX_LINES]
         self.show_picture(self._picture(change, going, is_after=self.is_after))
 
     def _picture(self, change: ClusterChange, going: list[VmId], *, is_after: bool) -> ClusterPicture:
@@ -120,12 +124,12 @@ class ChangeCards(CardsView):
         )
         return ClusterPicture(groups, migrations=lines, is_to_scale=change.is_to_scale)
 
-    def _card(self, change: ClusterChange, number: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
-        node = change.nodes[number]
-        tiles = self._tiles[is_after].get(number, [])
-        coming = (change.vms[vm] for vm in going if change.targets[vm] == number)
+    def _card(self, change: ClusterChange, node_id: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
+        node = change.nodes[node_id]
+        tiles = self._tiles[is_after].get(node_id, [])
+        coming = (change.vms[vm] for vm in going if change.targets[vm] == node_id)
         card = NodeCard(
-            number,
+            node_id,
             node.name,
             node.memory_for_vms_bytes,
             (*tiles, *(VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, is_outline=True) for vm in coming)),
@@ -139,15 +143,15 @@ class ChangeCards(CardsView):
 
 def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmTile]]:
     targets, troubles = (change.targets, change.troubles) if is_after else ({}, {})
-    found: dict[NodeId, list[VmTile]] = {}
+    tiles_by_node: dict[NodeId, list[VmTile]] = {}
     for vm in change.vms.values():
         if vm.state.holds_memory:
             tile = VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, *troubles.get(vm.id, ("", "")))
-            found.setdefault(targets.get(vm.id, vm.owner), []).append(tile)
-    return found
+            tiles_by_node.setdefault(targets.get(vm.id, vm.owner), []).append(tile)
+    return tiles_by_node
 
 
-class _ColourKey(QWidget):
+class _ColorKey(QWidget):
     """The legend for the tile colors."""
 
     def __init__(self, cards: ChangeCards, parent: QWidget) -> None:
@@ -161,15 +165,16 @@ class _ColourKey(QWidget):
         if change is None:
             return
         troubles = sorted(set(change.troubles.values())) if self._cards.is_after else []
-        entries = [(tr("Stays"), "", _STAYS), (tr("Moves"), "", _MOVES), *((*one, 0) for one in troubles)]
+        entries = [(tr("Stays"), "", _STAYS), (tr("Moves"), "", _MOVES)]
+        entries += [(state, tone, 0) for state, tone in troubles]
         painter = QPainter(self)
         left = 12.0
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        for words, tone, shade in entries:
+        for label, tone, shade in entries:
             swatch = QRectF(left, (self.height() - _SWATCH) / 2, _SWATCH, _SWATCH)
             paint_tile(painter, VmTile(0, "", 0, tone=tone), swatch, shade, inks)
-            row = QRectF(swatch.right() + 4, 0, text_width(inks.small, words) + 2, self.height())
-            write(painter, row, words, inks.small, inks.muted, LEFT)
+            row = QRectF(swatch.right() + 4, 0, text_width(inks.small, label) + 2, self.height())
+            write(painter, row, label, inks.small, inks.muted, LEFT)
             left = row.right() + 12
         rest = QRectF(left, 0, max(0.0, self.width() - left), self.height())
         size = tr("One square per VM") if self._cards.placed.is_small else tr("Size: memory")
@@ -189,9 +194,10 @@ class BeforeAfter(QWidget):
         self.area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.area.setWidget(self.cards)
         self._sides = QButtonGroup(self)
-        self.before, self.after = self._side(tr("Before"), "before"), self._side(tr("After"), "after")
+        self.before = self._side_button(tr("Before"), "before")
+        self.after = self._side_button(tr("After"), "after")
         self.after.setChecked(True)
-        self._key = _ColourKey(self.cards, self)
+        self._key = _ColorKey(self.cards, self)
         self.row = hbox(self.before, self.after, (self._key, 1), spacing=4)
         self.setLayout(vbox(self.row, (self.area, 1), margins=(0, 0, 0, 6), spacing=6))
         self.after.toggled.connect(self._switch)
@@ -206,8 +212,8 @@ class BeforeAfter(QWidget):
         """Leave room for one row of cards."""
         return QSize(0, max(12 * self.cards.inks.line, super().minimumSizeHint().height()))
 
-    def _side(self, words: str, name: str) -> QPushButton:
-        button = push_button(words, name, parent=self)
+    def _side_button(self, label: str, name: str) -> QPushButton:
+        button = push_button(label, name, parent=self)
         button.setCheckable(True)
         button.setProperty("role", "side")
         self._sides.addButton(button)

@@ -12,18 +12,9 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.gui.cards.card_style import CardStyle, box, faded, text_width
 from hvgui.gui.cards.layout import CardsLayout, PlacedCard, lay_out
-from hvgui.gui.cards.painting import (
-    MAX_BOLD,
-    Route,
-    paint_card,
-    paint_routes,
-    paint_surroundings,
-    paint_thin_lines,
-    paint_tile,
-    routes_of,
-    tile_face,
-)
+from hvgui.gui.cards.painting import paint_card, paint_surroundings, paint_tile, tile_face
 from hvgui.gui.cards.picture import ClusterPicture, VmTile
+from hvgui.gui.cards.routes import MAX_BOLD, Route, paint_routes, paint_thin_lines, routes_of
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.theme import colors
@@ -90,7 +81,7 @@ class CardsCanvas(QWidget):
         if self.isVisible() and not wants_less_motion():
             self._begin_moves(before)
             self._begin_flashes(before)
-        self._keep_time()
+        self._update_timer()
 
     def redraw(self) -> None:
         """Draw everything again in the current scheme and font."""
@@ -119,14 +110,15 @@ class CardsCanvas(QWidget):
         """Paint over everything else. For subclasses."""
 
     def _lay_out(self, picture: ClusterPicture, places: CardsLayout | None = None) -> None:
-        before, known = self.placed, self.routes
+        old_routes = self.routes
         before = places or self.places_to_keep()
         name_width = partial(text_width, self.inks.small)
         self.placed = lay_out(picture, QSizeF(self.size()), self.inks.line, before, name_width)
-        self.routes = routes_of(self.placed, self.inks, before, known)
-        if [one.path for one in known] != [one.path for one in self.routes] or before.size != self.placed.size:
+        self.routes = routes_of(self.placed, self.inks, before, old_routes)
+        have_routes_moved = [route.path for route in old_routes] != [route.path for route in self.routes]
+        if have_routes_moved or before.size != self.placed.size:
             self._thin_lines = None
-        self._drawn = {node: one for node, one in self._drawn.items() if node in self.placed.cards}
+        self._drawn = {node: drawing for node, drawing in self._drawn.items() if node in self.placed.cards}
         self.setMinimumHeight(self.placed.min_height)
         self.laid_out()
         self.update()
@@ -144,31 +136,43 @@ class CardsCanvas(QWidget):
         ]
         if not changed:
             return
-        now = self._moved_share()
-        was: dict[tuple[int, int | None], QRectF] = {}
-        for node, placed in before.cards.items():
-            for tile, rect in placed.tiles():
-                move = self._moves.get(node, {}).get(tile.vm)
-                was[tile.vm, node] = rect.translated(placed.rect.topLeft()) if move is None else _between(move, now)
-                if not tile.is_outline:
-                    was[tile.vm, None] = was[tile.vm, node]
+        old_rects = self._present_rects(before)
         moves: dict[int, dict[int, _Move]] = {}
         for node, placed in self.placed.cards.items():
             for tile, rect, shade in placed.shaded_tiles():
                 end = rect.translated(placed.rect.topLeft())
-                start = was.get((tile.vm, node)) or (None if tile.is_outline else was.get((tile.vm, None)))
+                start = old_rects.get((tile.vm, node))
+                if not start and not tile.is_outline:
+                    start = old_rects.get((tile.vm, None))
                 if start is not None and _distance(start, end) > 2:
                     moves.setdefault(node, {})[tile.vm] = _Move(tile, shade, start, end)
         self._moves = moves if sum(map(len, moves.values())) <= _MAX_MOVING else {}
         self._moves_began = time.monotonic()
 
+    def _present_rects(self, layout: CardsLayout) -> dict[tuple[int, int | None], QRectF]:
+        """Return where each tile is on the screen, by VM and node. The node None stands for the VM's own."""
+        share = self._moved_share()
+        rects: dict[tuple[int, int | None], QRectF] = {}
+        for node, placed in layout.cards.items():
+            for tile, rect in placed.tiles():
+                move = self._moves.get(node, {}).get(tile.vm)
+                if move is None:
+                    rects[tile.vm, node] = rect.translated(placed.rect.topLeft())
+                else:
+                    rects[tile.vm, node] = _rect_during(move, share)
+                if not tile.is_outline:
+                    rects[tile.vm, None] = rects[tile.vm, node]
+        return rects
+
     def _begin_flashes(self, before: CardsLayout) -> None:
         """Flash VMs that have arrived. Most blackouts are too short to be in any picture."""
-        going = {one.task for one in self.placed.picture.migrations}
-        for one in before.picture.migrations:
-            placed = None if one.task in going else self.placed.cards.get(one.target)
-            if placed is not None and any(tile.vm == one.vm and not tile.is_outline for tile in placed.card.tiles):
-                self._flashes[one.target, one.vm] = time.monotonic()
+        running_tasks = {line.task for line in self.placed.picture.migrations}
+        for line in before.picture.migrations:
+            placed = self.placed.cards.get(line.target)
+            if placed is None or line.task in running_tasks:
+                continue
+            if any(tile.vm == line.vm and not tile.is_outline for tile in placed.card.tiles):
+                self._flashes[line.target, line.vm] = time.monotonic()
 
     def _moved_share(self) -> float:
         share = min(1.0, (time.monotonic() - self._moves_began) / MOVE_SECONDS)
@@ -178,7 +182,7 @@ class CardsCanvas(QWidget):
     def _dots_move(self) -> bool:
         return bool(self.routes) and self.placed.picture.is_moving and not wants_less_motion()
 
-    def _keep_time(self) -> None:
+    def _update_timer(self) -> None:
         is_hurried = bool(self._moves) or self._is_behind
         if not self.isVisible() or not (is_hurried or self._flashes or self._dots_move):
             self._timer.stop()
@@ -198,7 +202,7 @@ class CardsCanvas(QWidget):
             self._moves = {}
         self._flashes = {key: began for key, began in self._flashes.items() if now - began < FLASH_SECONDS}
         self.update()
-        self._keep_time()
+        self._update_timer()
 
     # Qt functions
 
@@ -211,7 +215,7 @@ class CardsCanvas(QWidget):
         share = self._moved_share()
         for moves in self._moves.values():
             for move in moves.values():
-                paint_tile(painter, move.tile, _between(move, share), move.shade, self.inks)
+                paint_tile(painter, move.tile, _rect_during(move, share), move.shade, self.inks)
         self._paint_flashes(painter)
         if not self._moves:
             self.paint_marks(painter)
@@ -224,7 +228,8 @@ class CardsCanvas(QWidget):
     def _paint_cards(self, painter: QPainter, area: QRectF) -> None:
         is_small = self.placed.is_small
         # A frame that redraws the lines has no time left for cards.
-        redrawn = _MAX_REDRAWN if len(self.routes) > MAX_BOLD and self._thin_lines is None else 0
+        redraws_lines = len(self.routes) > MAX_BOLD and self._thin_lines is None
+        redrawn = _MAX_REDRAWN if redraws_lines else 0
         # The card that was drawn longest ago comes first, so that each gets its turn.
         for node in [*self._drawn, *(self.placed.cards.keys() - self._drawn.keys())]:
             placed = self.placed.cards[node]
@@ -243,7 +248,8 @@ class CardsCanvas(QWidget):
                 painter.fillRect(placed.rect, self.inks.card)
                 self._is_behind = True
                 continue
-            if picture is None or not fits or (not is_current and (redrawn < _MAX_REDRAWN or not is_small)):
+            has_time = redrawn < _MAX_REDRAWN or not is_small
+            if picture is None or not fits or (has_time and not is_current):
                 picture = self._blank(placed.rect.size())
                 drawing = QPainter(picture)
                 paint_card(drawing, placed, self.inks, is_small=is_small)
@@ -255,7 +261,7 @@ class CardsCanvas(QWidget):
                 self._is_behind = True
             painter.drawPixmap(placed.rect.topLeft(), picture)
         if self._is_behind:
-            self._keep_time()
+            self._update_timer()
 
     def _paint_flashes(self, painter: QPainter) -> None:
         now = time.monotonic()
@@ -264,9 +270,9 @@ class CardsCanvas(QWidget):
             if rect is not None:
                 left = max(0.0, 1.0 - (now - began) / FLASH_SECONDS)
                 grown = 5 * (1.0 - left)
-                colour = self.inks.migration
+                color = self.inks.migration
                 ring = tile_face(rect).adjusted(-grown, -grown, grown, grown)
-                box(painter, ring, 3 + grown, faded(colour, 0.55 * left), faded(colour, left), 2)
+                box(painter, ring, 3 + grown, faded(color, 0.55 * left), faded(color, left), 2)
 
     def _ground_picture(self) -> QPixmap:
         placed = self.placed
@@ -310,7 +316,7 @@ class CardsCanvas(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         """Resume the animation of the dots."""
         super().showEvent(event)
-        self._keep_time()
+        self._update_timer()
 
     def hideEvent(self, event: QHideEvent) -> None:
         """Stop animating."""
@@ -324,13 +330,13 @@ _NEW_LOOK = frozenset(
 )
 
 
-def _distance(one: QRectF, other: QRectF) -> float:
-    return max(
-        (one.topLeft() - other.topLeft()).manhattanLength(), (one.bottomRight() - other.bottomRight()).manhattanLength()
-    )
+def _distance(first: QRectF, second: QRectF) -> float:
+    top_left = first.topLeft() - second.topLeft()
+    bottom_right = first.bottomRight() - second.bottomRight()
+    return max(top_left.manhattanLength(), bottom_right.manhattanLength())
 
 
-def _between(move: _Move, share: float) -> QRectF:
+def _rect_during(move: _Move, share: float) -> QRectF:
     start, end = move.start, move.end
     corner: QPointF = start.topLeft() + (end.topLeft() - start.topLeft()) * share
     return QRectF(corner, start.size() + (end.size() - start.size()) * share)

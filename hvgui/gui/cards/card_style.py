@@ -61,16 +61,16 @@ class CardStyle:
         self.on_accent = QColor(scheme.on_accent)
         self.migration = QColor(_MOVING[scheme.name])
         """For the blackout, and the graph of live migrations."""
-        self.shades = [QColor(one) for one in (*_SHADES[scheme.name].split(), *_CATEGORIES[scheme.name].split())]
-        self.squares = [*(QColor(one) for one in _SQUARES[scheme.name].split()), *self.shades[RAMP_SHADES:]]
-        self.on_shades = [self._readable_on(one) for one in self.shades]
-        self.grounds = {tone: QColor(one) for tone, one in _TONES[scheme.name].items()}
+        self.shades = [QColor(code) for code in (*_SHADES[scheme.name].split(), *_CATEGORIES[scheme.name].split())]
+        self.squares = [*(QColor(code) for code in _SQUARES[scheme.name].split()), *self.shades[RAMP_SHADES:]]
+        self.on_shades = [self._readable_on(shade) for shade in self.shades]
+        self.grounds = {tone: QColor(code) for tone, code in _TONES[scheme.name].items()}
         self.body = QFont(font)
-        self.bold = _changed(font, 1.0, bold=True)
-        self.title = _changed(font, 1.08, bold=True)
-        self.small = _changed(font, 0.88)
-        self.small_bold = _changed(font, 0.88, bold=True)
-        self.tiny = _changed(font, 0.76)
+        self.bold = _scaled_font(font, 1.0, bold=True)
+        self.title = _scaled_font(font, 1.08, bold=True)
+        self.small = _scaled_font(font, 0.88)
+        self.small_bold = _scaled_font(font, 0.88, bold=True)
+        self.tiny = _scaled_font(font, 0.76)
         self.line = max(16, QFontMetrics(font).height() + 1)
 
     def tone(self, name: str) -> QColor:
@@ -89,11 +89,11 @@ class CardStyle:
         return QColor("#ffffff") if luminance > 0.1 or not self.scheme.is_dark else self.text
 
 
-def current_style(kept: CardStyle | None, font: QFont) -> CardStyle:
+def current_style(cached: CardStyle | None, font: QFont) -> CardStyle:
     """Return a style that was kept, with the texts that it has measured, unless the scheme or the font has changed."""
-    if kept is None or kept.scheme is not colors() or kept.body != font:
+    if cached is None or cached.scheme is not colors() or cached.body != font:
         return CardStyle(colors(), font)
-    return kept
+    return cached
 
 
 class _MeasuredFont(QFont):
@@ -105,21 +105,21 @@ class _MeasuredFont(QFont):
         self.widths: dict[str, int] = {}
 
 
-def _changed(font: QFont, factor: float, *, bold: bool = False) -> QFont:
-    made = QFont(font)
+def _scaled_font(font: QFont, factor: float, *, bold: bool = False) -> QFont:
+    scaled = QFont(font)
     if font.pointSizeF() > 0:
-        made.setPointSizeF(font.pointSizeF() * factor)
+        scaled.setPointSizeF(font.pointSizeF() * factor)
     else:
-        made.setPixelSize(round(font.pixelSize() * factor))
-    made.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
-    return _MeasuredFont(made)
+        scaled.setPixelSize(round(font.pixelSize() * factor))
+    scaled.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
+    return _MeasuredFont(scaled)
 
 
-def faded(colour: QColor, opacity: float) -> QColor:
+def faded(color: QColor, opacity: float) -> QColor:
     """Return a color with an opacity, 0..1."""
-    made = QColor(colour)
-    made.setAlphaF(opacity)
-    return made
+    translucent = QColor(color)
+    translucent.setAlphaF(opacity)
+    return translucent
 
 
 def text_width(font: QFont, text: str) -> int:
@@ -133,10 +133,10 @@ def text_width(font: QFont, text: str) -> int:
     return font.widths[text]
 
 
-def write(painter: QPainter, rect: QRectF, text: str, font: QFont, colour: QColor, align: Qt.AlignmentFlag) -> None:
+def write(painter: QPainter, rect: QRectF, text: str, font: QFont, color: QColor, align: Qt.AlignmentFlag) -> None:
     """Write one line, shortened in the middle if it doesn't fit."""
     painter.setFont(font)
-    painter.setPen(colour)
+    painter.setPen(color)
     if text_width(font, text) > rect.width():
         text = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideMiddle, int(rect.width()))
     painter.drawText(rect, int(align) | _ONE_LINE, text)

@@ -47,12 +47,12 @@ class GraphCard(QAbstractButton):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         inks = self._inks = current_style(self._inks, self.font())
-        whole = QRectF(self.rect())
-        row = QRectF(10, 6, whole.width() - 20, inks.line)
-        line_area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)
-        is_one_row = whole.height() < 2 * inks.line + 8
+        bounds = QRectF(self.rect())
+        row = QRectF(10, 6, bounds.width() - 20, inks.line)
+        line_area = QRectF(row.left(), row.bottom() + 4, row.width(), bounds.height() - row.bottom() - 12)
+        is_one_row = bounds.height() < 2 * inks.line + 8
         if is_one_row:
-            row.moveCenter(whole.center())
+            row.moveCenter(bounds.center())
             line_area = self._line_area_in_row(row, inks)
         title_area = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
         title = self.title
@@ -60,9 +60,9 @@ class GraphCard(QAbstractButton):
             title = self.short_title()
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            box(painter, whole, 6, inks.card, inks.border)
+            box(painter, bounds, 6, inks.card, inks.border)
             if self.hasFocus():
-                box(painter, whole, 6, None, inks.accent, 2)
+                box(painter, bounds, 6, None, inks.accent, 2)
             write(painter, row, self.figure, inks.bold, inks.text, RIGHT)
             write(painter, title_area, title, inks.small, inks.muted, LEFT)
             if line_area.width() < inks.line:

@@ -65,7 +65,7 @@ class PictureMaker:
         self.offers: Mapping[Ref, DropOffer] = {}
         self.key: Key = ()
         """What the shades of the last picture mean."""
-        self._kept: dict[NodeId, _Tiles] = {}
+        self._tiles_by_node: dict[NodeId, _Tiles] = {}
         self._volumes: dict[VolumeId, tuple[Volume, VolumeCard]] = {}
         self._shades: tuple[object, Shades] | None = None
         self._things = 0
@@ -78,7 +78,7 @@ class PictureMaker:
 
     def make_first_tiles(self, max_nodes: int) -> bool:
         """Make the tiles of a few nodes that have none yet. Return whether there were any."""
-        nodes = [node for node in self._view.cluster.nodes.values() if node.id not in self._kept]
+        nodes = [node for node in self._view.cluster.nodes.values() if node.id not in self._tiles_by_node]
         for node in nodes[:max_nodes]:
             self._tiles(node)
         return bool(nodes)
@@ -107,7 +107,8 @@ class PictureMaker:
     def _current_shades(self) -> Shades:
         cluster = self._view.cluster
         sample = self._view.sample
-        made_from = (self.colouring, cluster.last_vm_id, sample if self.colouring.is_measured else None)
+        measured = sample if self.colouring.is_measured else None
+        made_from = (self.colouring, cluster.last_vm_id, measured)
         if self._shades is None or self._shades[0] != made_from:
             shades, self.key = shades_of(self.colouring, cluster, sample)
             self._shades = made_from, shades
@@ -115,24 +116,26 @@ class PictureMaker:
 
     def _outlines(self) -> dict[NodeId, list[VmTile]]:
         cluster = self._view.cluster
-        found: dict[NodeId, list[VmTile]] = {}
-        for number, node in {**self.landings, **{task.vm: task.target for task in _arriving(cluster)}}.items():
-            vm = cluster.vms.get(number)
+        targets = {**self.landings, **{task.vm: task.target for task in _arriving(cluster)}}
+        outlines: dict[NodeId, list[VmTile]] = {}
+        for vm_id, node in targets.items():
+            vm = cluster.vms.get(vm_id)
             if vm is not None and vm.owner != node and (vm.state.holds_memory or _needs_memory(cluster, vm)):
                 name = self._view.vm_label(vm)
                 outline = VmTile(vm.id, name, vm.memory_bytes, is_outline=True, is_dimmed=self._is_dimmed(vm))
-                found.setdefault(node, []).append(outline)
-        return found
+                outlines.setdefault(node, []).append(outline)
+        return outlines
 
     def _card(self, node: Node, shades: Shades, outlines: list[VmTile]) -> NodeCard:
         cluster = self._view.cluster
         sample = self._view.sample
         own = self._tiles(node)
         node = as_shown(cluster, node)
-        cpu = metric_value(sample.node_cpu_share if sample is not None and node.is_up else None, node.id)
-        tone = "accent" if node.drain is DrainState.IN_PROGRESS and node.is_up else node_tone(node)
-        tone = "warning" if node.isolated_since_ns is not None and node.quarantined_until_ns is None else tone
+        cpu_shares = sample.node_cpu_share if sample is not None and node.is_up else None
+        cpu = metric_value(cpu_shares, node.id)
+        tone = _tone_of(node)
         is_well = tone == "good" and node.is_up
+        state_tone = "muted" if tone in ("", "good") else tone
         last_known = self._last_known(node)
         return NodeCard(
             node.id,
@@ -143,7 +146,7 @@ class PictureMaker:
             own.resting,
             (node_look(node)[0], tone or "muted"),
             state="" if is_well else self._state(node, own.records),
-            tone="" if is_well else tone if tone not in ("", "good") else "muted",
+            tone="" if is_well else state_tone,
             count=counted(len(own.records), "{count} VM", "{count} VMs"),
             footer="" if last_known else _footer(cluster, node, own.tiles, outlines),
             cpu_percent=None if cpu < 0 else round(100 * cpu),
@@ -165,9 +168,11 @@ class PictureMaker:
             until_ns = max(
                 (stays_until_ns(self._view.cluster, vm) or 0 for vm in vms if vm.highly_available), default=0
             )
-            left = math.ceil(in_seconds(until_ns - self._view.time_ns))
-            if 0 < left < 6000:
-                return tr("Isolated, {minutes}:{seconds} left", minutes=left // 60, seconds=f"{left % 60:02d}")
+            seconds_left = math.ceil(in_seconds(until_ns - self._view.time_ns))
+            if 0 < seconds_left < 6000:
+                return tr(
+                    "Isolated, {minutes}:{seconds} left", minutes=seconds_left // 60, seconds=f"{seconds_left % 60:02d}"
+                )
         if node.unanswered_since_ns is not None and node.is_up:
             return silence_text(node.unanswered_since_ns, self._view.time_ns)
         return short_node_state(node)
@@ -187,10 +192,10 @@ class PictureMaker:
             self._view.namesakes,
             self._things if is_isolated else 0,
         )
-        kept = self._kept.get(node.id)
-        known = kept.by_vm if kept is not None and kept.made_from == made_from else {}
-        if kept is not None and known and kept.records == records:
-            return kept
+        cached = self._tiles_by_node.get(node.id)
+        known = cached.by_vm if cached is not None and cached.made_from == made_from else {}
+        if cached is not None and known and cached.records == records:
+            return cached
         by_vm = {}
         for vm in records:
             old = known.get(vm.id)
@@ -198,8 +203,8 @@ class PictureMaker:
         tiles = tuple(tile for _, tile, has_area in by_vm.values() if has_area)
         resting = tuple(tile for _, tile, has_area in by_vm.values() if not has_area)
         ids = np.array([tile.vm for tile in tiles], dtype=np.intp)
-        made = self._kept[node.id] = _Tiles(made_from, records, tiles, resting, ids, by_vm)
-        return made
+        self._tiles_by_node[node.id] = _Tiles(made_from, records, tiles, resting, ids, by_vm)
+        return self._tiles_by_node[node.id]
 
     def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
         """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
@@ -251,11 +256,10 @@ class PictureMaker:
             rest = format_bytes(left_bytes)
             label = tr("Pass {number}, {rest} to copy", number=number, rest=rest)
             label = ". ".join(filter(None, (label, time_left_text(self._view, task))))
-        if self.only is not None:
-            way = "To {node}: {step}" if task.source == self.only else "From {node}: {step}"
-            label = tr(
-                way, node=node_name(cluster, task.target if task.source == self.only else task.source), step=label
-            )
+        if self.only == task.source:
+            label = tr("To {node}: {step}", node=node_name(cluster, task.target), step=label)
+        elif self.only is not None:
+            label = tr("From {node}: {step}", node=node_name(cluster, task.source), step=label)
         timeline = self._view.bridge.timeline
         is_present = timeline is None or timeline.looking_at_ns is None
         if task.phase is Phase.SETUP and is_present and not self._view.bridge.pace.playing and is_simulated():
@@ -311,10 +315,17 @@ class PictureMaker:
             cpu = percent(sample.vm_cpu_share[vm.id])
             yield tr("CPU usage {cpu}, memory pressure {pressure}", cpu=cpu, pressure=percent(pressure))
         if vm.disks:
-            yield tr(
-                "Stored on {places}", places=", ".join(dict.fromkeys(place_text(cluster, one) for one in vm.disks))
-            )
+            places = dict.fromkeys(place_text(cluster, disk) for disk in vm.disks)
+            yield tr("Stored on {places}", places=", ".join(places))
         yield tr("Tags: {tags}", tags=", ".join(vm.tags)) if vm.tags else ""
+
+
+def _tone_of(node: Node) -> str:
+    if node.isolated_since_ns is not None and node.quarantined_until_ns is None:
+        return "warning"
+    if node.drain is DrainState.IN_PROGRESS and node.is_up:
+        return "accent"
+    return node_tone(node)
 
 
 def _arriving(cluster: Cluster) -> Iterator[Task]:

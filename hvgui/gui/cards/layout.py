@@ -96,7 +96,7 @@ class CardsLayout(msgspec.Struct, frozen=True):
 
     def card_at(self, point: QPointF) -> PlacedCard | None:
         """Return the card at a point."""
-        return next((one for one in self.cards.values() if one.rect.contains(point)), None)
+        return next((placed for placed in self.cards.values() if placed.rect.contains(point)), None)
 
     def ref_at(self, point: QPointF) -> Ref | None:
         """Return the VM, node, volume, site or rack at a point. An outline stands for its VM."""
@@ -113,11 +113,13 @@ class CardsLayout(msgspec.Struct, frozen=True):
             return next((rect for _, rect in self.tiles_of(frozenset({ref.number}))), None)
         if ref.kind is Kind.NODE:
             return self.cards[ref.number].rect if ref.number in self.cards else None
-        return next((rect for one, rect in self._others() if one == ref), None)
+        return next((rect for other, rect in self._others() if other == ref), None)
 
     def tiles_of(self, vms: frozenset[int]) -> Iterator[tuple[VmTile, QRectF]]:
         """Yield the tiles of VMs, without their outlines, with their rectangles in the picture."""
-        for placed in self.cards.values() if vms else ():
+        if not vms:
+            return
+        for placed in self.cards.values():
             for tile, rect in placed.tiles():
                 if tile.vm in vms and not tile.is_outline:
                     yield tile, rect.translated(placed.rect.topLeft())
@@ -139,11 +141,13 @@ class CardsLayout(msgspec.Struct, frozen=True):
                 node_ref(node),
                 QRectF(placed.well.left(), 0, placed.well.width(), placed.well.top()).translated(corner),
             )
-            yield from ((vm_ref(one.vm), rect.translated(corner)) for one, rect in placed.tiles() if not one.is_outline)
-        yield from ((Ref(Kind.VOLUME, one.volume), rect) for one, rect in self.volumes)
+            yield from (
+                (vm_ref(tile.vm), rect.translated(corner)) for tile, rect in placed.tiles() if not tile.is_outline
+            )
+        yield from ((Ref(Kind.VOLUME, card.volume), rect) for card, rect in self.volumes)
 
     def _others(self) -> Iterator[tuple[Ref, QRectF]]:
-        yield from ((Ref(Kind.VOLUME, one.volume), rect) for one, rect in self.volumes)
+        yield from ((Ref(Kind.VOLUME, card.volume), rect) for card, rect in self.volumes)
         yield from ((Ref(Kind.PLACE, group.place), rect) for group, rect in self.headings if group.place)
 
 
@@ -167,8 +171,7 @@ def lay_out(
         return CardsLayout(picture, size, line)
     counts = [len(card.tiles) + len(card.resting) for card in cards]
     fitting = max(1, int((width + GAP) // (_LARGE_WIDTH * line + GAP)))
-    own = sum(not tile.is_outline for card in cards for tile in card.tiles) if len(cards) <= 2 * fitting else 0
-    is_small = len(cards) > 1 and (len(cards) > max(4, _MAX_LARGE_ROWS * fitting) or own > _MAX_TILES * len(cards))
+    is_small = _needs_small_cards(cards, fitting)
     gap = SMALL_GAP if is_small else GAP
     if is_small:
         fitting = min(int((width + gap) // (_SMALL_WIDTH * line + gap)), max(4, math.ceil(math.sqrt(len(cards)))))
@@ -180,8 +183,8 @@ def lay_out(
     max_rows = 2 if not is_small and size.height() >= _HIGH * line else 1
     volumes, volumes_heading, volumes_height = _volumes(picture.volumes, width, line, max_rows)
     taken = headed * heading + (len(rows) - 1) * gap + (volumes_height + 10 if volumes else 0)
-    least = _min_small_height(max(counts), card_width, line) if is_small else _LARGE_HEIGHT * line
-    height = math.floor(max(least, (size.height() - taken) / len(rows)))
+    min_height = _min_small_height(max(counts), card_width, line) if is_small else _LARGE_HEIGHT * line
+    height = math.floor(max(min_height, (size.height() - taken) / len(rows)))
     placer = _Placer(cards, QSizeF(math.floor(card_width), height), line, is_small, before)
     placer.name_width = name_width
     placer.is_to_scale = picture.is_to_scale
@@ -209,9 +212,21 @@ def lay_out(
         tuple(headings),
         tuple((volume, rect.translated(down)) for volume, rect in volumes),
         None if volumes_heading is None else volumes_heading.translated(down),
-        math.ceil(taken + len(rows) * least),
-        math.ceil(taken + len(rows) * max(least, placer.named_height)),
+        math.ceil(taken + len(rows) * min_height),
+        math.ceil(taken + len(rows) * max(min_height, placer.named_height)),
     )
+
+
+def _needs_small_cards(cards: tuple[NodeCard, ...], max_columns: int) -> bool:
+    """Return whether there are too many nodes or VMs for tiles with names."""
+    if len(cards) == 1:
+        return False
+    if len(cards) > max(4, _MAX_LARGE_ROWS * max_columns):
+        return True
+    if len(cards) > 2 * max_columns:
+        return False
+    vm_count = sum(not tile.is_outline for card in cards for tile in card.tiles)
+    return vm_count > _MAX_TILES * len(cards)
 
 
 _Row = list[tuple[CardGroup, tuple[NodeCard, ...], bool]]
@@ -260,10 +275,10 @@ def _volumes(
     columns = math.ceil(len(volumes) / rows)
     step = (width - left + gap) / columns
     down = height + min(gap, 8)
-    rects = [
-        (one, QRectF(left + round(number % columns * step), number // columns * down, math.floor(step - gap), height))
-        for number, one in enumerate(volumes)
-    ]
+    rects = []
+    for index, volume in enumerate(volumes):
+        row, column = divmod(index, columns)
+        rects.append((volume, QRectF(left + round(column * step), row * down, math.floor(step - gap), height)))
     return rects, heading, (rows - 1) * down + height
 
 
@@ -276,7 +291,7 @@ def _min_small_height(count: int, width: float, line: int) -> float:
     return line + 3 + _MIN_PITCH * max(5, math.ceil(count / columns))
 
 
-def _squares(well: QRectF, pitch: int) -> int:
+def _square_count(well: QRectF, pitch: int) -> int:
     return int(well.width() // pitch) * int(well.height() // pitch)
 
 
@@ -284,7 +299,7 @@ def _squares(well: QRectF, pitch: int) -> int:
 def _square_rects(left: int, top: int, pitch: int, down: int, count: int) -> tuple[QRectF, ...]:
     """Return the squares of a small card, `down` in each column. All cards share them, and they are never changed."""
     return tuple(
-        QRectF(left + at // down * pitch, top + at % down * pitch, pitch - 1, pitch - 1) for at in range(count)
+        QRectF(left + index // down * pitch, top + index % down * pitch, pitch - 1, pitch - 1) for index in range(count)
     )
 
 
@@ -322,11 +337,11 @@ class _Placer:
         """Return the distance between squares. It stays as long as they fit, and a new one leaves room for more."""
         well = _small_well(self._size, self._line)
         old = next(iter(self._before.values()), None)
-        if old is not None and old.well == well and count <= _squares(well, int(old.scale)):
+        if old is not None and old.well == well and count <= _square_count(well, int(old.scale)):
             return int(old.scale)
         pitches = range(_MAX_PITCH, _MIN_PITCH, -1)
-        roomy = next((one for one in pitches if _squares(well, one) >= 1.1 * count), _MIN_PITCH)
-        if roomy == _MIN_PITCH and _squares(well, roomy + 1) >= count:
+        roomy = next((pitch for pitch in pitches if _square_count(well, pitch) >= 1.1 * count), _MIN_PITCH)
+        if roomy == _MIN_PITCH and _square_count(well, roomy + 1) >= count:
             return roomy + 1
         return roomy
 
@@ -371,13 +386,13 @@ class _Placer:
     def _small(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
         pitch = int(self._scale)
         vms = [tile.vm for tile in (*card.tiles, *card.resting)]
-        if old is not None and (old.scale, old.well) == (pitch, well) and vms == [one.vm for one, _ in old.tiles()]:
+        if old is not None and (old.scale, old.well) == (pitch, well) and vms == [tile.vm for tile, _ in old.tiles()]:
             return replace(old, card=card, rect=rect)
-        slots = slots_for(vms, () if old is None else old.slots, _squares(well, pitch))
+        slots = slots_for(vms, () if old is None else old.slots, _square_count(well, pitch))
         left = int(well.left())
         top = int(well.top())
         down = max(1, int(well.height() // pitch))
-        squares = _square_rects(left, top, pitch, down, max(len(slots), _squares(well, pitch)))
+        squares = _square_rects(left, top, pitch, down, max(len(slots), _square_count(well, pitch)))
         if slots == tuple(vms):
             return PlacedCard(card, rect, well, squares[: len(vms)], slots=slots, scale=pitch)
         rects = tuple(map(dict(zip(slots, squares, strict=False)).__getitem__, vms))
@@ -402,12 +417,14 @@ class _Placer:
             room.setHeight(well.height() * sum(sizes.values()) / whole_bytes)
         late = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
         rows, packed_for = self._rows(packer, late, room, old)
-        at = packer.rects(rows, room, fills_rows=self.is_to_scale)
+        tile_rects = packer.rects(rows, room, fills_rows=self.is_to_scale)
         wanted = [measure(tile.name) + _AROUND_NAME for tile in card.resting] if measure is not None else []
         width = min(max([4.0 * self._line, *wanted]), well.width() / max(1, len(card.resting)))
         top = self._size.height() - PADDING - self._line + 1
-        resting = (QRectF(well.left() + one * width, top, width, self._line + 1) for one in range(len(card.resting)))
-        rects = (*(at[tile.vm] for tile in card.tiles), *resting)
+        resting = (
+            QRectF(well.left() + index * width, top, width, self._line + 1) for index in range(len(card.resting))
+        )
+        rects = (*(tile_rects[tile.vm] for tile in card.tiles), *resting)
         return PlacedCard(card, rect, well, rects, rows, packed_for=packed_for, scale=self._scale)
 
     def _rows(

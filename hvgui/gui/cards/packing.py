@@ -80,9 +80,9 @@ class RowPacker:
             elif row:
                 rows.append(row)
         placed = {vm for row in rows for vm in row}
-        kept = list(rows)
+        old_rows = list(rows)
         for vm in sorted(self._areas.keys() - placed, key=lambda vm: (vm in late, -self._areas[vm], vm)):
-            open_rows = (*(() if vm in late else kept), *rows[-1:])
+            open_rows = (*(() if vm in late else old_rows), *rows[-1:])
             fitting = next((row for row in open_rows if self._suit_one_row((*row, vm))), None)
             if fitting is None:
                 rows.append([vm])
@@ -97,9 +97,9 @@ class RowPacker:
         """
         heights = [max(self._row_height, sum(self._areas[vm] for vm in row) / self._width) for row in rows]
         if sum(heights) > well.height():
-            least = min(max(0.0, self._row_height - _TIGHTER), well.height() / len(rows))
-            share = (well.height() - least * len(rows)) / max(1e-9, sum(heights) - least * len(rows))
-            heights = [least + share * (height - least) for height in heights]
+            min_height = min(max(0.0, self._row_height - _TIGHTER), well.height() / len(rows))
+            share = (well.height() - min_height * len(rows)) / max(1e-9, sum(heights) - min_height * len(rows))
+            heights = [min_height + share * (height - min_height) for height in heights]
         places = {}
         top = well.top()
         for row, height in zip(rows, heights, strict=True):
@@ -117,31 +117,31 @@ class RowPacker:
     def _widths(self, row: Sequence[int]) -> list[float]:
         """Return the widths of a row's tiles. Those that are wider than their names give way to the others."""
         equal = self._width / len(row)
-        least = self._least_widths(row)
-        if sum(least) > self._width:
+        min_widths = self._min_widths(row)
+        if sum(min_widths) > self._width:
             widest = equal if equal >= _SHORTENED * self._row_height else min(equal, self._row_height)
-            least = [min(width, widest) for width in least]
+            min_widths = [min(width, widest) for width in min_widths]
         height = max(self._row_height, sum(self._areas[vm] for vm in row) / self._width)
-        widths = [max(needed, self._areas[vm] / height) for vm, needed in zip(row, least, strict=True)]
+        widths = [max(needed, self._areas[vm] / height) for vm, needed in zip(row, min_widths, strict=True)]
         if sum(widths) < _STRETCHED * self._width:
             return widths
         if max(widths) <= equal:
             return [equal] * len(row)
         if sum(widths) <= self._width:
             return [width * self._width / sum(widths) for width in widths]
-        share = (self._width - sum(least)) / max(1e-9, sum(widths) - sum(least))
-        return [needed + share * (width - needed) for width, needed in zip(widths, least, strict=True)]
+        share = (self._width - sum(min_widths)) / max(1e-9, sum(widths) - sum(min_widths))
+        return [needed + share * (width - needed) for width, needed in zip(widths, min_widths, strict=True)]
 
-    def _least_widths(self, row: Sequence[int]) -> list[float]:
+    def _min_widths(self, row: Sequence[int]) -> list[float]:
         return [self._names.get(vm, self._row_height) for vm in row]
 
     def _suit_one_row(self, row: Sequence[int]) -> bool:
         """Return whether tiles are alike, their names fit side by side, and they don't make the row too high."""
         areas = [self._areas[vm] for vm in row]
-        least = self._least_widths(row)
+        min_widths = self._min_widths(row)
         low, high = (max(self._row_height, math.sqrt(area / _ASPECT)) for area in (min(areas), max(areas)))
-        width = sum(max(needed, area / high) for area, needed in zip(areas, least, strict=True))
-        return high <= _ALIKE * low and sum(least) <= self._width and width - min(areas) / high / 2 <= self._width
+        width = sum(max(needed, area / high) for area, needed in zip(areas, min_widths, strict=True))
+        return high <= _ALIKE * low and sum(min_widths) <= self._width and width - min(areas) / high / 2 <= self._width
 
 
 def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
@@ -194,9 +194,8 @@ def paint_miniature(painter: QPainter, cards: tuple[NodeCard, ...], rect: QRectF
         well = QRectF(round(left), round(top), math.floor(across - gap), math.floor(down - gap))
         box(painter, well, 4 if is_few else 2, inks.page, inks.border if inks.is_contrast else None)
         inside = well.adjusted(padding, padding, -padding, -padding)
-        scale = (
-            inside.width() * inside.height() / max(1, card.capacity_bytes, sum(one.size_bytes for one in card.tiles))
-        )
+        used_bytes = sum(tile.size_bytes for tile in card.tiles)
+        scale = inside.width() * inside.height() / max(1, card.capacity_bytes, used_bytes)
         areas = {tile.vm: max(1, tile.size_bytes) * scale for tile in card.tiles}
         packer = RowPacker(areas, inside.width(), _TILE_HEIGHT if is_few else 0.0)
         places = packer.rects(packer.rows(()), inside)

@@ -58,21 +58,21 @@ class TileColoring(enum.Enum):
         return self in (TileColoring.CPU, TileColoring.PRESSURE)
 
 
-def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample | None) -> tuple[Shades, Key]:
+def shades_of(coloring: TileColoring, cluster: Cluster, sample: MetricsSample | None) -> tuple[Shades, Key]:
     """Return the shades of all VMs, and what they mean."""
     shades = np.full(cluster.last_vm_id + 1, NO_SHADE, dtype=np.uint8)
-    if colouring.is_measured:
+    if coloring.is_measured:
         if sample is not None:
             shares = sample.vm_cpu_share
-            if colouring is TileColoring.PRESSURE:
+            if coloring is TileColoring.PRESSURE:
                 shares = sample.vm_memory_demand_bytes / np.maximum(sample.vm_memory_bytes, 1.0)
             known = min(len(shares), len(shades))
             shades[:known] = ramp_shades(shares[:known])
         return shades, ()
-    if colouring is TileColoring.PRIORITY:
+    if coloring is TileColoring.PRIORITY:
         shades[list(cluster.vms)] = [_PRIORITIES[vm.priority][0] for vm in cluster.vms.values()]
         return shades, tuple((shade, tr(title)) for shade, title in _PRIORITIES.values())
-    if colouring is TileColoring.TAG:
+    if coloring is TileColoring.TAG:
         return shades, _by_category(shades, cluster, lambda vm: vm.tags)
     volumes = cluster.volumes
     return shades, _by_category(
@@ -83,11 +83,13 @@ def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample |
 def _by_category(shades: Shades, cluster: Cluster, names_of: Callable[[VirtualMachine], Sequence[str]]) -> Key:
     """Give the most common names a shade each, and each VM the shade of the first of them that it has."""
     names = [names_of(vm) for vm in cluster.vms.values()]
-    counts = Counter(name for own in names for name in own)
+    counts = Counter(name for vm_names in names for name in vm_names)
     common = sorted(name for name, _ in counts.most_common(CATEGORIES))
     shade_of = {name: FIRST_CATEGORY + number for number, name in enumerate(common)}
-    found = [next((shade_of[name] for name in own if name in shade_of), NO_SHADE) for own in names]
-    shades[list(cluster.vms)] = found
-    used = set(found)
-    rest = ((NO_SHADE, tr("Other") if len(counts) > CATEGORIES else tr("None")),) if NO_SHADE in used else ()
-    return (*((shade, name) for name, shade in shade_of.items() if shade in used), *rest)
+    vm_shades = [next((shade_of[name] for name in vm_names if name in shade_of), NO_SHADE) for vm_names in names]
+    shades[list(cluster.vms)] = vm_shades
+    used = set(vm_shades)
+    key = [(shade, name) for name, shade in shade_of.items() if shade in used]
+    if NO_SHADE in used:
+        key.append((NO_SHADE, tr("Other") if len(counts) > CATEGORIES else tr("None")))
+    return tuple(key)

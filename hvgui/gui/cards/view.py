@@ -26,7 +26,8 @@ from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.canvas import CardsCanvas
 from hvgui.gui.cards.card_style import box, faded
-from hvgui.gui.cards.painting import paint_offer, route_at, tile_face
+from hvgui.gui.cards.painting import paint_offer, tile_face
+from hvgui.gui.cards.routes import route_at
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.translate import tr
@@ -39,7 +40,7 @@ _OFFER_LINES = 16
 """The width of a drop hint that doesn't fit in its card, in lines of text."""
 
 _MAX_TILES = 300
-_DELAY_MS = 1000
+_RENEW_MS = 1000
 
 
 class CardsView(CardsCanvas):
@@ -81,13 +82,14 @@ class CardsView(CardsCanvas):
             cpu = "" if card.cpu_percent is None else tr("CPU usage {percent} %", percent=card.cpu_percent)
             return tuple(filter(None, (card.name, card.state, card.count, card.footer, cpu)))
         if ref.kind is Kind.VM:
-            tiles = (tile for tile, _ in placed.tiles_of(frozenset({ref.number})))
-            return next((tuple(filter(None, (one.name, one.state, format_bytes(one.size_bytes)))) for one in tiles), ())
+            for tile, _ in placed.tiles_of(frozenset({ref.number})):
+                return tuple(filter(None, (tile.name, tile.state, format_bytes(tile.size_bytes))))
         if ref.kind is Kind.VOLUME:
-            volumes = (one for one in placed.picture.volumes if one.volume == ref.number)
-            return next((tuple(filter(None, (one.name, one.use, one.note))) for one in volumes), ())
+            for volume in placed.picture.volumes:
+                if volume.volume == ref.number:
+                    return tuple(filter(None, (volume.name, volume.use, volume.note)))
         if ref.kind is Kind.TASK:
-            return tuple(one.label for one in placed.picture.migrations if one.task == ref.number)
+            return tuple(line.label for line in placed.picture.migrations if line.task == ref.number)
         return ()
 
     # The selection
@@ -117,8 +119,9 @@ class CardsView(CardsCanvas):
         self._selected_rects = None
         self.spoken.renew_soon()
         if self._pointed is not None:
-            rect = self.placed.rect_of(self._pointed[0])
-            self._pointed = (self._pointed[0], rect) if rect == self._pointed[1] and rect is not None else None
+            ref, rect = self._pointed
+            if self.placed.rect_of(ref) != rect:
+                self._pointed = None
 
     def ref_at(self, point: QPointF) -> Ref | None:
         """Return the object at a point, or the task of the migration there."""
@@ -133,13 +136,9 @@ class CardsView(CardsCanvas):
         """Outline the selected, hovered and focused objects."""
         inks, placed = self.inks, self.placed
         if self._pointed is not None:
-            box(
-                painter,
-                self._pointed[1].adjusted(-1, -1, 1, 1) if placed.is_small else tile_face(self._pointed[1]),
-                3,
-                None,
-                faded(inks.text, 0.55),
-            )
+            tile = self._pointed[1]
+            frame = tile.adjusted(-1, -1, 1, 1) if placed.is_small else tile_face(tile)
+            box(painter, frame, 3, None, faded(inks.text, 0.55))
         if self._selected_rects is None:
             vms = frozenset(ref.number for ref in self._selected_vms())
             self._selected_rects = [rect if placed.is_small else tile_face(rect) for _, rect in placed.tiles_of(vms)]
@@ -158,8 +157,10 @@ class CardsView(CardsCanvas):
             if ref is not None and rect is not None:
                 underline = QRectF(rect.left(), rect.bottom() - 1, rect.width(), 2)
                 box(painter, underline if ref.kind is Kind.PLACE else rect, 6, None, inks.accent, 2)
-        rect = placed.rect_of(self.current) if self.current and self._uses_keys and self.hasFocus() else None
-        if rect is not None and self.current is not None:
+        if self.current is None or not self._uses_keys or not self.hasFocus():
+            return
+        rect = placed.rect_of(self.current)
+        if rect is not None:
             out = 2 if self.current.kind is Kind.VM else -2
             box(painter, rect.adjusted(-out, -out, out, out), 5, None, inks.accent, 2)
 
@@ -171,8 +172,8 @@ class CardsView(CardsCanvas):
         if self._frame is not None:
             box(painter, self._frame, 2, faded(inks.accent, 0.12), inks.accent)
         wide = min(_OFFER_LINES * inks.line, bounds.width())
-        for node, one in placed.cards.items():
-            offer, rect = one.card.offer, one.rect
+        for node, placed_card in placed.cards.items():
+            offer, rect = placed_card.card.offer, placed_card.rect
             if offer is not None and not placed.is_small:
                 width = min(rect.width() - 16, 1.5 * wide)
                 paint_offer(painter, offer, width, QPointF(rect.center().x(), rect.bottom() - 8), bounds, inks)
@@ -196,7 +197,7 @@ class CardsView(CardsCanvas):
         if ref is None:
             self.select(self._before_frame)
         elif ref.kind is Kind.VM and adds:
-            others = [one for one in self._before_frame if one != ref]
+            others = [vm for vm in self._before_frame if vm != ref]
             self.select(others if ref in self.selected else (ref, *others))
         elif not adds:
             # The other selected VMs stay until the button is released, so that all can be dragged.
@@ -215,7 +216,7 @@ class CardsView(CardsCanvas):
         if ref is not None and ref.kind is Kind.VM and ref in self.selected:
             self._pressed = None
             self._point_at(None)
-            self.drag_wanted.emit(tuple(one.vm for one in self._selected_vms()))
+            self.drag_wanted.emit(tuple(selected.vm for selected in self._selected_vms()))
             return
         self._frame = QRectF(start, point).normalized()
         self._mark(tuple(dict.fromkeys((*self._before_frame, *map(vm_ref, self.placed.vms_in(self._frame))))))
@@ -263,7 +264,10 @@ class CardsView(CardsCanvas):
             ref = self.current
             rect = None if ref is None else self.placed.rect_of(ref)
             place = place if rect is None else self.mapToGlobal(rect.center().toPoint())
-        self.select(self.selected if ref in self.selected else () if ref is None else (ref,))
+        if ref in self.selected:
+            self.select(self.selected)
+        else:
+            self.select(() if ref is None else (ref,))
         self._set_current(ref)
         self.menu_wanted.emit(place)
 
@@ -273,7 +277,8 @@ class CardsView(CardsCanvas):
             ref = self.ref_at(QPointF(event.pos()))
             rect = None if ref is None or ref.kind is Kind.NODE else self.placed.rect_of(ref)
             around = rect or QRectF(QPointF(event.pos()), QPointF(event.pos())).adjusted(-4, -4, 4, 4)
-            QToolTip.showText(event.globalPos(), "\n".join(self.describe(ref)) if ref else "", self, around.toRect())
+            text = "\n".join(self.describe(ref)) if ref else ""
+            QToolTip.showText(event.globalPos(), text, self, around.toRect())
             return True
         return super().event(event)
 
@@ -329,7 +334,8 @@ class CardsView(CardsCanvas):
         nodes = list(self.placed.cards)
         card = self.placed.card_at(here.center())
         number = len(nodes) if card is None else nodes.index(card.card.node)
-        return node_ref(nodes[max(0, min(len(nodes) - 1, number + (1 if key == Qt.Key.Key_PageDown else -1)))])
+        step = 1 if key == Qt.Key.Key_PageDown else -1
+        return node_ref(nodes[max(0, min(len(nodes) - 1, number + step))])
 
 
 def _nearest(stops: dict[Ref, QRectF], here: QRectF, across: int, down: int) -> Ref | None:
@@ -356,7 +362,7 @@ def _nearest(stops: dict[Ref, QRectF], here: QRectF, across: int, down: int) -> 
 
 
 class AccessibleCards(QObject):
-    """Belongs to a view."""
+    """Keeps the invisible widgets that stand for the cards, tiles and volumes of a view."""
 
     def __init__(self, view: CardsView) -> None:
         super().__init__(view)
@@ -366,7 +372,7 @@ class AccessibleCards(QObject):
         self._timer = QTimer(self)
         self._timer.setObjectName("name cards")
         self._timer.setSingleShot(True)
-        self._timer.setInterval(_DELAY_MS)
+        self._timer.setInterval(_RENEW_MS)
         self._timer.timeout.connect(self.renew)
 
     def renew_soon(self) -> None:
@@ -384,9 +390,9 @@ class AccessibleCards(QObject):
         if sum(ref.kind is Kind.VM for ref in stops) > _MAX_TILES:
             stops = {ref: rect for ref, rect in stops.items() if ref.kind is not Kind.VM or ref == view.current}
         for ref in self.parts.keys() - stops.keys():
-            gone = self.parts.pop(ref)
-            gone.hide()
-            gone.deleteLater()
+            old_part = self.parts.pop(ref)
+            old_part.hide()
+            old_part.deleteLater()
         for ref, rect in stops.items():
             part = self.parts.get(ref) or self._new_part(ref)
             part.setGeometry(rect.toAlignedRect())

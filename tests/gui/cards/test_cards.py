@@ -18,8 +18,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.card_style import CardStyle
 from hvgui.gui.cards.layout import CardsLayout, lay_out
-from hvgui.gui.cards.painting import paint_cards, routes_of
+from hvgui.gui.cards.painting import paint_cards
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile, VolumeCard
+from hvgui.gui.cards.routes import routes_of
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.overview.lab_cards import PlacesOverTime
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref

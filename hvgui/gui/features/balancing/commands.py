@@ -59,9 +59,9 @@ def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float
 
 def max_share(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
     """Return the largest share of the node's capacity that its guests can demand."""
-    whole = capacity(cluster, node, resource)
-    if whole:
-        return sum(_most(vm, resource) for vm in guests_of(cluster, node)) / whole
+    node_capacity = capacity(cluster, node, resource)
+    if node_capacity:
+        return sum(_max_demand(vm, resource) for vm in guests_of(cluster, node)) / node_capacity
     return 0.0
 
 
@@ -69,24 +69,26 @@ def raised(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
     """Return the requests that make the guests demand this share of the node, or as much of it as they can."""
     guests = guests_of(cluster, node)
     wanted = share * capacity(cluster, node, resource)
-    most = [_most(vm, resource) for vm in guests]
+    limits = [_max_demand(vm, resource) for vm in guests]
     if resource is WatchedResource.PROCESSORS:
-        parts = [one * min(1.0, wanted / sum(most)) for one in most]
+        parts = [limit * min(1.0, wanted / sum(limits)) for limit in limits]
     else:
-        parts = _evenly(wanted, most)
-    return tuple(SetLoad(vm.id, _with(vm, resource, part)) for vm, part in zip(guests, parts, strict=True))
+        parts = _split_evenly(wanted, limits)
+    return tuple(SetLoad(vm.id, _load_with(vm, resource, part)) for vm, part in zip(guests, parts, strict=True))
 
 
-def _evenly(wanted: float, most: list[float]) -> list[float]:
+def _split_evenly(wanted: float, limits: list[float]) -> list[float]:
     """Split the demand evenly. Whatever exceeds one guest's maximum goes to the others."""
-    parts, left = [0.0] * len(most), wanted
-    for place, number in enumerate(sorted(range(len(most)), key=lambda one: most[one])):
-        parts[number] = min(most[number], left / (len(most) - place))
-        left -= parts[number]
+    parts = [0.0] * len(limits)
+    left = wanted
+    lowest_first = sorted(range(len(limits)), key=limits.__getitem__)
+    for served, index in enumerate(lowest_first):
+        parts[index] = min(limits[index], left / (len(limits) - served))
+        left -= parts[index]
     return parts
 
 
-def _most(vm: VirtualMachine, resource: WatchedResource) -> float:
+def _max_demand(vm: VirtualMachine, resource: WatchedResource) -> float:
     """Return a guest's maximum demand, in the unit of `capacity`."""
     if resource is WatchedResource.PROCESSORS:
         return float(vm.vcpus)
@@ -97,7 +99,7 @@ def _most(vm: VirtualMachine, resource: WatchedResource) -> float:
     return MAX_EMULATED_IOPS * vm.load.disk_bytes_per_io
 
 
-def _with(vm: VirtualMachine, resource: WatchedResource, part: float) -> Load:
+def _load_with(vm: VirtualMachine, resource: WatchedResource, part: float) -> Load:
     if resource is WatchedResource.PROCESSORS:
         return replace(vm.load, cpu=LoadCurve(level=part / vm.vcpus))
     if resource is WatchedResource.NETWORK:

@@ -62,7 +62,7 @@ def power_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[str, str], ...]:
     settings = cluster.load_watch.power
     return (
         (tr("Status"), power_activity(cluster, now_ns)),
-        (tr("Turned off by power optimization"), _off(cluster)),
+        (tr("Turned off by power optimization"), _names_of_off_nodes(cluster)),
         (tr("Energy saved"), saved_text(cluster, now_ns)),
         (tr("Assumption"), tr("an idle node uses {watts} W", watts=f"{settings.node_watts:g}")),
     )
@@ -83,9 +83,7 @@ def power_activity(cluster: Cluster, now_ns: int) -> str:
         return tr("Waiting for the scheduled hours ({hours})", hours=hours_text(settings))
     off = sum(node.saves_power for node in cluster.nodes.values())
     if off >= _max_off(cluster, cluster.load_watch):
-        if off:
-            return tr("The maximum number of nodes is off")
-        return tr("No node can be turned off")
+        return tr("The maximum number of nodes is off" if off else "No node can be turned off")
     return tr("Looking for nodes that aren't needed")
 
 
@@ -95,7 +93,7 @@ def _max_off(cluster: Cluster, watch: LoadWatch) -> int:
     return max(0, count - max(2, watch.power.least_in_service(count)))
 
 
-def _off(cluster: Cluster) -> str:
+def _names_of_off_nodes(cluster: Cluster) -> str:
     names = [node.name for node in cluster.nodes.values() if node.saves_power]
     return ", ".join(names) or tr("none")
 

@@ -39,10 +39,10 @@ class TipsBadge(QToolButton):
         """Update the number of recommendations."""
         if not (refresh.things or refresh.replaced):
             return
-        words = badge_text(self._cluster_view.cluster)
-        if words != self.text():
-            self.setText(words)
-            self.setAccessibleName(tr("Balance: {words}", words=words))
-        self.setVisible(bool(words))
+        text = badge_text(self._cluster_view.cluster)
+        if text != self.text():
+            self.setText(text)
+            self.setAccessibleName(tr("Balance: {words}", words=text))
+        self.setVisible(bool(text))
         reasons = [f"{tip.reason}." for tip in open_tips(self._cluster_view.cluster)[:8]]
-        self.setToolTip("\n".join([*reasons, tr("Click to show them.")]) if words else "")
+        self.setToolTip("\n".join([*reasons, tr("Click to show them.")]) if text else "")

@@ -49,8 +49,8 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
 
 def _files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
     """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
-    found = blockers(MoveStorage(ref.vm).check(cluster))
-    yield next((str(problem) for problem in found if problem.code != "no-home"), "")
+    problems = blockers(MoveStorage(ref.vm).check(cluster))
+    yield next((str(problem) for problem in problems if problem.code != "no-home"), "")
 
 
 def _with_files_to_move(context: CommandContext) -> tuple[VmId, ...] | None:

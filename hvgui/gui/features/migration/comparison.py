@@ -68,12 +68,12 @@ class MigrationComparison(AnswerPage):
         """The finished migration to compare with one of the other kind, starting from the same source node."""
         self.sides = tuple(ComparisonSide(bridge, vm, kind, self) for kind in KINDS)
         self.asker = LiveQuery("compare migrations", bridge, self, self._send)
-        self._asked: list[tuple[ComparisonSide, Request, NodeId | None]] = []
+        self._pending: list[tuple[ComparisonSide, Request, NodeId | None]] = []
         """The sides whose forecasts are pending, each with its request and the node on which the VM is imagined."""
         self._build(picture)
-        self.asker.answered.connect(self._answered)
-        self.asker.failed.connect(self._failed)
-        bridge.frame_arrived.connect(self._frame_arrived)
+        self.asker.answered.connect(self._on_forecast)
+        self.asker.failed.connect(self._on_failure)
+        bridge.frame_arrived.connect(self._on_frame)
         for side in self.sides:
             if ended is not None and side.kind is ended.kind:
                 side.choose(ended.id)
@@ -104,35 +104,38 @@ class MigrationComparison(AnswerPage):
             self._target = self._best_target()
         moment = clock_text(self._bridge.time_ns)
         target = node_name(cluster, self._target) if self._target is not None else "–"
-        words = tr(
+        subtitle = tr(
             "Forecast for a migration to {node}, as of {moment}. The VM isn't moved.", node=target, moment=moment
         )
         if self._ended is not None:
-            words = tr(
+            subtitle = tr(
                 "From {source} to {node}. One migration was recorded, the other is a forecast.",
                 source=node_name(cluster, self._ended.source),
                 node=target,
             )
-        self.subtitle.setText(words)
-        self._asked = []
-        at = None if self._ended is None or vm is None or vm.owner == self._ended.source else self._ended.source
+        self.subtitle.setText(subtitle)
+        self._pending = []
+        imagined_owner = None
+        if self._ended is not None and vm is not None and vm.owner != self._ended.source:
+            imagined_owner = self._ended.source
         for side in self.sides:
-            side.forecast, request = None, self._request(side)
+            side.forecast = None
+            request = self._request(side)
             side.spinner.turn(request is not None)
             if request is not None:
                 side.show_message(tr("Computing..."))
-                self._asked.append((side, request, at))
+                self._pending.append((side, request, imagined_owner))
         self._ask_next(at_once=False)
 
     def _ask_next(self, *, at_once: bool = True) -> None:
-        if self._asked:
+        if self._pending:
             self.asker.ask_once(at_once=at_once)
         else:
             self.asker.cancel()
         self.redraw()
 
     def _send(self) -> Future[Forecast]:
-        _, request, owner = self._asked[0]
+        _, request, owner = self._pending[0]
         return self._bridge.session.forecast(request, at=owner)
 
     def _request(self, side: ComparisonSide) -> Request | None:
@@ -148,43 +151,42 @@ class MigrationComparison(AnswerPage):
         if self._ended is not None and cluster.vms[self._vm].owner != self._ended.source:
             cluster = cluster.fork()
             cluster.put(replace(cluster.vms[self._vm], owner=self._ended.source))
-        hindered = blockers(request.check(cluster))
-        if hindered:
-            side.show_message(str(hindered[0]), "bad")
+        problems = blockers(request.check(cluster))
+        if problems:
+            side.show_message(str(problems[0]), "bad")
             return None
         return request
 
-    def _answered(self, forecast: Forecast) -> None:
-        side, _, _ = self._asked.pop(0)
+    def _on_forecast(self, forecast: Forecast) -> None:
+        side, _, _ = self._pending.pop(0)
         side.forecast = forecast
         side.spinner.turn(False)
         if forecast.result != "succeeded":
             side.show_message(forecast.message, "bad")
         self._ask_next()
 
-    def _failed(self, why: str) -> None:
-        side, _, _ = self._asked.pop(0)
+    def _on_failure(self, why: str) -> None:
+        side, _, _ = self._pending.pop(0)
         side.spinner.turn(False)
         side.show_message(no_forecast(why), "bad")
         self._ask_next()
 
-    def _frame_arrived(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         if any(task.vm == self._vm for task in frame.ended_tasks):
             for side in self.sides:
                 side.list_sources()
 
     def redraw(self) -> None:
         """Draw both sides on the time scale of the longer one."""
-        shown = [side.shown() for side in self.sides]
-        ends = [max(one.series.end_seconds, *(stall.end_seconds for stall in one.stalls), 0.0) for one in shown if one]
-        until = max(ends, default=10.0) * ROOM_BEHIND
-        for side, one in zip(self.sides, shown, strict=True):
-            side.draw(one, until)
-        known = [found.series for found in shown if found is not None]
-        sentence = compared(vm_name(self._bridge.cluster, self._vm), known)
+        migrations = [side.shown() for side in self.sides]
+        known = [migration for migration in migrations if migration is not None]
+        until_seconds = max((migration.end_seconds for migration in known), default=10.0) * ROOM_BEHIND
+        for side, migration in zip(self.sides, migrations, strict=True):
+            side.draw(migration, until_seconds)
+        sentence = compared(vm_name(self._bridge.cluster, self._vm), [migration.series for migration in known])
         if sentence:
             self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
-        elif self._asked:
+        elif self._pending:
             self.answer.show_sentence(tr("Calculating the forecasts..."))
         else:
             self.answer.show_sentence(tr("The two kinds can't be compared for this VM."), Rating.WARNING)
@@ -200,6 +202,11 @@ class ShownMigration:
     series: MigrationSeries
     buffer: Line = EMPTY_LINE
     stalls: tuple[StallSpan, ...] = ()
+
+    @property
+    def end_seconds(self) -> float:
+        """When the migration and the last stall are over."""
+        return max(self.series.end_seconds, *(stall.end_seconds for stall in self.stalls), 0.0)
 
 
 def forecast_stream(series: MigrationSeries, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
@@ -225,7 +232,8 @@ def recorded_stream(
     track: StreamTrack, series: MigrationSeries, until_seconds: float
 ) -> tuple[Line, tuple[StallSpan, ...]]:
     """Return the stream as recorded during a migration, with times relative to its start."""
-    begin, (times, left) = series.start_seconds, track.line()
+    begin = series.start_seconds
+    times, left = track.line()
     within = (times >= begin - 1.0) & (times <= begin + until_seconds)
     stalls = tuple(
         StallSpan(stall.start_seconds - begin, stall.end_seconds - begin)
@@ -277,7 +285,7 @@ class MigrationFigures(QWidget):
         """Return the values in words."""
         return self.accessibleName()
 
-    def show_result(self, result: MigrationResult | None, words: str) -> None:
+    def show_result(self, result: MigrationResult | None, summary: str) -> None:
         """Show the values of a migration, or none."""
         texts = ("–",) * len(self._values)
         if result is not None:
@@ -286,7 +294,7 @@ class MigrationFigures(QWidget):
         for label, text in zip(self._values, texts, strict=True):
             label.setText(text)
         set_tone(self._values[-1], "warning" if result is not None and result.connections_lost else "")
-        self.setAccessibleName(words)
+        self.setAccessibleName(summary)
 
 
 def compared(vm: str, migrations: Sequence[MigrationSeries]) -> str:
@@ -332,7 +340,7 @@ class ComparisonSide(QFrame):
         self.setLayout(vbox(*parts, margins=(16, 12, 16, 12), spacing=10))
         self.stream.setVisible(has_video)
         self.list_sources()
-        self.source.currentIndexChanged.connect(self._chosen)
+        self.source.currentIndexChanged.connect(self._on_source_chosen)
 
     def list_sources(self) -> None:
         """List the forecast and every finished migration of the VM, and keep the selection."""
@@ -344,8 +352,8 @@ class ComparisonSide(QFrame):
         chosen = self.source.currentData()
         blocker = QSignalBlocker(self.source)
         self.source.clear()
-        for words, data in choices:
-            self.source.addItem(words, data)
+        for label, data in choices:
+            self.source.addItem(label, data)
         self.source.setCurrentIndex(max(0, self.source.findData(chosen)))
         blocker.unblock()
         self.source.setVisible(len(choices) > 1)
@@ -363,7 +371,7 @@ class ComparisonSide(QFrame):
             moment=clock_text(task.started_ns or task.asked_ns),
         )
 
-    def _chosen(self, _index: int) -> None:
+    def _on_source_chosen(self, _index: int) -> None:
         self.source_chosen.emit()
 
     def shown(self) -> ShownMigration | None:

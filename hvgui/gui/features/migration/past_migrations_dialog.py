@@ -30,7 +30,7 @@ from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 
 _TICK_SECONDS = (0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 21600, 86400)
 _MAX_TICKS = 8
-_DOT, _OWN_DOT = 2.8, 4.5
+_DOT, _MARKED_DOT = 2.8, 4.5
 
 
 def open_past_migrations(
@@ -58,15 +58,15 @@ def open_past_migrations(
 def _meaning(cluster: Cluster, transport: Transport | None, *, is_followed: bool) -> str:
     past = cluster.past_migrations
     if past.within_share is None and is_followed:
-        words = "Forecasts use published measurements of other clusters, until {count} live migrations are known here."
-        return tr(words, count=MIN_TO_CALIBRATE)
+        text = "Forecasts use published measurements of other clusters, until {count} live migrations are known here."
+        return tr(text, count=MIN_TO_CALIBRATE)
     if past.within_share is None:
         return tr(
             "Forecasts use published measurements of other clusters. When the event logs of your cluster have {count} "
             "live migrations of VMs that still exist, read it again to calibrate them.",
             count=MIN_TO_CALIBRATE,
         )
-    words = tr(
+    text = tr(
         "For 9 of 10 migrations, a forecast that hadn't seen it was within {within} % of the real time; without "
         "calibration, within {before} %.",
         within=f"{max(1, round(100 * past.within_share)):,}",
@@ -74,8 +74,8 @@ def _meaning(cluster: Cluster, transport: Transport | None, *, is_followed: bool
     )
     since = tr("That was the cluster as it was read, and may not hold for these settings.")
     if why_uncalibrated(cluster, transport):
-        return f"{words} {since}"
-    return words
+        return f"{text} {since}"
+    return text
 
 
 class AccuracyChart(PaintedChart):
@@ -87,33 +87,37 @@ class AccuracyChart(PaintedChart):
         past = cluster.past_migrations
         self._within = past.within_share or 0.0
         self._line = past.summary
-        self.migrations = sorted((one for one in past.migrations if one.forecast_seconds), key=_forecast)
-        self.marked = frozenset(row for row, one in enumerate(self.migrations) if one.vm in vms)
+        self.migrations = sorted(
+            (migration for migration in past.migrations if migration.forecast_seconds), key=_forecast_seconds
+        )
+        self.marked = frozenset(row for row, migration in enumerate(self.migrations) if migration.vm in vms)
         self._names = {vm.id: vm.name for vm in cluster.vms.values()}
         marked_vms = dict.fromkeys(self.migrations[row].vm for row in sorted(self.marked))
         self._marked_names = first_names([self._names.get(vm, "") for vm in marked_vms])
-        times = [seconds for one in self.migrations for seconds in (one.seconds, _forecast(one))] or [1.0]
-        self._least = min(times) / 1.25
-        self._most = max(times) * 1.25
+        times = [
+            seconds for migration in self.migrations for seconds in (migration.seconds, _forecast_seconds(migration))
+        ] or [1.0]
+        self._min_seconds = min(times) / 1.25
+        self._max_seconds = max(times) * 1.25
         self.describe()
 
     def items(self) -> Sequence[int]:
         return range(len(self.migrations))
 
     def place_of(self, item: int) -> QRectF:
-        middle = self._point(_forecast(self.migrations[item]), self.migrations[item].seconds)
-        return QRectF(middle.x() - _OWN_DOT, middle.y() - _OWN_DOT, 2 * _OWN_DOT, 2 * _OWN_DOT)
+        middle = self._point(_forecast_seconds(self.migrations[item]), self.migrations[item].seconds)
+        return QRectF(middle.x() - _MARKED_DOT, middle.y() - _MARKED_DOT, 2 * _MARKED_DOT, 2 * _MARKED_DOT)
 
     def text_of(self, item: int) -> str:
-        one = self.migrations[item]
-        began = datetime.fromisoformat(one.began)
+        migration = self.migrations[item]
+        began = datetime.fromisoformat(migration.began)
         return tr(
             "{vm}, {day}, {time}\nTook {real}, forecast {forecast}",
-            vm=self._names.get(one.vm, tr("A deleted VM")),
+            vm=self._names.get(migration.vm, tr("A deleted VM")),
             day=format_date(began.date()),
             time=f"{began:%H:%M}",
-            real=format_seconds(one.seconds),
-            forecast=format_seconds(_forecast(one)),
+            real=format_seconds(migration.seconds),
+            forecast=format_seconds(_forecast_seconds(migration)),
         )
 
     def summary(self) -> str:
@@ -128,8 +132,8 @@ class AccuracyChart(PaintedChart):
 
     def _point(self, forecast_seconds: float, real_seconds: float) -> QPointF:
         plot = self._plot
-        span = log(self._most / self._least)
-        across, up = (log(seconds / self._least) / span for seconds in (forecast_seconds, real_seconds))
+        span = log(self._max_seconds / self._min_seconds)
+        across, up = (log(seconds / self._min_seconds) / span for seconds in (forecast_seconds, real_seconds))
         return QPointF(plot.left() + across * plot.width(), plot.bottom() - up * plot.height())
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
@@ -142,7 +146,7 @@ class AccuracyChart(PaintedChart):
         painter.restore()
         dots: tuple[tuple[ColorRole, float, int, Callable[[int], bool]], ...] = (
             (ColorRole.MAIN, _DOT, 150, lambda row: row not in self.marked),
-            (ColorRole.SECOND, _OWN_DOT, 255, lambda row: row in self.marked),
+            (ColorRole.SECOND, _MARKED_DOT, 255, lambda row: row in self.marked),
         )
         painter.setPen(Qt.PenStyle.NoPen)
         for role, radius, opacity, belongs in dots:
@@ -155,17 +159,18 @@ class AccuracyChart(PaintedChart):
         plot = self._plot
         scheme = colors()
         line = self.fontMetrics().height()
-        ticks = [seconds for seconds in _TICK_SECONDS if self._least <= seconds <= self._most]
-        for seconds in ticks[:: 1 + (len(ticks) - 1) // _MAX_TICKS] if ticks else ():
-            at = self._point(seconds, seconds)
-            words = format_seconds(seconds)
+        ticks = [seconds for seconds in _TICK_SECONDS if self._min_seconds <= seconds <= self._max_seconds]
+        step = max(1, 1 + (len(ticks) - 1) // _MAX_TICKS)
+        for seconds in ticks[::step]:
+            point = self._point(seconds, seconds)
+            label = format_seconds(seconds)
             painter.setPen(QPen(QColor(scheme.border), 0.6))
-            painter.drawLine(QPointF(at.x(), plot.top()), QPointF(at.x(), plot.bottom()))
-            painter.drawLine(QPointF(plot.left(), at.y()), QPointF(plot.right(), at.y()))
-            write(painter, QRectF(0, at.y() - line / 2, plot.left() - 6, line), words, scheme.muted, is_right=True)
-            width = self.fontMetrics().horizontalAdvance(words) + 2
-            left = min(at.x() - width / 2, self.width() - width)
-            write(painter, QRectF(left, plot.bottom() + 3, width, line), words, scheme.muted)
+            painter.drawLine(QPointF(point.x(), plot.top()), QPointF(point.x(), plot.bottom()))
+            painter.drawLine(QPointF(plot.left(), point.y()), QPointF(plot.right(), point.y()))
+            write(painter, QRectF(0, point.y() - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
+            width = self.fontMetrics().horizontalAdvance(label) + 2
+            left = min(point.x() - width / 2, self.width() - width)
+            write(painter, QRectF(left, plot.bottom() + 3, width, line), label, scheme.muted)
         painter.setPen(QColor(scheme.border))
         painter.setBrush(Qt.BrushStyle.NoBrush)
         painter.drawRect(plot)
@@ -175,7 +180,7 @@ class AccuracyChart(PaintedChart):
 
     def _paint_diagonal(self, painter: QPainter) -> None:
         """Draw the diagonal, and the band in which a forecast is within the stated share of the real time."""
-        least, most = self._least, self._most
+        least, most = self._min_seconds, self._max_seconds
         longer = 1 / max(least / most, 1 - self._within)
         shorter = 1 / (1 + self._within)
         corners = ((least, longer), (most, longer), (most, shorter), (least, shorter))
@@ -192,18 +197,18 @@ class AccuracyChart(PaintedChart):
         line = self.fontMetrics().height()
         if self.marked:
             width = min(2 * plot.width() / 3, self.fontMetrics().horizontalAdvance(self._marked_names) + 2)
-            painter.drawEllipse(QPointF(plot.right() - width - 10, line / 2), _OWN_DOT, _OWN_DOT)
+            painter.drawEllipse(QPointF(plot.right() - width - 10, line / 2), _MARKED_DOT, _MARKED_DOT)
             write(painter, QRectF(plot.right() - width, 0, width, line), self._marked_names, scheme.text)
         if self.current is not None:
             painter.setPen(QPen(QColor(scheme.text), 1.5))
             painter.setBrush(Qt.BrushStyle.NoBrush)
             painter.drawEllipse(self.place_of(self.current).adjusted(-2, -2, 2, 2))
             room = plot.right() - self.fontMetrics().horizontalAdvance(tr("Forecast")) - 12
-            words = self.text_of(self.current).replace("\n", ". ")
-            write(painter, QRectF(0, self.height() - line, room, line), words, scheme.muted)
+            text = self.text_of(self.current).replace("\n", ". ")
+            write(painter, QRectF(0, self.height() - line, room, line), text, scheme.muted)
 
 
-def _forecast(migration: PastMigration) -> float:
+def _forecast_seconds(migration: PastMigration) -> float:
     return migration.forecast_seconds or 0.0
 
 

@@ -48,19 +48,20 @@ class StorageComparison(AnswerPage):
         pictures = QWidget()
         super().__init__("", "storage comparison", (self.target,), pictures)
         self._vm = vm
-        self._own = variant_of(cluster.record(), cluster.vms[vm])
+        self._own_variant = variant_of(cluster.record(), cluster.vms[vm])
         self.forecasts: list[Forecast] = []
         """Those that have arrived, in the order of the bars."""
         self.bars = BarChart("four ways", tr("Blackout of four migrations"), _BARS, self)
         self._owner = cluster.nodes[cluster.vms[vm].owner].name
         self._node_names = others
-        self.with_csv, self.without_csv = ReachPicture(self), ReachPicture(self)
+        self.with_csv = ReachPicture(self)
+        self.without_csv = ReachPicture(self)
         side_by_side = hbox((self.with_csv, 1), (self.without_csv, 1), spacing=40)
         pictures.setLayout(vbox((side_by_side, 1), self.bars, margins=0, spacing=10))
         self._bridge = bridge
         self.asker = LiveQuery("compare storage", bridge, self)
-        self.asker.answered.connect(self._answered)
-        self.asker.failed.connect(self._failed)
+        self.asker.answered.connect(self._on_forecast)
+        self.asker.failed.connect(self._on_failure)
         self.changed.connect(self.ask)
         if others:
             self.ask()
@@ -93,12 +94,12 @@ class StorageComparison(AnswerPage):
         )
         self.without_csv.show_reach(StorageReach(tr("Dedicated LUN"), only_owner))
 
-    def _answered(self, forecast: Forecast) -> None:
+    def _on_forecast(self, forecast: Forecast) -> None:
         self.forecasts.append(forecast)
         if len(self.forecasts) < len(_WAYS):
             self.asker.ask_once(at_once=True)
             return
-        downtimes = [one.blackout_seconds.middle if one.blackout_seconds else 0.0 for one in self.forecasts]
+        downtimes = [answer.blackout_seconds.middle if answer.blackout_seconds else 0.0 for answer in self.forecasts]
         # Each kind has its own scale. Beside a quick migration, both live ones would be specks.
         longest = {TaskKind.LIVE_MIGRATION: max(downtimes[:2]), TaskKind.QUICK_MIGRATION: max(downtimes[2:])}
         self.bars.show_bars(
@@ -110,25 +111,25 @@ class StorageComparison(AnswerPage):
                     longest[kind],
                     ColorRole.MAIN if variant is Variant.SHARED_VOLUME else ColorRole.SECOND,
                     heading=tr(TASK_KINDS[kind]) if variant is Variant.SHARED_VOLUME else "",
-                    is_bold=variant is self._own,
+                    is_bold=variant is self._own_variant,
                 )
                 for (kind, variant), answer, seconds in zip(_WAYS, self.forecasts, downtimes, strict=True)
             ]
         )
-        if refusals := dict.fromkeys(one.message for one in self.forecasts if one.duration_seconds is None):
+        if refusals := dict.fromkeys(answer.message for answer in self.forecasts if answer.duration_seconds is None):
             remarks = (Remark(Rating.WARNING, refusal) for refusal in refusals)
             self.answer.show_brief(brief_of(tr("Not all four ways are possible."), Rating.WARNING, remarks))
             return
         live, quick = (format_seconds(max(0.0, own - shared)) for shared, own in (downtimes[:2], downtimes[2:]))
-        words = (
+        sentence = (
             "The Cluster Shared Volume saves {live} of blackout with live migration, and {quick} with quick migration."
         )
         ways = zip(_WAYS, self.forecasts, strict=True)
         lines = (f"{tr(TASK_KINDS[kind])} {tr(variant.value)}: {_effects(answer)}." for (kind, variant), answer in ways)
         details = (Detail("Duration and clients", tuple(lines)),)
-        self.answer.show_brief(brief_of(tr(words, live=live, quick=quick), Rating.IN_PROGRESS, details=details))
+        self.answer.show_brief(brief_of(tr(sentence, live=live, quick=quick), Rating.IN_PROGRESS, details=details))
 
-    def _failed(self, why: str) -> None:
+    def _on_failure(self, why: str) -> None:
         self.answer.show_sentence(no_forecast(why), Rating.WARNING)
 
     def stop_work(self) -> None:

@@ -1,4 +1,4 @@
-"""Commands for nodes: add, drain, evict, rolling maintenance, and simulated failures and misconfigurations."""
+"""Commands for nodes: add, drain, evict, shut down, and rolling maintenance."""
 
 from __future__ import annotations
 

@@ -48,9 +48,9 @@ def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
 def left_by_cancel(cluster: Cluster) -> tuple[str, ...]:
     """Return sentences on the state in which canceling now would leave the nodes."""
     plan = cluster.maintenance
-    words = _LEFT_IN[plan.step]
+    sentence = _LEFT_IN[plan.step]
     if plan.release and plan.step is PlanStep.INSTALLING:
-        words = "{node} is being reinstalled. It rejoins the cluster when that is done, without its VMs."
+        sentence = "{node} is being reinstalled. It rejoins the cluster when that is done, without its VMs."
     waiting = [node_name(cluster, node) for node in plan.nodes if node not in plan.batch]
     rest = (tr("{names} won't be updated.", names=list_names(waiting)),) if waiting else ()
-    return (*(tr(words, node=node_name(cluster, node)) for node in plan.batch), *rest)
+    return (*(tr(sentence, node=node_name(cluster, node)) for node in plan.batch), *rest)

@@ -109,8 +109,8 @@ class MaintenanceChart(PaintedChart):
 
     def item_at(self, place: QPointF) -> SpotIndex | None:
         """Return the narrowest spot at a position, so that short steps can be pointed at."""
-        found = [item for item in self.items() if self.place_of(item).adjusted(-1, 0, 1, 0).contains(place)]
-        return min(found, key=lambda item: self._spot(item).box.width, default=None)
+        hits = [item for item in self.items() if self.place_of(item).adjusted(-1, 0, 1, 0).contains(place)]
+        return min(hits, key=lambda item: self._spot(item).box.width, default=None)
 
     def next_item(self, across: int, down: int) -> SpotIndex | None:
         rows = self._rows()

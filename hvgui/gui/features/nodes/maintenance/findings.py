@@ -19,13 +19,17 @@ def finding_lines(
     forecast: MaintenanceForecast, health: Sequence[HealthFinding] = (), *, is_busy: bool
 ) -> list[FindingLine]:
     """Return what to know, and a last line on what isn't known. `health`: findings whose fixes are offered."""
-    lines, vms = [], forecast.night.vms
-    names = {one.vm: one.name for one in vms} if any(len(one.vms) > 1 for one in forecast.findings) else {}
-    for one in forecast.findings:
-        is_many = len(one.vms) > 1 and one.rating.is_trouble
-        tip = list_names([names[vm] for vm in one.vms if vm in names], _MAX_NAMES) if is_many else ""
-        ways = ways_with_fixes(one, forecast.choices, health)
-        lines.append(FindingLine((one.kind, one.subject, one.nodes), one.rating, one.text, ways, tip=tip))
+    names = {}
+    if any(len(finding.vms) > 1 for finding in forecast.findings):
+        names = {vm.vm: vm.name for vm in forecast.night.vms}
+    lines = []
+    for finding in forecast.findings:
+        tip = ""
+        if len(finding.vms) > 1 and finding.rating.is_trouble:
+            tip = list_names([names[vm] for vm in finding.vms if vm in names], _MAX_NAMES)
+        ways = ways_with_fixes(finding, forecast.choices, health)
+        key = (finding.kind, finding.subject, finding.nodes)
+        lines.append(FindingLine(key, finding.rating, finding.text, ways, tip=tip))
     if Stage.RISKS not in forecast.stages:
         text = tr("What happens if a node fails isn't known yet.") if is_busy else tr("Failures weren't simulated.")
         lines.append(FindingLine("unknown", Rating.UNKNOWN, text))
@@ -34,7 +38,10 @@ def finding_lines(
 
 def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[FindingLine]:
     """Return what would make the night shorter, or why there is nothing."""
-    lines = [FindingLine(one.way.label, Rating.GOOD, one.text, (one.way,), "clock") for one in forecast.shortcuts]
+    lines = [
+        FindingLine(shortcut.way.label, Rating.GOOD, shortcut.text, (shortcut.way,), "clock")
+        for shortcut in forecast.shortcuts
+    ]
     if forecast.tried_in_vain:
         lead = tr("Also tried:") if lines else tr("Nothing that was tried makes the night shorter.")
         lines.append(_no_shortcut(Rating.IN_PROGRESS, " ".join((lead, *forecast.tried_in_vain))))

@@ -59,20 +59,20 @@ class FixesInPlan(QObject):
         self._bridge, self._window = bridge, window
         self._is_asked = False
         self._making: HealthFix | None = None
-        self._made: dict[int, str] = {}
+        self._fix_labels: dict[int, str] = {}
         """The label of each fix, by the number of its last request in the lab's journal."""
-        self._asker = LiveQuery("find fixes", bridge, self, bridge.session.first_look, debounce_ms=0)
-        self._asker.answered.connect(self._take_health)
+        self._health_query = LiveQuery("find fixes", bridge, self, bridge.session.first_look, debounce_ms=0)
+        self._health_query.answered.connect(self._on_health)
 
     def look_for(self, forecast: MaintenanceForecast) -> None:
         """Ask once for each state of the lab, and only if VMs are held up."""
         if not self._is_asked and any(map(may_have_fixes, forecast.findings)):
             self._is_asked = True
-            self._asker.ask_once()
+            self._health_query.ask_once()
 
     def forget(self) -> None:
         """Drop the fixes for an earlier state of the lab."""
-        self._asker.cancel()
+        self._health_query.cancel()
         self.health, self._is_asked = (), False
 
     def make(self, fix: HealthFix) -> None:
@@ -87,7 +87,7 @@ class FixesInPlan(QObject):
     @property
     def undoable(self) -> str:
         """The label of the fix that Undo would take back. Empty: the last command was something else."""
-        return self._made.get(max(self._commands(), default=-1), "")
+        return self._fix_labels.get(max(self._command_numbers(), default=-1), "")
 
     def undo(self) -> None:
         """Take back the last fix."""
@@ -103,35 +103,37 @@ class FixesInPlan(QObject):
             marks = [mark for mark in timeline.commands if mark.on_line and not mark.undone]
             nights = {mark.time_ns for mark in marks if mark.do in _NIGHTS}
             count = sum(mark.do not in NO_STEPS and mark.time_ns not in nights for mark in marks)
-            one = "The plan needs the lab's change. Make it in the real cluster first."
-            many = "The plan needs the lab's {count} changes. Make them in the real cluster first."
-            return counted(count, one, many) if count else ""
-        labels = dict.fromkeys(self._made[number] for number in self._commands() if number in self._made)
+            singular = "The plan needs the lab's change. Make it in the real cluster first."
+            plural = "The plan needs the lab's {count} changes. Make them in the real cluster first."
+            return counted(count, singular, plural) if count else ""
+        labels = dict.fromkeys(
+            self._fix_labels[number] for number in self._command_numbers() if number in self._fix_labels
+        )
         if labels:
             return tr("Before the night, run the lab's own runbook for: {fixes}.", fixes=", ".join(labels))
         return ""
 
-    def _commands(self) -> list[int]:
+    def _command_numbers(self) -> list[int]:
         timeline = self._bridge.timeline
         if timeline is None:
             return []
         return [mark.number for mark in timeline.commands if mark.on_line and not mark.undone]
 
-    def _take_health(self, report: HealthReport) -> None:
+    def _on_health(self, report: HealthReport) -> None:
         self.health = report.findings
         self.found.emit()
 
     def _send(self, fix: HealthFix) -> None:
         if self._making is None and not self._bridge.hand_to_lab(WantedRehearsal(fix.requests)):
             self._making = fix
-            self._bridge.follow(self._bridge.session.rehearse(None, fix.requests), self._take_receipt)
+            self._bridge.follow(self._bridge.session.rehearse(None, fix.requests), self._on_receipt)
 
-    def _take_receipt(self, answer: Future[Receipt]) -> None:
+    def _on_receipt(self, answer: Future[Receipt]) -> None:
         fix, self._making = self._making, None
         if reasons := why_refused(answer):
             self.refused.emit(reasons[0])
         elif fix is not None and (number := answer.result().command) is not None:
-            self._made[number] = fix.label
+            self._fix_labels[number] = fix.label
 
 
 def ways_with_fixes(
@@ -148,10 +150,10 @@ def ways_with_fixes(
     # Of the steps with the same label, the next is offered once the first is done.
     first: dict[str, LabFix] = {}
     for (label, _), fixes in alike.items():
-        first.setdefault(label, LabFix(_together(label, fixes)))
+        first.setdefault(label, LabFix(_combined_fix(label, fixes)))
     return (*first.values(), *ways)
 
 
-def _together(label: str, fixes: Sequence[HealthFix]) -> HealthFix:
+def _combined_fix(label: str, fixes: Sequence[HealthFix]) -> HealthFix:
     advice = " ".join(dict.fromkeys(fix.advice for fix in fixes))
     return HealthFix(advice, label, tuple(request for fix in fixes for request in fix.requests), fixes[0].question)

@@ -71,7 +71,7 @@ OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
         second=node_name(cluster, nodes[-1]),
     ),
     "stays_down": lambda cluster, nodes: tr(
-        "Simulated failure: {names} won't come back", names=list_names([node_name(cluster, one) for one in nodes], 3)
+        "Simulated failure: {names} won't come back", names=list_names([node_name(cluster, node) for node in nodes], 3)
     ),
 }
 """Describes the choices that have no field, because only a way out changes them."""
@@ -122,10 +122,10 @@ class MaintenanceForm(QWidget):
             *(self.moves_back, self.waits, self.protected, self.unmovable, self.nodes),
         )
         self._lay_out()
-        self.mode.changed.connect(self._take_mode)
-        self.protected.changed.connect(self._take_protection)
+        self.mode.changed.connect(self._on_mode_changed)
+        self.protected.changed.connect(self._on_protection_chosen)
         for field in self._fields:
-            field.changed.connect(self._take_change)
+            field.changed.connect(self._on_change)
         yield
 
     def _make_times(self) -> None:
@@ -153,8 +153,8 @@ class MaintenanceForm(QWidget):
         self.restart = _minutes("restart", tr("Res&tart"), 1.0, tip)
         tip = tr("How many nodes are out of service at the same time.")
         self.at_once = number("nodes at once", tr("Nodes at &once"), 1, (1, 64), tip=tip)
-        for one in (self.install, self.restart, self.at_once):
-            _narrow(one.control)
+        for control in (self.install.control, self.restart.control, self.at_once.control):
+            _narrow(control)
         self._length = Label(role="muted", name="window length")
         self.end.put_after(self._length)
         self.times_source = WrappedLabel(role="muted", name="times source")
@@ -170,14 +170,14 @@ class MaintenanceForm(QWidget):
             tr("&Move VMs back afterwards"),
             True,
             tip=tr("Each node gets its VMs back before the next one is drained."),
-            disabled_reason=self._no_moving_back,
+            disabled_reason=self._why_not_move_back,
         )
         self.waits = check_box(
             "waits for repair",
             tr("&Wait for storage repair first"),
             True,
             tip=tr("VMs move back after the repair instead of during it. The next drain always waits for the repair."),
-            disabled_reason=self._no_waiting,
+            disabled_reason=self._why_not_wait,
         )
         tip = tr("A plan can't work if it stops one of these VMs, or if their clients notice a migration.")
         nothing: Protection | None = ((), ())
@@ -218,7 +218,7 @@ class MaintenanceForm(QWidget):
                 spacing=6,
             )
         )
-        stops = [one.control for one in self._fields[:-1]]
+        stops = [field.control for field in self._fields[:-1]]
         place = stops.index(self.at_once.control)
         stops[place:place] = [self.last_night, self.transcript]
         stops += [every, none, self._owners.list, self._owners.up, self._owners.down]
@@ -254,14 +254,16 @@ class MaintenanceForm(QWidget):
     def show_choices(self, choices: MaintenanceChoices) -> None:
         """Fill the fields without a signal. Defaults are filled in. A window that has begun moves to the next day."""
         usual = self._usual(choices.is_upgrade)
-        missing = ("nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds")
-        choices = replace(
-            choices, **{one: getattr(usual, one) for one in missing if getattr(choices, one) in (None, ())}
-        )
+        optional = ("nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds")
+        defaults = {name: getattr(usual, name) for name in optional if getattr(choices, name) in (None, ())}
+        choices = replace(choices, **defaults)
         self._is_filling = True
-        self.mode.value, self.nodes.value = choices.is_upgrade, choices.nodes
-        self.install.value, self.restart.value = choices.install_seconds or 0.0, choices.restart_seconds or 0.0
-        self.at_once.value, self.unmovable.value = choices.nodes_at_once, choices.unmovable
+        self.mode.value = choices.is_upgrade
+        self.nodes.value = choices.nodes
+        self.install.value = choices.install_seconds or 0.0
+        self.restart.value = choices.restart_seconds or 0.0
+        self.at_once.value = choices.nodes_at_once
+        self.unmovable.value = choices.unmovable
         self.moves_back.value = choices.moves_back and not choices.is_upgrade
         self.waits.value = choices.waits_for_repair
         self._is_filling = False
@@ -317,10 +319,11 @@ class MaintenanceForm(QWidget):
         for field in self._fields:
             field.refresh()
         self._show_sources()
-        values = ((name, getattr(self._shown, name)) for name in OTHER_CHOICES)
-        listed = [
-            (name, OTHER_CHOICES[name](self._cluster, one)) for name, one in values if one != getattr(_USUAL, name)
-        ]
+        listed = []
+        for name, describe in OTHER_CHOICES.items():
+            value = getattr(self._shown, name)
+            if value != getattr(_USUAL, name):
+                listed.append((name, describe(self._cluster, value)))
         self._others_heading.setVisible(bool(listed))
         if listed == self._listed:
             return
@@ -328,7 +331,7 @@ class MaintenanceForm(QWidget):
         for row in self._other_rows:
             row.hide()
             row.deleteLater()
-        self._other_rows = [self._other_row(name, words) for name, words in listed]
+        self._other_rows = [self._other_row(name, text) for name, text in listed]
 
     def _show_sources(self) -> None:
         """Say whether the two times are measured, estimated or the user's own."""
@@ -336,40 +339,31 @@ class MaintenanceForm(QWidget):
             zip((self.install, self.restart), usual_times(self._cluster, is_upgrade=self.mode.value), strict=True)
         )
         self._usual_seconds = tuple(usual.seconds for _, usual in times)
-        install, restart = (
-            tr("entered")
-            if field.value != usual.seconds
-            else tr("measured on {night}", night=usual.night)
-            if usual.night
-            else tr("estimated")
-            for field, usual in times
-        )
-        both = tr("Both {source}.", source=install)
-        self.times_source.setText(
-            both
-            if install == restart
-            else tr("Install {install}, restart {restart}.", install=install, restart=restart)
-        )
+        install, restart = (_source_text(field.value, usual.seconds, usual.night) for field, usual in times)
+        if install == restart:
+            self.times_source.setText(tr("Both {source}.", source=install))
+        else:
+            self.times_source.setText(tr("Install {install}, restart {restart}.", install=install, restart=restart))
         tips = (
             tr("{step}: {time}, {source}.", step=step, time=format_seconds(usual.seconds), source=usual.source)
             for step, (_, usual) in zip((tr("Install"), tr("Restart")), times, strict=True)
         )
         self.times_source.setToolTip("\n".join(tips))
 
-    def _other_row(self, name: str, words: str) -> QWidget:
+    def _other_row(self, name: str, text: str) -> QWidget:
         row = QWidget(self)
-        remove = tool_button("x", tr("Remove: {what}", what=words), f"remove {name}", partial(self._remove, name))
-        row.setLayout(hbox((WrappedLabel(words, name=name), 1), remove, margins=0))
+        remove = tool_button("x", tr("Remove: {what}", what=text), f"remove {name}", partial(self._remove, name))
+        row.setLayout(hbox((WrappedLabel(text, name=name), 1), remove, margins=0))
         self._others.addWidget(row)
         QWidget.setTabOrder(self.unmovable.control, remove)
         return row
 
-    def _no_moving_back(self) -> str:
+    def _why_not_move_back(self) -> str:
         if self.mode.value:
             return tr("VMs can't move back after an upgrade, because each node is evicted.")
         return ""
 
-    def _no_waiting(self) -> str:
+    def _why_not_wait(self) -> str:
         if not self._cluster.pool.exists:
             return tr("Only Storage Spaces Direct repairs its volumes after a restart.")
         moves_back = self.moves_back.value and not self.mode.value
@@ -379,12 +373,12 @@ class MaintenanceForm(QWidget):
 
     # Changes by the user
 
-    def _take_change(self) -> None:
+    def _on_change(self) -> None:
         if not self._is_filling:
             self._refresh()
             self.changed.emit()
 
-    def _take_mode(self) -> None:
+    def _on_mode_changed(self) -> None:
         """Use the usual time of the other kind of maintenance, and leave out the nodes that don't need it."""
         if self._is_filling:
             return
@@ -394,7 +388,7 @@ class MaintenanceForm(QWidget):
         if self.mode.value:
             self.nodes.value = tuple(node for node in self.nodes.value if node in usual.nodes) or usual.nodes
 
-    def _take_protection(self) -> None:
+    def _on_protection_chosen(self) -> None:
         self._close_protection_list()
         if self.protected.value is not None:
             self._protection = self.protected.value
@@ -422,7 +416,7 @@ class MaintenanceForm(QWidget):
     def _remove(self, name: str) -> None:
         self._shown = replace(self._shown, **{name: getattr(_USUAL, name)})
         self.unmovable.control.setFocus()
-        self._take_change()
+        self._on_change()
 
     def _complete_window(self) -> None:
         """Write out what was typed: `22` becomes `Sat 22:00`."""
@@ -502,6 +496,14 @@ class _Minutes(ExactNumber):
         return super().textFromValue(value).removesuffix(f"{self.locale().decimalPoint()}0")
 
 
+def _source_text(seconds: float, usual_seconds: float, night: str) -> str:
+    if seconds != usual_seconds:
+        return tr("entered")
+    if night:
+        return tr("measured on {night}", night=night)
+    return tr("estimated")
+
+
 def _minutes(name: str, caption: str, least: float, tip: str) -> Field[float]:
     spin = _Minutes(_MINUTE, span=(least, _MAX_MINUTES), factor=_MINUTE)
     spin.setGroupSeparatorShown(False)
@@ -516,7 +518,7 @@ def _narrow(control: QWidget, widest: str = "Wed 00:00") -> QWidget:
     return control
 
 
-def _heading(words: str, buddy: QWidget) -> Label:
-    label = Label(words, role="section")
+def _heading(text: str, buddy: QWidget) -> Label:
+    label = Label(text, role="section")
     label.setBuddy(buddy)
     return label

@@ -71,16 +71,15 @@ def remember_choices(cluster: Cluster, choices: MaintenanceChoices) -> None:
         ("install_seconds", "restart_seconds"), usual_times(cluster, is_upgrade=choices.is_upgrade), strict=True
     )
     plain = replace(plain, **{name: None for name, usual in times if getattr(plain, name) == usual.seconds})
-    others = [one for one in _all_remembered() if one.cluster != cluster.name]
-    kept = [_Remembered(cluster.name, plain, nodes, vms, cluster.calendar, has_only_own_times=True), *others][
-        :_MAX_CLUSTERS
-    ]
-    remember(_KEY, [msgspec.json.encode(one).decode() for one in kept])
+    newest = _Remembered(cluster.name, plain, nodes, vms, cluster.calendar, has_only_own_times=True)
+    others = [entry for entry in _all_remembered() if entry.cluster != cluster.name]
+    entries = [newest, *others][:_MAX_CLUSTERS]
+    remember(_KEY, [msgspec.json.encode(entry).decode() for entry in entries])
 
 
 def remembered_choices(cluster: Cluster) -> MaintenanceChoices:
     """Return the last choices for this cluster as far as they still apply. An upgrade that has begun continues."""
-    last = next((one.on(cluster.calendar) for one in _all_remembered() if one.cluster == cluster.name), None)
+    last = next((entry.on(cluster.calendar) for entry in _all_remembered() if entry.cluster == cluster.name), None)
     is_upgrade = (is_in_upgrade(cluster) or (last is not None and last.choices.is_upgrade)) and not no_upgrade(cluster)
     if last is None:
         return MaintenanceChoices(is_upgrade=is_upgrade)
@@ -96,4 +95,4 @@ def remembered_choices(cluster: Cluster) -> MaintenanceChoices:
 def no_upgrade(cluster: Cluster) -> str:
     """Return why there is nothing to upgrade, or an empty string. What prevents an upgrade is found by planning it."""
     problems = UpgradeNodes(UpgradeNodes().meant(cluster)[:1]).refusals(cluster)
-    return next((str(one) for one in problems if one.code in ("no-upgrade", "upgraded")), "")
+    return next((str(problem) for problem in problems if problem.code in ("no-upgrade", "upgraded")), "")
