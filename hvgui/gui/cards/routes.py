@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
 import numpy as np
 from msgspec.structs import replace
@@ -190,7 +192,7 @@ def _label_rect(text: str, path: QPainterPath, layout: CardsLayout, inks: CardSt
     return QRectF(xs[column], ys[row], width, height)
 
 
-def _overlaps(starts: NDArray[np.float64], length: float, spans: list[tuple[float, float]]) -> NDArray[np.float64]:
+def _overlaps(starts: NDArray[Any], length: float, spans: list[tuple[float, float]]) -> NDArray[np.float64]:
     """Return how much of each span (a column) is covered by a line of this length from each start (a row)."""
     firsts, lasts = np.array(spans).reshape(-1, 2).T
     overlaps: NDArray[np.float64] = np.minimum.outer(starts + length, lasts) - np.maximum.outer(starts, firsts)
