@@ -122,6 +122,8 @@ class FastGuests(Guests):
     def _has_room(self, terms: SharingTerms, block: DemandBlock) -> bool:
         """Return whether the nodes are known to have room for the highest demands of a block."""
         room = self._room
+        if room is not None and room.block is block and not room.is_enough:
+            return False  # A crowded node rarely gains room within a block, and sharing is always right.
         if room is None or room.terms is not terms or room.block is not block:
             is_enough = have_room(terms.wanted_processors(block.highest), terms.owner, terms.left_for_guests)
             room = self._room = _Room(terms, block, is_enough)
