@@ -25,8 +25,8 @@ from hvgui.gui.widgets.graph_dialog import PictureArea
 
 _MIN_LINES = 9
 """The height of one row of cards, in lines of text."""
-_MANY_VMS = 1000
-"""The picture of a larger cluster takes a frame's time by itself, so it's drawn in its own turn of the event loop."""
+_MANY_VMS = 400
+"""The picture of a larger cluster takes much of a frame's time, so it's drawn in its own turn of the event loop."""
 _LARGE_PICTURE_MS = 150
 _NODES_AT_ONCE = 12
 _CHOOSING_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 import msgspec
 from msgspec.structs import replace
 
@@ -51,8 +49,7 @@ class MoveCourse(msgspec.Struct, frozen=True):
         return replace(self, start_ns=self.start_ns + delay_ns, end_ns=self.end_ns + delay_ns)
 
 
-@dataclass(slots=True, eq=False)
-class VmMove:
+class VmMove(msgspec.Struct, eq=False):
     """A job makes these whenever it is drawn, so they hold no state of their own."""
 
     vm: VmId

@@ -43,7 +43,9 @@ def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds:
     """Return the bytes so far, and their forecast. A VM counts less with the progress of its migration."""
     past: list[Drop] = []
     future: list[Drop] = []
+    total_bytes = 0.0
     for move in moves:
+        total_bytes += move.size_bytes
         done_bytes = 0.0
         if move.task is not None and (move.has_arrived or move.is_running):
             start_seconds = in_seconds(move.task.started_ns or move.task.asked_ns)
@@ -54,7 +56,6 @@ def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds:
             start_seconds = max(now_seconds, in_seconds(move.expected.start_ns))
             end_seconds = max(start_seconds, in_seconds(move.expected.end_ns))
             future.append(Drop(start_seconds, end_seconds, move.size_bytes - done_bytes))
-    total_bytes = float(sum(move.size_bytes for move in moves))
     so_far = falling_line(total_bytes, past, first_seconds, max(first_seconds, now_seconds))
     if not future:
         return so_far, EMPTY_LINE

@@ -64,7 +64,8 @@ class MigratePage(Page):
         self._proposed_vm = job.shown_vm
         if job.is_for_several:
             labels = namesakes_in(job.cluster)
-            self._names = {vm: labels.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
+            names = {vm.id: vm.name for vm in job.cluster.vms.values()} | dict(labels)
+            self._names = {vm: names.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
             self.list = MoveList(job.bridge, self)
             self.list.vm_chosen.connect(job.focus_on)
             self.column.addWidget(self.list, _ALL_THE_ROOM)

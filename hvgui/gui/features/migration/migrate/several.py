@@ -29,6 +29,7 @@ def moves_of(job: MigrateJob, names: Mapping[VmId, str]) -> list[VmMove]:
     checking = Remark(Rating.UNKNOWN, tr("Checking..."))
     vms = job.cluster.vms
     courses = job.courses
+    is_sent = bool(job.parts)
     moves = []
     for vm, name in names.items():
         move = VmMove(vm, name, vms[vm].memory_bytes if vm in vms else 0, expected=courses.get(vm))
@@ -37,7 +38,7 @@ def moves_of(job: MigrateJob, names: Mapping[VmId, str]) -> list[VmMove]:
             move.status = checking
         else:
             _add_plan(move, plan)
-        if (part := job.part_of(vm)) is not None:
+        if is_sent and (part := job.part_of(vm)) is not None:
             _add_part(move, part)
         moves.append(move)
     return moves
