@@ -89,7 +89,7 @@ class Turns(QObject):
 def _with_short_rests(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each slice still has its own turn of the event loop, but nobody needs time to click between two."""
     for module in (availability, migrate_draft, migrate_form):
-        monkeypatch.setattr(module, "_REST_MS", 1)
+        monkeypatch.setattr(module, "_DELAY_MS", 1)
 
 
 @pytest.fixture

@@ -62,6 +62,9 @@ def _tour(user: Newcomer) -> TourStrip:
 
 
 def _texts(holder: QWidget) -> str:
+    """The answer and the picture of a dialog's page are beside it."""
+    if isinstance(holder.window(), QDialog):
+        holder = holder.window()
     return "\n".join(label.text() for label in holder.findChildren(QLabel) if label.isVisible())
 
 
